@@ -5,11 +5,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"slices"
-	"time"
 )
 
 // ClusterSpec is the declarative specification of a cluster, replicated as one value. `rowel apply` replaces
-// it; otherwise only plugin activations change it, in Plugins. Files use the names in the json tags, and
+// it, EditSpec changes single blocks, and plugin activations change Plugins. Files use the names in the json tags, and
 // write lists as blocks with the names in the hcl tags. Normalize converts it to a canonical form.
 type ClusterSpec struct {
 	Partitions   []Partition   `json:"partitions,omitempty" hcl:"partition"`
@@ -25,6 +24,9 @@ type ClusterSpec struct {
 	Plugins      []PluginUse   `json:"plugins,omitempty" hcl:"plugin"` // cluster-wide plugins, in call order
 	Slurm        SlurmSettings `json:"slurm,omitzero"`
 	DrainLimit   DrainLimit    `json:"drain_limit,omitzero"`
+
+	// FallbackQOS, if set, is for jobs without a default QOS that they may use, unless they may use only one. Feature level 5.
+	FallbackQOS string `json:"fallback_qos,omitempty"`
 }
 
 // Partition is a named set of nodes with its own rules.
@@ -98,6 +100,7 @@ type QOS struct {
 	// These require feature level 5.
 	OverridesPartition bool     `json:"overrides_partition,omitempty"` // each of its limits replaces the partition QOS's
 	MinRunTime         Duration `json:"min_run_time,omitempty"`        // replaces JobRules.MinRunTime
+	Description        string   `json:"description,omitempty"`
 }
 
 // Account is a group of users or sub-accounts that usage is charged to. Its limits apply to the total of its
@@ -107,9 +110,14 @@ type Account struct {
 	Parent       string   `json:"parent,omitempty"` // empty: the root
 	Shares       uint32   `json:"shares,omitempty"` // fair-share weight, relative to its siblings; 0: 1
 	Limits       Limits   `json:"limits,omitzero"`
-	QOS          []string `json:"qos,omitempty"`         // allowed QOS; empty: the parent's, or all at the root
+	QOS          []string `json:"qos,omitempty"`         // allowed QOS, or +NAME and -NAME; empty: the parent's, or all at the root
 	DefaultQOS   string   `json:"default_qos,omitempty"` // empty: the parent's, none at the root
 	Coordinators []string `json:"coordinators,omitempty"`
+
+	// These require feature level 5.
+	ParentShares bool   `json:"parent_shares,omitempty"` // for fair share, its children count as its parent's
+	Description  string `json:"description,omitempty"`
+	Organization string `json:"organization,omitempty"`
 }
 
 // User lists the accounts that a user may charge, the default first. If the specification has any users, only
@@ -148,6 +156,28 @@ type Membership struct {
 	Account string `json:"account" hcl:"account,label"`
 	Shares  uint32 `json:"shares,omitempty"` // 0: 1
 	Limits  Limits `json:"limits,omitzero"`
+
+	// These require feature level 5.
+	Partition    string    `json:"partition,omitempty"`     // it applies only there, in place of one without a partition
+	QOS          *[]string `json:"qos,omitempty"`           // as in Account. A pointer keeps the type comparable
+	DefaultQOS   string    `json:"default_qos,omitempty"`   // empty: the account's
+	ParentShares bool      `json:"parent_shares,omitempty"` // the user ranks first in the account, whatever their usage
+}
+
+// Label names the membership among those of its user: ACCOUNT, or ACCOUNT:PARTITION.
+func (m *Membership) Label() string {
+	if m.Partition == "" {
+		return m.Account
+	}
+	return m.Account + ":" + m.Partition
+}
+
+// QOSList returns the membership's own QOS list.
+func (m *Membership) QOSList() []string {
+	if m.QOS == nil {
+		return nil
+	}
+	return *m.QOS
 }
 
 // Limits holds resource limits (quotas). A job must satisfy every limit that applies to it.
@@ -155,6 +185,10 @@ type Limits struct {
 	Group   Bounds `json:"group,omitzero"`    // all its jobs together: Slurm's Grp…
 	PerUser Bounds `json:"per_user,omitzero"` // one user's jobs together: Max…PerUser
 	PerJob  Bounds `json:"per_job,omitzero"`  // each job: Max…PerJob, MaxWall
+
+	// Max is Slurm's Max… of an account or user: the nearest value of each bound applies, unless a QOS has one. Jobs and
+	// Submitted limit each membership, and the others each job. Feature level 5.
+	Max Bounds `json:"max,omitzero"`
 }
 
 // Bounds holds the maximum of each resource; nil means unlimited. Jobs and Submitted do not apply per job,
@@ -179,20 +213,6 @@ type NodeSpec struct {
 
 	Cloud CloudNode `json:"cloud,omitzero"` // feature level 5
 }
-
-// Reservation sets nodes aside during a period, for some users and accounts or for maintenance.
-type Reservation struct {
-	Name        string    `json:"name" hcl:"name,label"`
-	Start       time.Time `json:"start"`
-	End         time.Time `json:"end"`
-	Nodes       string    `json:"nodes"`                 // host list, or AllNodes
-	Users       []string  `json:"users,omitempty"`       // users who may use it, with any account
-	Accounts    []string  `json:"accounts,omitempty"`    // accounts that may use it, including their sub-accounts
-	Maintenance bool      `json:"maintenance,omitempty"` // only its own users run there; it may overlap others
-}
-
-// AllNodes in a reservation means every node, including those that register later.
-const AllNodes = "ALL"
 
 // PriorityRules holds the weights of the multifactor priority. Each factor is between 0 and 1, and a job's
 // priority is their weighted sum minus its nice value. If all weights are 0, the order is first come, first

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // SpecProblem is one validation error in a ClusterSpec.
@@ -22,6 +23,9 @@ func (s *ClusterSpec) Validate() error { return s.ValidateAt(levelOfMaintenanceU
 
 // levelOfMaintenanceUsers is the feature level from which a maintenance reservation can have users and accounts.
 const levelOfMaintenanceUsers = 5
+
+// levelOfAssociations is the feature level from which a QOS list can change the inherited one.
+const levelOfAssociations = 5
 
 // ValidateAt is Validate for a cluster at a feature level.
 func (s *ClusterSpec) ValidateAt(level uint32) error {
@@ -70,6 +74,9 @@ func (s *ClusterSpec) checkAt(level uint32) []SpecProblem {
 	c.checkDrainLimit(s.DrainLimit)
 	c.checkSlurm(s.Slurm)
 	c.checkJobRules("jobs", &s.Jobs)
+	if s.FallbackQOS != "" {
+		c.known("fallback_qos", "qos", c.qos, s.FallbackQOS)
+	}
 	return c.problems
 }
 
@@ -116,6 +123,12 @@ func (c *specChecker) duration(at string, d Duration) {
 	}
 }
 
+func (c *specChecker) text(at, value string) {
+	if len(value) > MaxCommentBytes || strings.ContainsFunc(value, unicode.IsControl) {
+		c.addf(at, "must be one line of at most %d bytes", MaxCommentBytes)
+	}
+}
+
 func (c *specChecker) hosts(at, list string) {
 	if err := CheckHosts(list); err != nil {
 		c.addf(at, "%v", err)
@@ -138,6 +151,10 @@ func (c *specChecker) checkQOS(q *QOS) {
 	at := "qos." + q.Name
 	c.limits(at+".limits", &q.Limits)
 	c.duration(at+".min_run_time", q.MinRunTime)
+	c.text(at+".description", q.Description)
+	if q.Limits.Max != (Bounds{}) {
+		c.addf(at+".limits.max", "is only for accounts and users: move it to per_user or per_job")
+	}
 	c.known(at+".preempts", "qos", c.qos, q.Preempts...)
 	if slices.Contains(q.Preempts, q.Name) {
 		c.addf(at+".preempts", "a QOS cannot preempt itself: within one QOS, the partition's tier decides")
@@ -153,13 +170,17 @@ func (c *specChecker) checkUser(u *User) {
 	seen := map[string]bool{}
 	for i := range u.Accounts {
 		m := &u.Accounts[i]
-		in := at + ".account." + m.Account
-		if seen[m.Account] {
+		in := at + ".account." + m.Label()
+		if seen[in] {
 			c.addf(in, "duplicate block: merge its keys into one block")
 		}
-		seen[m.Account] = true
+		seen[in] = true
 		c.known(in, "account", c.accounts, m.Account)
 		c.limits(in+".limits", &m.Limits)
+		c.checkQOSList(in, m.QOSList(), m.DefaultQOS)
+		if m.Partition != "" && !isWord(m.Partition) { // as in Slurm, it need not exist yet
+			c.addf(in+".partition", "invalid partition name %.80q", m.Partition)
+		}
 		if m.Limits.PerUser != (Bounds{}) {
 			c.addf(in+".limits.per_user", "is not valid in a user's own limits: move it to group")
 		}
@@ -193,6 +214,11 @@ func (c *specChecker) checkRights(r *Rights) {
 
 // limits checks that bounds stand where they mean something.
 func (c *specChecker) limits(at string, l *Limits) {
+	if *l == (Limits{}) {
+		return
+	}
+	c.gres(at+".max.gres", l.Max.Gres)
+	c.duration(at+".max.wall", l.Max.Wall)
 	for _, b := range []struct {
 		key    string
 		bounds *Bounds

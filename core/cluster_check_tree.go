@@ -87,12 +87,28 @@ func (c *specChecker) checkAccounts() {
 			c.addf(at+".parent", "the account hierarchy has a cycle or is more than %d levels deep", maxAccountDepth)
 		}
 		c.limits(at+".limits", &a.Limits)
-		c.known(at+".qos", "qos", c.qos, a.QOS...)
-		if a.DefaultQOS != "" {
-			c.known(at+".default_qos", "qos", c.qos, a.DefaultQOS)
-			if len(a.QOS) > 0 && !slices.Contains(a.QOS, a.DefaultQOS) {
-				c.addf(at+".default_qos", "%.80q is not in the account's qos list", a.DefaultQOS)
-			}
+		c.checkQOSList(at, a.QOS, a.DefaultQOS)
+		c.text(at+".description", a.Description)
+		c.text(at+".organization", a.Organization)
+	}
+}
+
+// checkQOSList checks the QOS of an account or a membership.
+func (c *specChecker) checkQOSList(at string, list []string, byDefault string) {
+	signed := 0
+	for _, name := range list {
+		if c.level >= levelOfAssociations && !c.qos[name] && name != "" && (name[0] == '+' || name[0] == '-') {
+			name, signed = name[1:], signed+1
+		}
+		c.known(at+".qos", "qos", c.qos, name)
+	}
+	if signed > 0 && signed < len(list) {
+		c.addf(at+".qos", "has names with and without a sign: write + or - before all of them, or before none")
+	}
+	if byDefault != "" {
+		c.known(at+".default_qos", "qos", c.qos, byDefault)
+		if len(list) > signed && !slices.Contains(list, byDefault) {
+			c.addf(at+".default_qos", "%.80q is not in the account's qos list", byDefault)
 		}
 	}
 }
@@ -122,7 +138,7 @@ func (c *specChecker) checkReservations() {
 		sharing := addHolder(holders, hosts[i], i)
 		for j := range c.Reservations[:i] {
 			other := &c.Reservations[j]
-			if !other.Maintenance && r.overlaps(other) && (sharing.has(j) || r.Nodes == AllNodes || other.Nodes == AllNodes) {
+			if !other.Maintenance && r.Overlaps(other) && (sharing.has(j) || r.Nodes == AllNodes || other.Nodes == AllNodes) {
 				if node := common(r, other, hosts[i], hosts[j]); node != "" {
 					c.addf("reservation."+r.Name, "overlaps on node %s with reservation %s", node, other.Name)
 				}
@@ -159,7 +175,15 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 	case !r.End.After(r.Start):
 		c.addf(at+".end", "%s is not after the start", r.End.Format(time.RFC3339))
 	}
-	c.known(at+".users", "user", c.users, r.Users...)
+	if period := time.Duration(r.Repeat); period != 0 &&
+		(period != time.Hour && period != 24*time.Hour && period != 7*24*time.Hour || r.End.Sub(r.Start) > period) {
+		c.addf(at+".repeat", "must be 1h, 24h or 168h, and at least as long as the reservation")
+	}
+	for _, user := range r.Users {
+		if user != "root" || c.level < levelOfMaintenanceUsers { // Slurm's habit for a reservation that nobody uses
+			c.known(at+".users", "user", c.users, user)
+		}
+	}
 	c.known(at+".accounts", "account", c.accounts, r.Accounts...)
 	switch shared := len(r.Users)+len(r.Accounts) > 0; {
 	case r.Maintenance && shared && c.level < levelOfMaintenanceUsers:
@@ -167,10 +191,6 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 	case !r.Maintenance && !shared:
 		c.addf(at, "has no users or accounts: add some, or set maintenance = true")
 	}
-}
-
-func (r *Reservation) overlaps(other *Reservation) bool {
-	return r.Start.Before(other.End) && other.Start.Before(r.End)
 }
 
 // common returns a node that two reservations have, or nothing.

@@ -131,6 +131,7 @@ type DrainNode struct {
 	Drain  bool
 	Reason string
 	By     string
+	Down   bool // with Drain: its jobs fail as after a node failure. Feature level 5
 }
 
 // MarkNodes marks nodes as down or up, following their heartbeats. The jobs of a node that goes down end as

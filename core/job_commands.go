@@ -127,6 +127,33 @@ type JobChanges struct {
 	End          *time.Time
 	Dependencies *Dependencies
 	Reservation  *string
+
+	// These require feature level 5.
+	Size           SizeChanges
+	Requeue        *bool
+	Output         *string
+	Error          *string
+	MailTo         *string
+	AdminComment   *string // requires the operator role; alone, also for a finished job
+	MinTimeSeconds *uint32
+	EvenShares     bool // sets Terms.EvenShares
+}
+
+// SizeChanges holds new amounts for a pending job; nil leaves one unchanged.
+type SizeChanges struct {
+	Nodes        *uint32 // the least; also the most, unless that is given
+	MaxNodes     *uint32
+	Tasks        *uint32
+	CPUs         *uint32 // in all: sets the number of tasks, or with that the CPUs per task
+	CPUsPerTask  *uint32
+	TasksPerNode *uint32
+	CPUsPerNode  *uint32
+	MemoryMiB    *uint64 // per node; either replaces the other memory requests
+	MemPerCPU    *uint64
+	Gres         *Gres
+	GresPerJob   *Gres
+	GresPerTask  *Gres
+	Licenses     *Gres
 }
 
 // Dependencies is the complete list of a job's dependencies.

@@ -12,6 +12,7 @@ const (
 	OmittedCPUs
 	OmittedExclusive
 	OmittedRequeue
+	OmittedNodes // the node count follows from the tasks
 )
 
 // Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.

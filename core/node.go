@@ -42,6 +42,7 @@ type Node struct {
 	Drain       bool
 	DrainReason string
 	DrainedBy   string
+	SetDown     bool // with Drain: an operator has also failed its jobs. Feature level 5
 
 	// Objections lists the failing health checks, by check name. While it has any, the node accepts no new
 	// jobs, even if an operator resumes it.
@@ -100,7 +101,7 @@ func (n *Node) Why() string {
 // State returns the node's state as sinfo shows it.
 func (n *Node) State() NodeState {
 	switch {
-	case n.Down:
+	case n.Down || n.SetDown:
 		return NodeDown
 	case n.drained() && n.Jobs > 0:
 		return NodeDraining

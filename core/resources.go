@@ -51,3 +51,15 @@ func (r Resources) String() string {
 	}
 	return text
 }
+
+// Named returns the amounts on one node by their names in accounting: cpu, mem, node, billing (without weights), gres/NAME
+// and gres/NAME:TYPE.
+func (r Resources) Named() map[string]uint64 {
+	named := map[string]uint64{"cpu": uint64(r.CPUs), "mem": r.MemoryMiB, "node": 1, "billing": uint64(r.CPUs)}
+	for _, item := range r.Gres.Items() {
+		if named["gres/"+item.Name] += uint64(item.Count); item.Type != "" {
+			named["gres/"+item.Name+":"+item.Type] += uint64(item.Count)
+		}
+	}
+	return named
+}

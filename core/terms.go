@@ -63,6 +63,8 @@ type Terms struct {
 	EvenShares  bool   `json:"even_shares,omitempty"`   // an admission rule refuses unequal shares; feature level 5
 	AllMemory   bool   `json:"all_memory,omitempty"`    // --mem=0: the default memory does not apply; feature level 5
 
+	AdminComment string `json:"admin_comment,omitempty"` // only an operator's update sets it; feature level 5
+
 	Oversubscribe bool `json:"oversubscribe,omitempty"` // it may share CPUs if its partition allows; feature level 5
 
 	// How the job's memory is counted. Its partition's JobRules set these, from feature level 5.
@@ -140,6 +142,7 @@ func (t *Terms) Validate() error {
 		{"input", t.Input, MaxPathBytes},
 		{"list of partitions", t.Partitions, MaxCommentBytes},
 		{"preferred features", t.Prefer, MaxCommentBytes},
+		{"admin comment", t.AdminComment, maxAdminCommentBytes},
 		{"workload key", t.WCKey, MaxNameBytes},
 	} {
 		if err := validateText(text.field, text.value, text.limit); err != nil {
@@ -207,3 +210,6 @@ func (d Dependency) validate() error {
 	return Errorf(Invalid, "unknown dependency type %q: valid types are %s", d.Kind,
 		strings.Join([]string{After, AfterAny, AfterOK, AfterNotOK, AfterCorr, Singleton}, ", "))
 }
+
+// maxAdminCommentBytes leaves room for the per-node statistics that monitoring tools store there.
+const maxAdminCommentBytes = 64 << 10

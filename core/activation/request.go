@@ -29,7 +29,8 @@ type candidate struct {
 func (r *Room) admissionRequest(view *state.View, c *candidate, inputs []string) *abi.AdmissionRequest {
 	request := plugin.AdmissionContext(&c.job.Spec, inputs, time.Now())
 	request.User, request.Update, request.Partitions = c.user, c.update, r.partitions(view)
-	byUser, byAccount := core.JobSpec{User: c.job.Spec.User}, core.JobSpec{Account: c.job.Spec.Account}
+	byUser := core.JobSpec{User: c.job.Spec.User}
+	byAccount := core.JobSpec{User: byUser.User, Account: c.job.Spec.Account, Partition: c.job.Spec.Partition}
 	view.Rules().Assign(&byUser)
 	view.Rules().Assign(&byAccount)
 	request.DefaultAccount, request.DefaultQOS = byUser.Account, byAccount.QOS
@@ -45,6 +46,7 @@ func addAccess(request *abi.AdmissionRequest, spec *core.ClusterSpec) {
 		request.Partitions[i].Allow, request.Partitions[i].Deny = new(abi.Access(p.Allow)), new(abi.Access(p.Deny))
 	}
 	for _, reserved := range spec.Reservations {
+		reserved = reserved.At(time.Now())
 		request.Reservations = append(request.Reservations, abi.Reservation{
 			Name: reserved.Name, Start: reserved.Start.UnixMilli(), End: reserved.End.UnixMilli(), NodeList: reserved.Nodes,
 			Users: reserved.Users, Accounts: reserved.Accounts, Maintenance: reserved.Maintenance,

@@ -48,12 +48,19 @@ func (r *Room) AdmitUpdate(ctx context.Context, u Update, job *core.Submission) 
 }
 
 func updatedFields(c *core.JobChanges) (fields []string) {
+	size := &c.Size
 	for field, set := range map[string]bool{
 		"job_name": c.Name != nil, "comment": c.Comment != nil, "partition": c.Partition != nil,
 		"time_seconds": c.TimeLimit != nil, "nice": c.Nice != nil, "array": c.MaxAtOnce != nil,
 		"account": c.Account != nil, "qos": c.QOS != nil, "constraint": c.Constraint != nil,
 		"nodelist": c.NodeList != nil, "exclude": c.Exclude != nil, "begin": c.Begin != nil, "deadline": c.End != nil,
 		"dependency": c.Dependencies != nil, "reservation": c.Reservation != nil,
+		"nodes": size.Nodes != nil, "max_nodes": size.MaxNodes != nil, "ntasks": size.Tasks != nil || size.CPUs != nil,
+		"cpus_per_task": size.CPUsPerTask != nil || size.CPUs != nil, "ntasks_per_node": size.TasksPerNode != nil,
+		"mincpus": size.CPUsPerNode != nil, "mem_mib": size.MemoryMiB != nil, "mem_per_cpu_mib": size.MemPerCPU != nil,
+		"gres": size.Gres != nil, "gres_per_job": size.GresPerJob != nil, "gres_per_task": size.GresPerTask != nil,
+		"licenses": size.Licenses != nil, "requeue": c.Requeue != nil, "output": c.Output != nil, "error": c.Error != nil,
+		"mail_user": c.MailTo != nil, "time_min_seconds": c.MinTimeSeconds != nil,
 	} {
 		if set {
 			fields = append(fields, field)

@@ -72,6 +72,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 	switch c := command.(type) {
 	case core.BeginUpload, core.UploadPiece:
 		return "", false
+	case core.EditSpec:
+		return editedText(c.Keys), true
 	case core.DrainNode:
 		return "node " + c.Name, true
 	case core.CancelJobs:

@@ -65,6 +65,6 @@ func crossesReservation(rules *cluster.Rules, job *core.Job, limit time.Duration
 		rest.TimeLimit = max(limit-job.Ran(now), time.Second)
 	}
 	ground, verdict := rules.Ground(&rest, now)
-	return verdict != (cluster.Verdict{}) ||
+	return verdict != (cluster.Verdict{}) || rules.LimitInReservation(&rest, now) != rest.TimeLimit ||
 		slices.ContainsFunc(job.Placements, func(on core.Placement) bool { return !rules.Open(ground, on.Node) })
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+var errAdminComment = core.Errorf(core.Denied, "permission denied: only an operator's update can set a job's admin comment")
+
 // updateBatch is one command for consecutive references that admission rules amended alike.
 type updateBatch struct {
 	command   core.UpdateJobs
@@ -31,6 +33,10 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 		return nil, err
 	}
 	view := s.config.View()
+	if asked.Changes.AdminComment != nil && id.Role < core.RoleOperator {
+		return nil, errAdminComment
+	}
+	view.Rules().FoldNames(asked.Changes.Account, asked.Changes.QOS)
 	asked.Running = asked.Changes.TimeLimit != nil
 	previews, err := view.PreviewUpdate(asked)
 	if err != nil {
@@ -106,8 +112,8 @@ func sameChanges(a, b *core.UpdateJobs) bool {
 
 // admitUpdate returns the update of one reference with the amendments of the admission rules, and their notes.
 func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View, asked core.UpdateJobs, preview *state.UpdatePreview) (command core.UpdateJobs, notes []string, err error) {
-	if preview.Err != nil || asked.Changes == (core.JobChanges{Priority: asked.Changes.Priority}) {
-		return asked, nil, preview.Err // a priority is not part of the request
+	if preview.Err != nil || asked.Changes == (core.JobChanges{Priority: asked.Changes.Priority, AdminComment: asked.Changes.AdminComment}) {
+		return asked, nil, preview.Err // neither is part of the request
 	}
 	for i := range preview.Jobs {
 		job := &preview.Jobs[i]
@@ -119,6 +125,12 @@ func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View,
 		said, err := s.askRulesOnUpdate(ctx, update, &submission)
 		if err == nil && preview.Pending {
 			err = view.Rules().CheckAllocation(submission.Spec, view.Nodes())
+		}
+		if err == nil && asked.Changes.Size != (core.SizeChanges{}) {
+			said, err = checkFeasible(view, &submission.Spec, said)
+		}
+		if err == nil && asked.Changes.MailTo != nil {
+			_, err = submission.Spec.Recipients()
 		}
 		if err != nil {
 			return asked, nil, core.Errorf(core.KindOf(err), "job %s: %w", preview.Ref, err)
@@ -177,6 +189,7 @@ func amendTerms(c *core.JobChanges, given, amended *core.Terms) {
 	setIfChanged(&c.Reservation, given.Reservation, amended.Reservation)
 	setIfChanged(&c.Begin, given.Begin, amended.Begin)
 	setIfChanged(&c.End, given.End, amended.End)
+	c.EvenShares = c.EvenShares || amended.EvenShares && !given.EvenShares
 	if given.AnyOf != amended.AnyOf || !reflect.DeepEqual(given.Dependencies, amended.Dependencies) {
 		c.Dependencies = &core.Dependencies{List: amended.Dependencies, AnyOf: amended.AnyOf}
 	}

@@ -146,6 +146,10 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if job.Spec.On().Priority > 0 && id.Role < core.RoleOperator {
 			return command, nil, core.Errorf(core.Denied, "permission denied: setting a job's priority requires the operator role; use --nice to lower it")
 		}
+		if job.Spec.On().AdminComment != "" {
+			return command, nil, errAdminComment
+		}
+		s.config.View().Rules().FoldNames(&job.Spec.Account, &job.Spec.QOS)
 		job.Spec.SetOmitted(0) // a client must not hide a second request from the admission rules
 		noteAllMemory(&job)
 		if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {

@@ -29,6 +29,12 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 				return &wire.ListNodesResponse{MostCpus: s.mostCPUs()}, nil
 			}
 			answer := &wire.ListNodesResponse{}
+			if q.GetOutages() {
+				for outage := range s.config.View().Outages() {
+					answer.Outages = append(answer.Outages, wire.FromOutage(&outage))
+				}
+				return answer, nil
+			}
 			if len(q.GetNames()) > 0 {
 				view := s.config.View()
 				for _, name := range slices.Compact(slices.Sorted(slices.Values(q.GetNames()))) {
@@ -112,7 +118,8 @@ func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.Dr
 			if q.GetReason() == "" {
 				return nil, core.Errorf(core.Invalid, "a reason is required to drain a node")
 			}
-			return &wire.DrainResponse{}, s.setDrain(ctx, id, q.GetNames(), true, q.GetReason())
+			return &wire.DrainResponse{}, s.setDrain(ctx, q.GetNames(),
+				core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User})
 		})
 }
 
@@ -120,7 +127,7 @@ func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.Dr
 func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
 	return onLeader(ctx, s.Server, request, wireconnect.NodeServiceClient.Resume,
 		func(ctx context.Context, id identity, q *wire.ResumeRequest) (*wire.ResumeResponse, error) {
-			if err := s.setDrain(ctx, id, q.GetNames(), false, ""); err != nil {
+			if err := s.setDrain(ctx, q.GetNames(), core.DrainNode{By: id.User}); err != nil {
 				return nil, err
 			}
 			answer := &wire.ResumeResponse{}
@@ -134,7 +141,7 @@ func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.R
 }
 
 // setDrain checks all names before it changes the first node.
-func (s *Server) setDrain(ctx context.Context, id identity, names []string, drain bool, reason string) error {
+func (s *Server) setDrain(ctx context.Context, names []string, command core.DrainNode) error {
 	if len(names) == 0 {
 		return core.Errorf(core.Invalid, "no node specified")
 	}
@@ -144,8 +151,7 @@ func (s *Server) setDrain(ctx context.Context, id identity, names []string, drai
 			return noSuchNode(name)
 		}
 	}
-	for _, name := range names {
-		command := core.DrainNode{Name: name, Drain: drain, Reason: reason, By: id.User}
+	for _, command.Name = range names {
 		if _, err := s.config.Replica.Propose(ctx, command); err != nil {
 			return err
 		}

@@ -24,13 +24,14 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 		return nil, err
 	}
 	since, until := moment(q.GetSince()), moment(q.GetUntil())
-	if now := s.config.View().Time(); until.IsZero() || until.After(now) {
+	now := s.config.View().Time()
+	if until.IsZero() || until.After(now) {
 		until = now
 	}
 	if !since.Before(until) {
 		return nil, core.Errorf(core.Invalid, "invalid report period %s to %s: the start must be in the past and before the end", since.Format(time.RFC3339), until.Format(time.RFC3339))
 	}
-	report := history.NewReport(since, until)
+	report, usages := history.NewReport(since, until), history.Usages{}
 	filter := report.Filter()
 	filter.Users, filter.Accounts, filter.Partitions = q.GetUsers(), q.GetAccounts(), q.GetPartitions()
 	sight := s.sightOf(ctx)
@@ -38,7 +39,9 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	known := history.Known(live)
 	add := func(job *core.Job) {
 		if sight.whole(job) { // sums would tell what others do
-			report.Add(job)
+			if report.Add(job); q.GetUsages() {
+				usages.Add(job, report.Since, report.Until, now)
+			}
 		}
 	}
 	for _, job := range live {
@@ -52,7 +55,12 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 		return nil, err
 	}
 	report.Finish()
-	return s.fromReport(report), nil
+	answer := s.fromReport(report)
+	for key, u := range usages {
+		answer.Usages = append(answer.Usages,
+			&wire.AssociationUsage{Account: key.Account, User: key.User, Cpus: key.CPUs, Jobs: u.Jobs, Seconds: u.Seconds})
+	}
+	return answer, nil
 }
 
 func (s jobService) fromReport(r *history.Report) *wire.ReportResponse {

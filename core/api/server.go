@@ -67,6 +67,8 @@ type Past interface {
 
 // Config is what a Server is made of. All fields are needed that do not say otherwise.
 type Config struct {
+	Reloader Reloader // may be nil
+
 	Name     string // of this controller
 	Insecure bool   // believe what clients on TCP say of themselves
 	// Credentials are what the server shows on TCP, and knows others by; nil: it speaks in the
@@ -187,6 +189,7 @@ func (s *Server) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle(wireconnect.NewJobServiceHandler(jobService{s}, options...))
 	mux.Handle(wireconnect.NewNodeServiceHandler(nodeService{s}, options...))
+	mux.Handle(wireconnect.NewSpecEditServiceHandler(specEditService{s}, options...))
 	mux.Handle(wireconnect.NewNodePowerServiceHandler(nodePowerService{s}, options...))
 	mux.Handle(wireconnect.NewNodeAdminServiceHandler(nodeAdminService{s}, options...))
 	mux.Handle(wireconnect.NewClusterServiceHandler(clusterService{s}, options...))

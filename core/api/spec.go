@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -19,19 +20,46 @@ type specService struct{ *Server }
 
 // Get returns the cluster's specification.
 func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Get,
-		func(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
-			spec, index := s.config.View().Spec()
-			if q.GetOnlySlurm() {
-				spec = core.ClusterSpec{Slurm: spec.Slurm}
-			}
-			spec, err := wire.SpecForClient(spec, q.GetFeatureLevel())
-			if err != nil {
-				return nil, err
-			}
-			text, err := wire.FromClusterSpec(&spec)
-			return &wire.GetSpecResponse{Spec: text, Index: index}, err
-		})
+	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Get, s.get)
+}
+
+func (s specService) get(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
+	view := s.config.View()
+	spec, index := view.Spec()
+	answer := &wire.GetSpecResponse{Index: index}
+	if q.GetOnlyUsers() {
+		spec.Users = usersNamed(spec.Users, q.GetUsers())
+	}
+	if q.GetOnlyAccounts() {
+		spec.Accounts = view.Rules().AccountsFor(spec.Users, q.GetAccounts()...)
+	}
+	if q.GetOnlySlurm() {
+		spec = core.ClusterSpec{Slurm: spec.Slurm}
+	}
+	if q.GetWithEdited() {
+		for block := range view.EditedBlocks() {
+			answer.Edited = append(answer.Edited, wire.FromEditedBlock(block))
+		}
+	}
+	spec, err := wire.SpecForClient(spec, q.GetFeatureLevel())
+	if err == nil {
+		answer.Spec, err = wire.FromClusterSpec(&spec)
+	}
+	return answer, err
+}
+
+// usersNamed returns the users with some names in any case. It adds the first, because having any changes who may submit.
+func usersNamed(all []core.User, names []string) (users []core.User) {
+	wanted := map[string]bool{}
+	for _, name := range names {
+		wanted[strings.ToLower(name)] = true
+	}
+	for i := 0; i < len(all) && (i == 0 || len(names) > 0); i++ {
+		if i == 0 || wanted[strings.ToLower(all[i].Name)] {
+			users = append(users, all[i])
+		}
+	}
+	return users
 }
 
 // Replace gives the cluster another specification.
@@ -110,7 +138,7 @@ func (s specService) Limits(ctx context.Context, request *connect.Request[wire.L
 			for _, l := range s.config.View().Limits() {
 				account := ""
 				if l.Scope == cluster.OfAccount || l.Scope == cluster.OfMember {
-					account = l.Name
+					account, _, _ = strings.Cut(l.Name, ":") // see core.Membership.Label
 				}
 				if !sight.counted(l.User, account) {
 					continue

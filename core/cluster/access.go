@@ -27,13 +27,16 @@ func (r *Rules) invalidAccount(key Key) Verdict {
 	if len(r.accounts) == 0 {
 		return Verdict{}
 	}
-	if user := r.users[key.User]; len(r.users) > 0 && r.membership(key.User, key.Account) == nil {
+	if user := r.User(key.User); len(r.spec.Users) > 0 && r.Membership(key) == nil {
 		if user == nil {
 			return Because(core.ReasonInvalidAccount, "user %.80s has no account in this cluster: ask an operator for one", key.User)
 		}
 		var names []string
 		for i := range user.Accounts {
 			names = append(names, user.Accounts[i].Account)
+		}
+		if slices.Contains(names, key.Account) {
+			return Because(core.ReasonInvalidAccount, "user %s cannot use account %s in partition %s", key.User, key.Account, key.Partition)
 		}
 		return Because(core.ReasonInvalidAccount, "user %s is not a member of account %.80q; the user's accounts: %s", key.User, key.Account, list(names))
 	}
@@ -51,16 +54,15 @@ func (r *Rules) invalidQOS(key Key) Verdict {
 	if r.qos[key.QOS] == nil {
 		return Because(core.ReasonInvalidQOS, "QOS %.80q does not exist; this cluster has: %s", key.QOS, r.listed.qos)
 	}
-	for a := r.accounts[key.Account]; a != nil; a = a.parent {
-		if len(a.QOS) == 0 {
-			continue
-		}
-		if !slices.Contains(a.QOS, key.QOS) {
-			return Because(core.ReasonInvalidQOS, "account %s is not allowed to use QOS %s; allowed: %s", key.Account, key.QOS, list(a.QOS))
-		}
-		break
+	m := r.Membership(key)
+	switch allowed := r.Inherit(key.Account, m).QOS; {
+	case slices.Contains(allowed, key.QOS):
+		return Verdict{}
+	case m != nil && m.QOS != nil:
+		return Because(core.ReasonInvalidQOS, "user %s is not allowed to use QOS %s; allowed: %s", key.User, key.QOS, list(allowed))
+	default:
+		return Because(core.ReasonInvalidQOS, "account %s is not allowed to use QOS %s; allowed: %s", key.Account, key.QOS, list(allowed))
 	}
-	return Verdict{}
 }
 
 // keptOut judges by whom a partition allows and denies.

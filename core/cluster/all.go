@@ -1,6 +1,11 @@
 package cluster
 
-import "iter"
+import (
+	"iter"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
 
 // Limits returns every limit on a count that jobs share: of QOS, accounts, members and
 // licenses. Those for each user of a QOS or account are in it as far as taken has their
@@ -19,7 +24,7 @@ func (r *Rules) Limits(taken iter.Seq[*Count]) []Limit {
 		u := &r.spec.Users[i]
 		for j := range u.Accounts {
 			m := &u.Accounts[j]
-			all = append(all, limitsOf(&m.Limits.Group, Count{Scope: OfMember, Name: m.Account, User: u.Name}, accountGroup)...)
+			all = append(all, limitsOf(&m.Limits.Group, Count{Scope: OfMember, Name: m.Label(), User: u.Name}, accountGroup)...)
 		}
 	}
 	all = append(all, r.licenses...)
@@ -41,6 +46,10 @@ func (r *Rules) perUser(c *Count) (Limit, bool) {
 		limits = limitsOf(&r.qos[c.Name].Limits.PerUser, of, qosPerUser)
 	case c.Scope == OfAccount && r.accounts[c.Name] != nil:
 		limits = limitsOf(&r.accounts[c.Name].Limits.PerUser, of, accountPerUser)
+	case c.Scope == OfMember:
+		account, partition, _ := strings.Cut(c.Name, ":")
+		most := r.Inherit(account, r.Membership(Key{Partition: partition, Account: account, User: c.User})).Max
+		limits = limitsOf(&core.Bounds{Jobs: most.Jobs, Submitted: most.Submitted}, of, accountPerUser)
 	}
 	for _, limit := range limits {
 		if limit.Count == *c {

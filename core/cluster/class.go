@@ -56,9 +56,12 @@ func (r *Rules) Class(key Key) *Class {
 	for a := r.accounts[key.Account]; a != nil; a = a.parent {
 		c.addLimits(&a.Limits, OfAccount, a.Name, key.User)
 	}
-	if m := r.membership(key.User, key.Account); m != nil {
-		c.addLimits(&m.Limits, OfMember, m.Account, key.User)
+	m, member := r.Membership(key), Count{Scope: OfMember, Name: key.Account, User: key.User}
+	if m != nil {
+		member.Name = m.Label()
+		c.addLimits(&m.Limits, OfMember, member.Name, key.User)
 	}
+	c.addMax(r.Inherit(key.Account, m).Max, member)
 	c.forbidden = r.forbids(key)
 	return c
 }

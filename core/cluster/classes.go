@@ -28,10 +28,10 @@ type Classes struct {
 	numbers map[numbered]uint32
 }
 
-// numbered is what has a number. A waived limit has its own, because a policy sees one maximum for each number.
+// numbered is what has a number. A count has one for each of its maximums, because a policy sees one for each number.
 type numbered struct {
 	Count
-	waived bool
+	most uint64
 }
 
 // Counts returns the counts that the classes given so far take of, by Limit.Number. They are
@@ -41,7 +41,7 @@ func (c *Classes) Counts() []Count { return c.counts }
 // number gives each count that jobs hold a number, the same in every class.
 func (c *Classes) number(limits []Limit) {
 	for i := range limits {
-		key := numbered{limits[i].Count, limits[i].Most == waived}
+		key := numbered{limits[i].Count, limits[i].Most}
 		n, known := c.numbers[key]
 		if !known {
 			n = uint32(len(c.counts))

@@ -13,11 +13,11 @@ func (r *Rules) Assign(job *core.JobSpec) {
 	if job.Partition == "" {
 		job.Partition = r.byDefault.Name
 	}
-	if user := r.users[job.User]; job.Account == "" && user != nil {
+	if user := r.User(job.User); job.Account == "" && user != nil {
 		job.Account = user.Accounts[0].Account
 	}
-	for a := r.accounts[job.Account]; a != nil && job.QOS == ""; a = a.parent {
-		job.QOS = a.DefaultQOS
+	if job.QOS == "" {
+		job.QOS = r.defaultQOS(KeyOf(job))
 	}
 }
 

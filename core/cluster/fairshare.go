@@ -38,7 +38,7 @@ type fairTree struct {
 // sharer is an account or a user in one.
 type sharer struct {
 	payer  Payer
-	shares uint32
+	shares uint32 // 0: its parent's
 	cost   uint64
 	below  []*sharer // of an account
 
@@ -50,13 +50,32 @@ type sharer struct {
 
 func (s *sharer) isUser() bool { return s.payer.User != "" }
 
+func sharesOf(shares uint32, ofParent bool) uint32 {
+	if ofParent {
+		return 0
+	}
+	return max(shares, 1)
+}
+
+// competitors returns an account's children. Those of a sub-account with its parent's shares stand in for it.
+func (s *sharer) competitors() (all []*sharer) {
+	for _, child := range s.below {
+		if child.shares == 0 && !child.isUser() {
+			all = append(all, child.competitors()...)
+		} else {
+			all = append(all, child)
+		}
+	}
+	return all
+}
+
 // newFairTree ranks all members of accounts, and whoever else has a bill.
 func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
 	t := &fairTree{root: &sharer{shares: 1, part: 1, used: 1}, accounts: make(map[string]*sharer, len(r.accounts)), users: map[Payer]*sharer{}}
 	t.accounts[""] = t.root
 	for i := range r.spec.Accounts {
 		a := &r.spec.Accounts[i]
-		t.accounts[a.Name] = &sharer{payer: Payer{Account: a.Name}, shares: max(a.Shares, 1)}
+		t.accounts[a.Name] = &sharer{payer: Payer{Account: a.Name}, shares: sharesOf(a.Shares, a.ParentShares)}
 	}
 	for i := range r.spec.Accounts {
 		parent := t.accounts[r.spec.Accounts[i].Parent]
@@ -65,7 +84,9 @@ func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
 	for i := range r.spec.Users {
 		u := &r.spec.Users[i]
 		for j := range u.Accounts {
-			t.user(Payer{u.Accounts[j].Account, u.Name}).shares = max(u.Accounts[j].Shares, 1)
+			if m := &u.Accounts[j]; m.Partition == "" || t.users[Payer{m.Account, u.Name}] == nil {
+				t.user(Payer{m.Account, u.Name}).shares = sharesOf(m.Shares, m.ParentShares)
+			}
 		}
 	}
 	for payer, cost := range bills {
@@ -81,7 +102,7 @@ func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
 	t.left = uint32(len(t.users))
 	t.root.rank = t.left
 	weighLevel(t.root)
-	t.order(t.root.below, 0)
+	t.order(t.root.competitors(), 0)
 	return t
 }
 
@@ -98,13 +119,16 @@ func (t *fairTree) user(payer Payer) *sharer {
 // weighLevel finds the level of all who are below an account.
 func weighLevel(account *sharer) {
 	var all float64
-	for _, s := range account.below {
+	competitors := account.competitors()
+	for _, s := range competitors {
 		all += float64(s.shares)
 	}
-	for _, s := range account.below {
-		s.part, s.level = float64(s.shares)/all, math.Inf(1)
+	for _, s := range competitors {
+		s.part, s.level = float64(s.shares)/max(all, 1), math.Inf(1)
 		if s.cost > 0 {
 			s.used = float64(s.cost) / float64(account.cost)
+		}
+		if s.cost > 0 && s.shares > 0 {
 			s.level = s.part / s.used
 		}
 		weighLevel(s)
@@ -125,7 +149,7 @@ func (t *fairTree) order(siblings []*sharer, tied uint32) {
 			if s.isUser() {
 				t.left--
 			}
-			below = append(below, s.below...)
+			below = append(below, s.competitors()...)
 		}
 		t.order(below, rank)
 		siblings, tied = siblings[n:], 0

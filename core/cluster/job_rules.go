@@ -21,6 +21,9 @@ func (r *Rules) ApplyDefaults(s *core.Submission) {
 	if job.CPUsPerTask == 1 && job.On().CPUsPerGPU == 0 && !slices.Contains(s.Options, "cpus-per-task") {
 		omitted |= core.OmittedCPUs
 	}
+	if s.Options != nil && !slices.Contains(s.Options, "nodes") && job.On().NodeList == "" {
+		omitted |= core.OmittedNodes
+	}
 	if !job.Exclusive {
 		omitted |= core.OmittedExclusive
 	}

@@ -54,6 +54,10 @@ func (r *Rules) Ground(job *core.JobSpec, at time.Time) (Ground, Verdict) {
 		if own < 0 {
 			return g, Because(core.ReasonReservationDeleted, "reservation %.80q does not exist", name)
 		}
+		if limit := r.LimitInReservation(job, at); limit != job.TimeLimit {
+			job = new(*job)
+			job.TimeLimit = limit
+		}
 		if v := r.reservations[own].holds(r, job, at); v != (Verdict{}) {
 			return g, v
 		}
@@ -62,11 +66,22 @@ func (r *Rules) Ground(job *core.JobSpec, at time.Time) (Ground, Verdict) {
 		}
 	}
 	for i := range r.reservations {
-		if other := &r.reservations[i]; i != g.own-1 && other.End.After(at) && !over(job, at, other.Start) {
+		if other := r.reservations[i].At(at); i != g.own-1 && other.End.After(at) && !over(job, at, other.Start) {
 			g.shut[i/64] |= 1 << (i % 64)
 		}
 	}
 	return g, Verdict{}
+}
+
+// LimitInReservation returns the time limit with which a job starts at a time: its own, unless its reservation shortens it.
+func (r *Rules) LimitInReservation(job *core.JobSpec, at time.Time) time.Duration {
+	for _, own := range r.reservations {
+		if own.ShortenJobs && own.Name == job.On().Reservation && !over(job, at, own.At(at).End) {
+			left := min(own.At(at).End.Sub(at), core.MaxTimeLimit)
+			return max(left.Truncate(time.Second), job.On().MinTime, time.Second)
+		}
+	}
+	return job.TimeLimit
 }
 
 // Reserved returns why a job cannot use the reservation that it asks for, now or later.
@@ -89,12 +104,12 @@ func over(job *core.JobSpec, start, by time.Time) bool {
 
 // lets returns why a job will never run in the reservation.
 func (r *reservation) lets(rules *Rules, job *core.JobSpec, at time.Time) Verdict {
-	switch {
-	case !slices.Contains(r.Users, job.User) && !rules.below(job.Account, r.Accounts):
+	switch user, account := slices.Contains(r.Users, job.User), rules.below(job.Account, r.Accounts); {
+	case !user && !account || r.RequireBoth && user != account:
 		return Because(core.ReasonReservation, "reservation %s does not allow user %s with account %q", r.Name, job.User, job.Account)
-	case !at.Before(r.End):
+	case !at.Before(r.At(at).End):
 		return Because(core.ReasonReservationDeleted, "reservation %s has ended", r.Name)
-	case !over(job, r.Start, r.End):
+	case !r.ShortenJobs && !over(job, r.Start, r.End):
 		return Because(core.ReasonReservation, "the job's time limit is longer than reservation %s: request less with --time", r.Name)
 	}
 	return Verdict{}
@@ -105,12 +120,12 @@ func (r *reservation) holds(rules *Rules, job *core.JobSpec, at time.Time) Verdi
 	if v := r.lets(rules, job, at); v != (Verdict{}) {
 		return v
 	}
-	switch {
-	case at.Before(r.Start):
-		return Because(core.ReasonReservation, "reservation %s begins at %s", r.Name, r.Start.Format(time.RFC3339))
-	case !over(job, at, r.End):
+	switch next := r.At(at); {
+	case at.Before(next.Start):
+		return Because(core.ReasonReservation, "reservation %s begins at %s", r.Name, next.Start.Format(time.RFC3339))
+	case !over(job, at, next.End):
 		return Because(core.ReasonReservation, "reservation %s ends at %s, before the job's time limit: request less with --time",
-			r.Name, r.End.Format(time.RFC3339))
+			r.Name, next.End.Format(time.RFC3339))
 	}
 	return Verdict{}
 }

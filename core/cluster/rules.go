@@ -15,8 +15,8 @@ type Rules struct {
 	partitions map[string]*Partition
 	byDefault  *Partition
 	qos        map[string]*core.QOS
+	allQOS     []string
 	accounts   map[string]*account
-	users      map[string]*core.User
 	licenses   []Limit
 	nodes      map[string]*standing // what the specification says of nodes
 	trust      map[string]NodeTrust // of login and admin nodes
@@ -39,7 +39,7 @@ func New(spec *core.ClusterSpec) *Rules {
 	sets := hostSets{}
 	r := &Rules{
 		spec: spec, partitions: make(map[string]*Partition, len(spec.Partitions)), qos: make(map[string]*core.QOS, len(spec.QOS)),
-		accounts: make(map[string]*account, len(spec.Accounts)), users: make(map[string]*core.User, len(spec.Users)),
+		accounts: make(map[string]*account, len(spec.Accounts)),
 		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations, sets),
 		trust: trustedNodes(&spec.Rights),
 	}
@@ -54,7 +54,7 @@ func New(spec *core.ClusterSpec) *Rules {
 		}
 	}
 	for i := range spec.QOS {
-		r.qos[spec.QOS[i].Name] = &spec.QOS[i]
+		r.qos[spec.QOS[i].Name], r.allQOS = &spec.QOS[i], append(r.allQOS, spec.QOS[i].Name)
 		r.highest.qos = max(r.highest.qos, spec.QOS[i].Priority)
 	}
 	for i := range spec.Accounts {
@@ -63,9 +63,6 @@ func New(spec *core.ClusterSpec) *Rules {
 	for i := range spec.Accounts {
 		a := r.accounts[spec.Accounts[i].Name]
 		a.parent = r.accounts[a.Parent]
-	}
-	for i := range spec.Users {
-		r.users[spec.Users[i].Name] = &spec.Users[i]
 	}
 	r.listed.partitions, r.listed.accounts, r.listed.qos = listed(r.partitions), listed(r.accounts), listed(r.qos)
 	return r
@@ -125,20 +122,6 @@ func (r *Rules) below(name string, list []string) bool {
 	return false
 }
 
-// membership returns what a user has in an account, or nil.
-func (r *Rules) membership(user, account string) *core.Membership {
-	u := r.users[user]
-	if u == nil {
-		return nil
-	}
-	for i := range u.Accounts {
-		if u.Accounts[i].Account == account {
-			return &u.Accounts[i]
-		}
-	}
-	return nil
-}
-
 // maxListed bounds how many names one sentence repeats.
 const maxListed = 10
 
@@ -154,7 +137,9 @@ func list(names []string) string {
 
 // Limited reports whether any limit is about jobs together.
 func (r *Rules) Limited() bool {
-	bounded := func(l *core.Limits) bool { return l.Group != core.Bounds{} || l.PerUser != core.Bounds{} }
+	bounded := func(l *core.Limits) bool {
+		return l.Group != core.Bounds{} || l.PerUser != core.Bounds{} || l.Max.Jobs != nil || l.Max.Submitted != nil
+	}
 	return len(r.licenses) > 0 ||
 		slices.ContainsFunc(r.spec.QOS, func(q core.QOS) bool { return bounded(&q.Limits) }) ||
 		slices.ContainsFunc(r.spec.Accounts, func(a core.Account) bool { return bounded(&a.Limits) }) ||

@@ -12,6 +12,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 // decoder fills a struct from parsed HCL. It goes on after a problem, leaving the key's
@@ -64,7 +66,13 @@ func (d *decoder) labelled(block *hclsyntax.Block, list reflect.Value, key strin
 	}
 	element := reflect.New(list.Type().Elem()).Elem()
 	element.Field(labelOf(element.Type())).SetString(block.Labels[0])
-	d.nested(block, element, key+"."+block.Labels[0])
+	label := block.Labels[0]
+	if partition := block.Body.Attributes["partition"]; partition != nil && element.Type() == reflect.TypeFor[core.Membership]() {
+		if value, _ := partition.Expr.Value(d.scope); is(value, cty.String) { // an account can repeat for each partition
+			label = (&core.Membership{Account: label, Partition: value.AsString()}).Label()
+		}
+	}
+	d.nested(block, element, key+"."+label)
 	list.Set(reflect.Append(list, element))
 }
 
@@ -115,6 +123,13 @@ func assign(target reflect.Value, value cty.Value) error {
 		return assignJSON(field, value)
 	case *[]string:
 		return assignList(field, value)
+	case **[]string:
+		*field = &[]string{}
+		err := assignList(*field, value)
+		if len(**field) == 0 {
+			*field = nil
+		}
+		return err
 	case *map[string]string:
 		return assignMap(field, value)
 	case *json.RawMessage:

@@ -20,6 +20,14 @@ import (
 // ParseSpec decodes and checks the text of a file with a cluster's specification: JSON if
 // the name or a leading brace says so, else HCL. The result is normalized. The error is Problems.
 func ParseSpec(filename string, src []byte) (*core.ClusterSpec, error) {
+	return ParseSections(filename, src, SpecSections(), &core.ClusterSpec{})
+}
+
+// SpecSections returns the names of the blocks and keys at the top of a specification.
+func SpecSections() []string { return namesIn(reflect.TypeFor[core.ClusterSpec]()) }
+
+// ParseSections is ParseSpec for some of the [SpecSections]. It takes the others from current, whatever the file has.
+func ParseSections(filename string, src []byte, sections []string, current *core.ClusterSpec) (*core.ClusterSpec, error) {
 	spec := &core.ClusterSpec{}
 	var problems Problems
 	at := source{file: filename, keys: map[string]hcl.Range{}}
@@ -39,6 +47,11 @@ func ParseSpec(filename string, src []byte) (*core.ClusterSpec, error) {
 		}
 		d := decoder{file: reflect.TypeOf(*spec), source: at, problems: &problems}
 		d.block(body, reflect.ValueOf(spec).Elem(), "")
+	}
+	for field, value := range reflect.ValueOf(spec).Elem().Fields() {
+		if !slices.Contains(sections, nameOf(field)) {
+			value.Set(reflect.ValueOf(current).Elem().FieldByIndex(field.Index))
+		}
 	}
 	spec.Normalize()
 	told := slices.Clone(problems)

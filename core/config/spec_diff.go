@@ -21,7 +21,12 @@ func (d *SpecDiff) Empty() bool { return d.Text == "" }
 // DiffSpecs compares two normalized specifications.
 func DiffSpecs(before, after *core.ClusterSpec) SpecDiff {
 	var d SpecDiff
-	was, is := specBlocks(before), specBlocks(after)
+	changed := before.EditTo(after).Keys
+	write := func(spec core.ClusterSpec) []specBlock { // equal users, who may be many, are not written
+		spec.Users = spec.Blocks(changed...).Users
+		return specBlocks(&spec)
+	}
+	was, is := write(*before), write(*after)
 	var parts []string
 	tell := func(old, next string) { parts = append(parts, diffLines(lines(old), lines(next))) }
 	oldTexts, newTexts := textsByKey(was), textsByKey(is)

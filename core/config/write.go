@@ -38,7 +38,7 @@ func specBlocks(spec *core.ClusterSpec) []specBlock {
 		for _, item := range items {
 			file := hclwrite.NewEmptyFile()
 			key := writeField(file.Body(), name, item)
-			blocks = append(blocks, specBlock{key, string(hclwrite.Format(file.Bytes()))})
+			blocks = append(blocks, specBlock{key, string(file.Bytes())})
 		}
 	}
 	return blocks
@@ -90,6 +90,8 @@ func toCty(value reflect.Value) cty.Value {
 		if text, err := v.MarshalText(); err == nil {
 			return cty.StringVal(string(text))
 		}
+	case *[]string:
+		return toCty(value.Elem())
 	case []string:
 		list := make([]cty.Value, len(v))
 		for i := range v {

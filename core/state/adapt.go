@@ -51,7 +51,8 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 // once the start is done or refused, unless the record is what started.
 func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	job := e.job(start.Job)
-	if job == nil || job.State != core.JobPending || start.Partition == "" && start.TimeLimit == 0 {
+	if job == nil || job.State != core.JobPending ||
+		start.Partition == "" && start.TimeLimit == 0 && e.rules.LimitInReservation(job.Spec, e.at) == job.Spec.TimeLimit {
 		return func() {}, nil
 	}
 	asked := job.Spec
@@ -77,6 +78,7 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	if next.Partition != asked.Partition && e.level >= cluster.SharesLevel {
 		e.rules.Complete(&next)
 	}
+	next.TimeLimit = e.rules.LimitInReservation(&next, e.at)
 	e.respecify(e.editJob(job.ID), &next)
 	return func() {
 		if record := e.job(start.Job); record.State == core.JobPending {

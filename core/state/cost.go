@@ -23,6 +23,8 @@ func (v *View) CheckCost(command core.Command) error {
 	switch c := command.(type) {
 	case core.Audited:
 		return v.CheckCost(c.Command)
+	case core.EditSpec:
+		return v.CheckCost(core.ReplaceSpec{Spec: v.rules.Spec().Edited(&c.SpecEdit)})
 	case core.ReplaceSpec:
 		if cost := specExpansion(&c.Spec); cost > maxExpansion {
 			return core.Errorf(core.Exhausted, "specification too large: its node lists expand to %d names, the limit is %d; "+

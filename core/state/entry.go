@@ -135,6 +135,7 @@ func (e *entry) flush() {
 		node := e.nodes.records[name]
 		e.startDueReboot(node)
 		old := e.tables.nodes.put(node)
+		e.recordOutage(old, node)
 		if e.wrote(record(old), node); automated {
 			e.noteNode(old, node)
 		}

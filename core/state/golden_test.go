@@ -67,5 +67,9 @@ func busyAtLevel5(t *testing.T) *replica {
 	r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: ids[0], Attempt: 1, State: core.JobFailed, Completing: true}}})
 	wantState(r, ids[0], core.JobCompleting)
 	r.addAutomationRecords()
+	r.edit(func(s *core.ClusterSpec) { s.Nodes = append(s.Nodes, core.NodeSpec{Nodes: "spare", Weight: 2}) })
+	r.addNode("spare", 1, 0)
+	r.accepted(core.DrainNode{Name: "spare", Drain: true, Reason: "fan", By: "root"})
+	r.accepted(core.DrainNode{Name: "spare", Drain: true, Down: true, Reason: "fire", By: "root"})
 	return r
 }

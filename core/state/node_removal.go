@@ -37,6 +37,7 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 		node := e.node(name)
 		e.tables.nodes.remove(name)
 		e.wrote(node, nil)
+		e.recordOutage(node, nil)
 		if _, found := slices.BinarySearch(connected, name); found {
 			must(e.txn.Insert(tableEvictions, &eviction{node: name, agent: node.Agent}))
 		}

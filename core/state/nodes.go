@@ -90,13 +90,16 @@ func (e *entry) drainNode(c core.DrainNode) error {
 		return core.Errorf(core.NotFound, "node %.80q does not exist", c.Name)
 	}
 	node := e.editNode(c.Name)
-	if node.Drain != c.Drain {
+	if node.Drain != c.Drain || c.Down && !node.SetDown {
 		node.ChangedAt = e.at
 	}
 	node.Drain, node.DrainReason, node.DrainedBy = c.Drain, "", ""
 	if c.Drain {
 		node.DrainReason = shorten(c.Reason, maxMessageBytes)
 		node.DrainedBy = shorten(c.By, core.MaxNameBytes)
+	}
+	if node.SetDown = c.Drain && (c.Down || node.SetDown); c.Drain && c.Down {
+		e.failJobsOn(c.Name, "is down: "+node.DrainReason)
 	}
 	return nil
 }

@@ -102,7 +102,7 @@ func (e *entry) enroll(submissions []core.Submission) error {
 
 // revise gives a changed spec what it leaves to the cluster, or returns why a record may
 // not have it.
-func (e *entry) revise(job *core.Job, next *core.JobSpec) error {
+func (e *entry) revise(job *core.Job, next *core.JobSpec, c *core.JobChanges) error {
 	if job.State != core.JobPending {
 		return nil
 	}
@@ -116,7 +116,7 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec) error {
 			}
 		}
 	}
-	if !moves && next.TimeLimit == job.Spec.TimeLimit && next.Size() == job.Spec.Size() {
+	if !moves && next.TimeLimit == job.Spec.TimeLimit && next.Size() == job.Spec.Size() && c.Size == (core.SizeChanges{}) {
 		return nil
 	}
 	if !moves {

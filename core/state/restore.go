@@ -61,6 +61,9 @@ func (b *restoration) read(r *snapshotReader) (*View, error) {
 	if b.rules == nil {
 		b.rules = newRules()
 	}
+	if err := b.applyEdits(); err != nil {
+		return nil, err
+	}
 	b.usage = countUsage(b.tables.jobs, b.rules)
 	if err := b.countRates(); err != nil {
 		return nil, err
@@ -77,6 +80,7 @@ const (
 	headerRecord
 	memberRecord
 	specRecord
+	editRecord
 	billRecord
 	nodeRecord
 	jobRecord
@@ -102,6 +106,7 @@ const (
 	batchRecord
 	callRecord
 	allowanceRecord
+	outageRecord
 	endRecord
 )
 
@@ -124,6 +129,7 @@ type restoration struct {
 	arrays map[core.JobID]arraySpec
 	terms  *core.Terms // the last that were read, for the next jobs to share
 
+	edits         []core.SpecEdit
 	stateBytesDue map[string]uint64 // by plugin: the size of the entries that are still to come
 }
 
@@ -150,6 +156,14 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 		return b.insert(memberRecord, tableMembers, member.ServerID, &member)
 	case *wire.SnapshotRecord_Spec:
 		return b.addSpec(k.Spec)
+	case *wire.SnapshotRecord_Outage:
+		outage, err := wire.ToOutage(k.Outage)
+		if err != nil {
+			return err
+		}
+		return b.insert(outageRecord, tableOutages, string(numberKey(outage.Number)), &outage)
+	case *wire.SnapshotRecord_Edit:
+		return b.addEdit(k.Edit)
 	case *wire.SnapshotRecord_Bill:
 		return b.addBill(k.Bill)
 	case *wire.SnapshotRecord_Node:

@@ -12,7 +12,8 @@ import (
 // The tables of memdb and their index. What there is much of has tables of its own.
 const (
 	tableMembers = "members"
-	tableSpec    = "spec" // at most one
+	tableSpec    = "spec"  // at most one
+	tableEdits   = "edits" // of the specification
 	tablePlugins = "plugins"
 	tableSlots   = "slots"
 	tableEvents  = "events" // the history of plugins
@@ -20,6 +21,7 @@ const (
 	tablePieces  = "pieces" // of modules and uploads
 	tableTokens  = "tokens"
 	tableAudit   = "audit"
+	tableOutages = "outages"
 
 	tablePromises = "promises" // to jobs that wait
 
@@ -52,6 +54,8 @@ func schema() *memdb.DBSchema {
 		tableAllowances: table(tableAllowances, unique(indexID, allowanceKey)),
 		tableSpec: table(tableSpec,
 			unique(indexID, func(*storedSpec) []byte { return []byte(specKey) })),
+		tableEdits: table(tableEdits,
+			unique(indexID, func(e *storedEdit) []byte { return editKey(e.BlockKey) })),
 		tablePlugins: table(tablePlugins,
 			unique(indexID, func(p *core.Plugin) []byte { return pluginKey(p.Ref()) })),
 		tableSlots: table(tableSlots,
@@ -69,6 +73,8 @@ func schema() *memdb.DBSchema {
 		tableRevocations: revocationTable(),
 		tableEvictions: table(tableEvictions,
 			unique(indexID, func(e *eviction) []byte { return []byte(e.node) })),
+		tableOutages: table(tableOutages,
+			unique(indexID, func(o *core.Outage) []byte { return numberKey(o.Number) })),
 		tableAudit: table(tableAudit,
 			unique(indexID, func(a *core.AuditEvent) []byte { return auditKey(a, a.Number) })),
 		tablePromises: table(tablePromises,

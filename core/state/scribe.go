@@ -20,6 +20,10 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 		m.Kind = &wire.SnapshotRecord_Member{Member: wire.FromMember(*r)}
 	case *storedSpec:
 		m.Kind = &wire.SnapshotRecord_Spec{Spec: fromStoredSpec(r)}
+	case *core.Outage:
+		m.Kind = &wire.SnapshotRecord_Outage{Outage: wire.FromOutage(r)}
+	case *storedEdit:
+		m.Kind = &wire.SnapshotRecord_Edit{Edit: fromStoredEdit(r)}
 	case *bill:
 		m.Kind = &wire.SnapshotRecord_Bill{Bill: fromBill(r)}
 	case *core.Node:

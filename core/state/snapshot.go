@@ -23,7 +23,8 @@ import (
 // against nodes, what attempts used, attempts whose jobs were queued again, bills, tokens and
 // the audit trail. Version 7 added what jobs used on their other nodes, and promises.
 // Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes,
-// and stores payloads as deltas. Version 9 added jobs that end with their client, and automations.
+// and stores payloads as deltas. Version 9 added jobs that end with their client, automations, outages
+// of nodes, and edits of the specification.
 const snapshotVersion = 9
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
@@ -94,7 +95,7 @@ func (s *Snapshot) writeRecords(w *snapshotWriter) {
 // everything yields all records of the state in the order of a snapshot.
 func (v *View) everything() iter.Seq[any] {
 	return func(yield func(any) bool) {
-		_ = v.stored(yield, tableMembers, tableSpec) &&
+		_ = v.stored(yield, tableMembers, tableSpec, tableEdits) &&
 			passed(yield, records(v.tables.bills)) &&
 			passed(yield, records(v.tables.nodes.names)) &&
 			passed(yield, records(v.tables.jobs.ids)) &&
@@ -105,7 +106,7 @@ func (v *View) everything() iter.Seq[any] {
 			v.stored(yield, tableFeeds, tableStates, tableEntries) &&
 			passed(yield, records(v.tables.steps)) &&
 			v.stored(yield, tableCertificates, tableRevocations, tableEvictions) &&
-			v.stored(yield, tableCursors, tableBatches, tableCalls, tableAllowances)
+			v.stored(yield, tableCursors, tableBatches, tableCalls, tableAllowances, tableOutages)
 	}
 }
 

@@ -46,6 +46,9 @@ func specOf(txn *memdb.Txn, rules *cluster.Rules) (spec core.ClusterSpec, index 
 	if stored := first[storedSpec](txn, tableSpec, indexID, []byte(specKey)); stored != nil {
 		index = stored.index
 	}
+	if totals := first[storedEdit](txn, tableEdits, indexID, editKey(totalsKey)); totals != nil {
+		index = totals.index
+	}
 	slots := collect[core.PluginSlot](txn, tableSlots, indexID, nil)
 	slices.SortStableFunc(slots, func(a, b *core.PluginSlot) int {
 		return cmp.Or(cmp.Compare(kindOrder(a.Kind), kindOrder(b.Kind)), inOrder(a, b))
@@ -110,16 +113,26 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	if err := e.needed(rules); err != nil {
 		return core.SpecReplaced{}, err
 	}
-	must(e.txn.Insert(tableSpec, &storedSpec{spec: bare, index: e.index, by: shorten(c.By, core.MaxNameBytes), at: e.at, billing: billing}))
+	e.storeSpec(&bare, c.By, billing)
+	e.dropEdits(&bare)
+	e.useRules(rules, billing)
+	e.usePlugins(activations, c.By)
+	e.declareCloudNodes()
+	e.enforceScopes(e.allNodes())
+	return core.SpecReplaced{Index: e.index}, nil
+}
+
+func (e *entry) storeSpec(spec *core.ClusterSpec, by string, billing bool) {
+	must(e.txn.Insert(tableSpec, &storedSpec{spec: *spec, index: e.index, by: shorten(by, core.MaxNameBytes), at: e.at, billing: billing}))
+}
+
+// useRules brings the jobs, their usage and their bills under other rules.
+func (e *entry) useRules(rules *cluster.Rules, billing bool) {
 	e.closeBills()
 	e.rules, e.billing = rules, billing
 	e.assignWaiting()
 	e.account = account{countUsage(e.tables.jobs, rules)}
 	e.openBills()
-	e.usePlugins(activations, c.By)
-	e.declareCloudNodes()
-	e.enforceScopes(e.allNodes())
-	return core.SpecReplaced{Index: e.index}, nil
 }
 
 // equalSpecs compares by the text that equal ones have.

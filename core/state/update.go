@@ -1,6 +1,10 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
 
 // updateJobs gives jobs what they ask for anew. Records that shared a spec share the
 // changed one.
@@ -20,8 +24,12 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 			spec := changed[key]
 			if spec == nil {
 				spec = updated(&c, job.Spec)
-				_ = e.revise(job, spec) // which was not refused
+				_ = e.revise(job, spec, &c.Changes) // which was not refused
 				changed[key] = spec
+			}
+			if job.State.Terminal() {
+				e.editJob(job.ID).Spec = spec
+				return true
 			}
 			awaits := e.awaits(spec)
 			job = e.editJob(job.ID)
@@ -57,9 +65,15 @@ func validateChanges(c *core.JobChanges) error {
 	return nil
 }
 
+// onlyAnnotates reports whether an update sets nothing but the admin comment, which is possible in every state.
+func onlyAnnotates(c *core.UpdateJobs) bool {
+	return c.Size == nil && c.Changes.AdminComment != nil && c.Changes == core.JobChanges{AdminComment: c.Changes.AdminComment}
+}
+
 // updatable returns why a record's state, or the caller's role, forbids an update.
 func updatable(job *core.Job, c *core.UpdateJobs) error {
 	switch {
+	case onlyAnnotates(c):
 	case job.State.Terminal():
 		return core.Errorf(core.Conflict, "job %s is %s and can no longer be updated", job.DisplayID(), job.State)
 	case job.State != core.JobPending:
@@ -88,7 +102,7 @@ func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 			return core.Errorf(core.Conflict, "circular dependency: job %s would depend on itself", job.DisplayID())
 		}
 	}
-	return e.revise(job, next)
+	return e.revise(job, next, &c.Changes)
 }
 
 // leadsTo reports whether one of the dependencies is on a job, or on one that waits for it.
@@ -128,7 +142,22 @@ func applied(c *core.JobChanges, spec *core.JobSpec) *core.JobSpec {
 	set(&next.Nice, c.Nice)
 	set(&next.Account, c.Account)
 	set(&next.QOS, c.QOS)
-	terms := *spec.On()
+	set(&next.Output, c.Output)
+	set(&next.Error, c.Error)
+	if c.Size != (core.SizeChanges{}) {
+		resize(&next, &c.Size)
+	}
+	if origin := next.From(); c.Requeue != nil {
+		origin.Omitted &^= core.OmittedRequeue
+		next.Requeue, next.NoRequeue, next.Origin = *c.Requeue, !*c.Requeue, &origin
+	}
+	terms := *next.On()
+	set(&terms.MailTo, c.MailTo)
+	set(&terms.AdminComment, c.AdminComment)
+	if c.MinTimeSeconds != nil {
+		terms.MinTime = time.Duration(*c.MinTimeSeconds) * time.Second
+	}
+	terms.EvenShares = terms.EvenShares || c.EvenShares
 	set(&terms.Constraint, c.Constraint)
 	set(&terms.NodeList, c.NodeList)
 	set(&terms.Exclude, c.Exclude)
@@ -141,7 +170,7 @@ func applied(c *core.JobChanges, spec *core.JobSpec) *core.JobSpec {
 	if c.Dependencies != nil {
 		terms.Dependencies, terms.AnyOf = c.Dependencies.List, c.Dependencies.AnyOf
 	}
-	if spec.Terms != nil || !terms.Empty() {
+	if next.Terms != nil || !terms.Empty() {
 		next.Terms = &terms
 	}
 	if c.MaxAtOnce != nil && next.Array != nil {

@@ -50,16 +50,20 @@ func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef, passes func(*core
 		if passes(job) {
 			refused := updatable(job, c)
 			err, possible = cmp.Or(err, refused), possible || refused == nil
-			if refused == nil && job.State != core.JobPending {
+			if refused == nil && job.State.Allocated() {
 				preview.Started = append(preview.Started, job)
 			}
 		}
 		preview.Pending = preview.Pending || job.State == core.JobPending
-		if !job.State.Terminal() && !seen[job.Spec] {
+		if (!job.State.Terminal() || onlyAnnotates(c)) && !seen[job.Spec] {
 			seen[job.Spec] = true
 			changed := *job
 			changed.Spec = updated(c, job.Spec)
-			if v.rules.Assign(changed.Spec); changed.Spec.Partition != job.Spec.Partition {
+			v.rules.Assign(changed.Spec)
+			if changed.Spec.Partition != job.Spec.Partition || c.Changes.Size != (core.SizeChanges{}) {
+				if err := changed.Spec.Validate(); err != nil {
+					return UpdatePreview{Ref: ref, Err: err}
+				}
 				v.rules.Complete(changed.Spec)
 			}
 			preview.Jobs = append(preview.Jobs, changed)

@@ -9,7 +9,7 @@ import (
 // updatableWhileRunning returns why an update cannot be applied to a job that has started.
 func updatableWhileRunning(job *core.Job, c *core.UpdateJobs) error {
 	others := c.Changes
-	others.Name, others.Comment = nil, nil
+	others.Name, others.Comment, others.AdminComment, others.Requeue, others.MailTo = nil, nil, nil, nil, nil
 	changesLimit := c.Running && others.TimeLimit != nil && job.State != core.JobCompleting
 	if changesLimit {
 		others.TimeLimit, others.End = nil, nil

@@ -1938,6 +1938,7 @@ type ReportRequest struct {
 	Partitions    []string               `protobuf:"bytes,5,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Stale         bool                   `protobuf:"varint,6,opt,name=stale,proto3" json:"stale,omitempty"`
 	Archive       bool                   `protobuf:"varint,7,opt,name=archive,proto3" json:"archive,omitempty"` // from the PostgreSQL database
+	Usages        bool                   `protobuf:"varint,8,opt,name=usages,proto3" json:"usages,omitempty"`   // also answer with usages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2021,6 +2022,13 @@ func (x *ReportRequest) GetArchive() bool {
 	return false
 }
 
+func (x *ReportRequest) GetUsages() bool {
+	if x != nil {
+		return x.Usages
+	}
+	return false
+}
+
 type ReportResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Since         *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=since,proto3" json:"since,omitempty"`
@@ -2034,6 +2042,7 @@ type ReportResponse struct {
 	Step          *durationpb.Duration   `protobuf:"bytes,9,opt,name=step,proto3" json:"step,omitempty"`
 	Busy          []float64              `protobuf:"fixed64,10,rep,packed,name=busy,proto3" json:"busy,omitempty"`       // mean number of allocated CPUs in each interval
 	Waiting       []float64              `protobuf:"fixed64,11,rep,packed,name=waiting,proto3" json:"waiting,omitempty"` // mean number of pending jobs in each interval
+	Usages        []*AssociationUsage    `protobuf:"bytes,12,rep,name=usages,proto3" json:"usages,omitempty"`            // in no order
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2145,6 +2154,90 @@ func (x *ReportResponse) GetWaiting() []float64 {
 	return nil
 }
 
+func (x *ReportResponse) GetUsages() []*AssociationUsage {
+	if x != nil {
+		return x.Usages
+	}
+	return nil
+}
+
+// What the jobs of one account, user and size held in the period, while they were not suspended.
+type AssociationUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	Cpus          uint64                 `protobuf:"varint,3,opt,name=cpus,proto3" json:"cpus,omitempty"`                                                                                  // of each job
+	Jobs          uint64                 `protobuf:"varint,4,opt,name=jobs,proto3" json:"jobs,omitempty"`                                                                                  // attempts that ran in the period
+	Seconds       map[string]float64     `protobuf:"bytes,5,rep,name=seconds,proto3" json:"seconds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"` // by resource: cpu, mem (MiB), node, billing, gres/NAME, gres/NAME:TYPE, license/NAME
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AssociationUsage) Reset() {
+	*x = AssociationUsage{}
+	mi := &file_core_wire_api_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AssociationUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AssociationUsage) ProtoMessage() {}
+
+func (x *AssociationUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AssociationUsage.ProtoReflect.Descriptor instead.
+func (*AssociationUsage) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *AssociationUsage) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *AssociationUsage) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *AssociationUsage) GetCpus() uint64 {
+	if x != nil {
+		return x.Cpus
+	}
+	return 0
+}
+
+func (x *AssociationUsage) GetJobs() uint64 {
+	if x != nil {
+		return x.Jobs
+	}
+	return 0
+}
+
+func (x *AssociationUsage) GetSeconds() map[string]float64 {
+	if x != nil {
+		return x.Seconds
+	}
+	return nil
+}
+
 // Usage totals. Only the time within the period counts.
 type ReportSum struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -2162,7 +2255,7 @@ type ReportSum struct {
 
 func (x *ReportSum) Reset() {
 	*x = ReportSum{}
-	mi := &file_core_wire_api_proto_msgTypes[35]
+	mi := &file_core_wire_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2267,7 @@ func (x *ReportSum) String() string {
 func (*ReportSum) ProtoMessage() {}
 
 func (x *ReportSum) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[35]
+	mi := &file_core_wire_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2280,7 @@ func (x *ReportSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSum.ProtoReflect.Descriptor instead.
 func (*ReportSum) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReportSum) GetName() string {
@@ -2255,7 +2348,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2360,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2373,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ExplainRequest) GetRef() *JobRef {
@@ -2309,7 +2402,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2414,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2427,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ExplainResponse) GetJob() *Job {
@@ -2418,7 +2511,7 @@ type RuleCount struct {
 
 func (x *RuleCount) Reset() {
 	*x = RuleCount{}
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2430,7 +2523,7 @@ func (x *RuleCount) String() string {
 func (*RuleCount) ProtoMessage() {}
 
 func (x *RuleCount) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2443,7 +2536,7 @@ func (x *RuleCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleCount.ProtoReflect.Descriptor instead.
 func (*RuleCount) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RuleCount) GetRule() string {
@@ -2475,7 +2568,7 @@ type ExpectedRequest struct {
 
 func (x *ExpectedRequest) Reset() {
 	*x = ExpectedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2580,7 @@ func (x *ExpectedRequest) String() string {
 func (*ExpectedRequest) ProtoMessage() {}
 
 func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2593,7 @@ func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedRequest.ProtoReflect.Descriptor instead.
 func (*ExpectedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
 }
 
 type ExpectedResponse struct {
@@ -2512,7 +2605,7 @@ type ExpectedResponse struct {
 
 func (x *ExpectedResponse) Reset() {
 	*x = ExpectedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2617,7 @@ func (x *ExpectedResponse) String() string {
 func (*ExpectedResponse) ProtoMessage() {}
 
 func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2630,7 @@ func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedResponse.ProtoReflect.Descriptor instead.
 func (*ExpectedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ExpectedResponse) GetStarts() []*ExpectedStart {
@@ -2558,7 +2651,7 @@ type ExpectedStart struct {
 
 func (x *ExpectedStart) Reset() {
 	*x = ExpectedStart{}
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2570,7 +2663,7 @@ func (x *ExpectedStart) String() string {
 func (*ExpectedStart) ProtoMessage() {}
 
 func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2583,7 +2676,7 @@ func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedStart.ProtoReflect.Descriptor instead.
 func (*ExpectedStart) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ExpectedStart) GetJob() uint64 {
@@ -2619,7 +2712,7 @@ type PrioritiesRequest struct {
 
 func (x *PrioritiesRequest) Reset() {
 	*x = PrioritiesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2724,7 @@ func (x *PrioritiesRequest) String() string {
 func (*PrioritiesRequest) ProtoMessage() {}
 
 func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2737,7 @@ func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesRequest.ProtoReflect.Descriptor instead.
 func (*PrioritiesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PrioritiesRequest) GetIds() []uint64 {
@@ -2685,7 +2778,7 @@ type PrioritiesResponse struct {
 
 func (x *PrioritiesResponse) Reset() {
 	*x = PrioritiesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2697,7 +2790,7 @@ func (x *PrioritiesResponse) String() string {
 func (*PrioritiesResponse) ProtoMessage() {}
 
 func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2710,7 +2803,7 @@ func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesResponse.ProtoReflect.Descriptor instead.
 func (*PrioritiesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PrioritiesResponse) GetJobs() []*JobPriority {
@@ -2737,7 +2830,7 @@ type JobPriority struct {
 
 func (x *JobPriority) Reset() {
 	*x = JobPriority{}
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2749,7 +2842,7 @@ func (x *JobPriority) String() string {
 func (*JobPriority) ProtoMessage() {}
 
 func (x *JobPriority) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2762,7 +2855,7 @@ func (x *JobPriority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobPriority.ProtoReflect.Descriptor instead.
 func (*JobPriority) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *JobPriority) GetJob() *Job {
@@ -2795,7 +2888,7 @@ type Factors struct {
 
 func (x *Factors) Reset() {
 	*x = Factors{}
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2807,7 +2900,7 @@ func (x *Factors) String() string {
 func (*Factors) ProtoMessage() {}
 
 func (x *Factors) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2820,7 +2913,7 @@ func (x *Factors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Factors.ProtoReflect.Descriptor instead.
 func (*Factors) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Factors) GetBase() uint32 {
@@ -2879,13 +2972,14 @@ type ListNodesRequest struct {
 	Names               []string               `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`                                                          // only those of these nodes that exist, and no certificates; none: all
 	WithoutCertificates bool                   `protobuf:"varint,20,opt,name=without_certificates,json=withoutCertificates,proto3" json:"without_certificates,omitempty"` // leaves the certificates out of the response
 	MostCpus            bool                   `protobuf:"varint,21,opt,name=most_cpus,json=mostCpus,proto3" json:"most_cpus,omitempty"`                                  // answer with most_cpus instead of nodes
+	Outages             bool                   `protobuf:"varint,22,opt,name=outages,proto3" json:"outages,omitempty"`                                                    // answer with outages instead of nodes
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2897,7 +2991,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +3004,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListNodesRequest) GetStale() bool {
@@ -2948,19 +3042,27 @@ func (x *ListNodesRequest) GetMostCpus() bool {
 	return false
 }
 
+func (x *ListNodesRequest) GetOutages() bool {
+	if x != nil {
+		return x.Outages
+	}
+	return false
+}
+
 type ListNodesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`                                                                                                   // by name
 	Loads         map[string]*NodeLoad   `protobuf:"bytes,2,rep,name=loads,proto3" json:"loads,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`                         // by name, for the nodes that have sent this leader a heartbeat
 	Certificates  []*CertificateStatus   `protobuf:"bytes,20,rep,name=certificates,proto3" json:"certificates,omitempty"`                                                                                    // of all agents, including those of login nodes, by name
 	MostCpus      map[string]uint32      `protobuf:"bytes,21,rep,name=most_cpus,json=mostCpus,proto3" json:"most_cpus,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // the CPUs of each partition's largest node
+	Outages       []*Outage              `protobuf:"bytes,22,rep,name=outages,proto3" json:"outages,omitempty"`                                                                                              // finished ones in the order of their ends, then those that last
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2972,7 +3074,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2985,7 +3087,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -3016,6 +3118,13 @@ func (x *ListNodesResponse) GetMostCpus() map[string]uint32 {
 	return nil
 }
 
+func (x *ListNodesResponse) GetOutages() []*Outage {
+	if x != nil {
+		return x.Outages
+	}
+	return nil
+}
+
 // NodeLoad is the utilization in a node's last heartbeat.
 type NodeLoad struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3027,7 +3136,7 @@ type NodeLoad struct {
 
 func (x *NodeLoad) Reset() {
 	*x = NodeLoad{}
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +3148,7 @@ func (x *NodeLoad) String() string {
 func (*NodeLoad) ProtoMessage() {}
 
 func (x *NodeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3161,7 @@ func (x *NodeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
 func (*NodeLoad) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *NodeLoad) GetLoadAverage() float64 {
@@ -3079,7 +3188,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3091,7 +3200,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3104,7 +3213,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -3137,7 +3246,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3149,7 +3258,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3162,7 +3271,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -3225,13 +3334,14 @@ type DrainRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Down          bool                   `protobuf:"varint,3,opt,name=down,proto3" json:"down,omitempty"` // their jobs fail as after a node failure; from feature level 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3243,7 +3353,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3256,7 +3366,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DrainRequest) GetNames() []string {
@@ -3273,6 +3383,13 @@ func (x *DrainRequest) GetReason() string {
 	return ""
 }
 
+func (x *DrainRequest) GetDown() bool {
+	if x != nil {
+		return x.Down
+	}
+	return false
+}
+
 type DrainResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -3281,7 +3398,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3293,7 +3410,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3306,7 +3423,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
 }
 
 type RebootNodesRequest struct {
@@ -3322,7 +3439,7 @@ type RebootNodesRequest struct {
 
 func (x *RebootNodesRequest) Reset() {
 	*x = RebootNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3451,7 @@ func (x *RebootNodesRequest) String() string {
 func (*RebootNodesRequest) ProtoMessage() {}
 
 func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3464,7 @@ func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesRequest.ProtoReflect.Descriptor instead.
 func (*RebootNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RebootNodesRequest) GetNames() []string {
@@ -3393,7 +3510,7 @@ type RebootNodesResponse struct {
 
 func (x *RebootNodesResponse) Reset() {
 	*x = RebootNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3405,7 +3522,7 @@ func (x *RebootNodesResponse) String() string {
 func (*RebootNodesResponse) ProtoMessage() {}
 
 func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3418,7 +3535,7 @@ func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesResponse.ProtoReflect.Descriptor instead.
 func (*RebootNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
 type ResumeRequest struct {
@@ -3430,7 +3547,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3442,7 +3559,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3455,7 +3572,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -3474,7 +3591,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3486,7 +3603,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3499,7 +3616,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -3519,7 +3636,7 @@ type RemoveNodesRequest struct {
 
 func (x *RemoveNodesRequest) Reset() {
 	*x = RemoveNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3531,7 +3648,7 @@ func (x *RemoveNodesRequest) String() string {
 func (*RemoveNodesRequest) ProtoMessage() {}
 
 func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3544,7 +3661,7 @@ func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RemoveNodesRequest) GetNames() []string {
@@ -3570,7 +3687,7 @@ type RemoveNodesResponse struct {
 
 func (x *RemoveNodesResponse) Reset() {
 	*x = RemoveNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3582,7 +3699,7 @@ func (x *RemoveNodesResponse) String() string {
 func (*RemoveNodesResponse) ProtoMessage() {}
 
 func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3595,7 +3712,7 @@ func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RemoveNodesResponse) GetNotes() []string {
@@ -3614,7 +3731,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3626,7 +3743,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3639,7 +3756,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -3682,7 +3799,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3694,7 +3811,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3707,7 +3824,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -3906,7 +4023,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3918,7 +4035,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3931,7 +4048,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -4029,7 +4146,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4041,7 +4158,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4054,7 +4171,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -4088,7 +4205,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4100,7 +4217,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4113,7 +4230,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -4139,7 +4256,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4151,7 +4268,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4164,7 +4281,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -4189,7 +4306,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4201,7 +4318,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4214,7 +4331,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -4285,7 +4402,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4297,7 +4414,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4310,7 +4427,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -4525,7 +4642,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"F\n" +
 	"\rEndedResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\fR\x04last\"\xf5\x01\n" +
+	"\x04last\x18\x02 \x01(\fR\x04last\"\x8d\x02\n" +
 	"\rReportRequest\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x14\n" +
@@ -4535,7 +4652,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"partitions\x18\x05 \x03(\tR\n" +
 	"partitions\x12\x14\n" +
 	"\x05stale\x18\x06 \x01(\bR\x05stale\x12\x18\n" +
-	"\aarchive\x18\a \x01(\bR\aarchive\"\xc2\x03\n" +
+	"\aarchive\x18\a \x01(\bR\aarchive\x12\x16\n" +
+	"\x06usages\x18\b \x01(\bR\x06usages\"\xf6\x03\n" +
 	"\x0eReportResponse\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x12\n" +
@@ -4550,7 +4668,17 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x04step\x18\t \x01(\v2\x19.google.protobuf.DurationR\x04step\x12\x12\n" +
 	"\x04busy\x18\n" +
 	" \x03(\x01R\x04busy\x12\x18\n" +
-	"\awaiting\x18\v \x03(\x01R\awaiting\"\x8c\x02\n" +
+	"\awaiting\x18\v \x03(\x01R\awaiting\x122\n" +
+	"\x06usages\x18\f \x03(\v2\x1a.rowel.v1.AssociationUsageR\x06usages\"\xe7\x01\n" +
+	"\x10AssociationUsage\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
+	"\x04cpus\x18\x03 \x01(\x04R\x04cpus\x12\x12\n" +
+	"\x04jobs\x18\x04 \x01(\x04R\x04jobs\x12A\n" +
+	"\aseconds\x18\x05 \x03(\v2'.rowel.v1.AssociationUsage.SecondsEntryR\aseconds\x1a:\n" +
+	"\fSecondsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\x8c\x02\n" +
 	"\tReportSum\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04jobs\x18\x02 \x01(\x04R\x04jobs\x12\x16\n" +
@@ -4608,18 +4736,20 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bjob_size\x18\x04 \x01(\rR\ajobSize\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\rR\tpartition\x12\x10\n" +
 	"\x03qos\x18\x06 \x01(\rR\x03qos\x12\x12\n" +
-	"\x04nice\x18\a \x01(\rR\x04nice\"\xa4\x01\n" +
+	"\x04nice\x18\a \x01(\rR\x04nice\"\xbe\x01\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x14\n" +
 	"\x05loads\x18\x02 \x01(\bR\x05loads\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x121\n" +
 	"\x14without_certificates\x18\x14 \x01(\bR\x13withoutCertificates\x12\x1b\n" +
-	"\tmost_cpus\x18\x15 \x01(\bR\bmostCpus\"\x8b\x03\n" +
+	"\tmost_cpus\x18\x15 \x01(\bR\bmostCpus\x12\x18\n" +
+	"\aoutages\x18\x16 \x01(\bR\aoutages\"\xb7\x03\n" +
 	"\x11ListNodesResponse\x12$\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x0e.rowel.v1.NodeR\x05nodes\x12<\n" +
 	"\x05loads\x18\x02 \x03(\v2&.rowel.v1.ListNodesResponse.LoadsEntryR\x05loads\x12?\n" +
 	"\fcertificates\x18\x14 \x03(\v2\x1b.rowel.v1.CertificateStatusR\fcertificates\x12F\n" +
-	"\tmost_cpus\x18\x15 \x03(\v2).rowel.v1.ListNodesResponse.MostCpusEntryR\bmostCpus\x1aL\n" +
+	"\tmost_cpus\x18\x15 \x03(\v2).rowel.v1.ListNodesResponse.MostCpusEntryR\bmostCpus\x12*\n" +
+	"\aoutages\x18\x16 \x03(\v2\x10.rowel.v1.OutageR\aoutages\x1aL\n" +
 	"\n" +
 	"LoadsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12(\n" +
@@ -4643,10 +4773,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05lacks\x18\x06 \x03(\tR\x05lacks\x12-\n" +
 	"\x06checks\x18\n" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12=\n" +
-	"\vcertificate\x18\x14 \x01(\v2\x1b.rowel.v1.CertificateStatusR\vcertificate\"<\n" +
+	"\vcertificate\x18\x14 \x01(\v2\x1b.rowel.v1.CertificateStatusR\vcertificate\"P\n" +
 	"\fDrainRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"\x0f\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04down\x18\x03 \x01(\bR\x04down\"\x0f\n" +
 	"\rDrainResponse\"\x82\x01\n" +
 	"\x12RebootNodesRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +
@@ -4808,7 +4939,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
@@ -4845,211 +4976,217 @@ var (
 		(*EndedResponse)(nil),         // 32: rowel.v1.EndedResponse
 		(*ReportRequest)(nil),         // 33: rowel.v1.ReportRequest
 		(*ReportResponse)(nil),        // 34: rowel.v1.ReportResponse
-		(*ReportSum)(nil),             // 35: rowel.v1.ReportSum
-		(*ExplainRequest)(nil),        // 36: rowel.v1.ExplainRequest
-		(*ExplainResponse)(nil),       // 37: rowel.v1.ExplainResponse
-		(*RuleCount)(nil),             // 38: rowel.v1.RuleCount
-		(*ExpectedRequest)(nil),       // 39: rowel.v1.ExpectedRequest
-		(*ExpectedResponse)(nil),      // 40: rowel.v1.ExpectedResponse
-		(*ExpectedStart)(nil),         // 41: rowel.v1.ExpectedStart
-		(*PrioritiesRequest)(nil),     // 42: rowel.v1.PrioritiesRequest
-		(*PrioritiesResponse)(nil),    // 43: rowel.v1.PrioritiesResponse
-		(*JobPriority)(nil),           // 44: rowel.v1.JobPriority
-		(*Factors)(nil),               // 45: rowel.v1.Factors
-		(*ListNodesRequest)(nil),      // 46: rowel.v1.ListNodesRequest
-		(*ListNodesResponse)(nil),     // 47: rowel.v1.ListNodesResponse
-		(*NodeLoad)(nil),              // 48: rowel.v1.NodeLoad
-		(*GetNodeRequest)(nil),        // 49: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),       // 50: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),          // 51: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),         // 52: rowel.v1.DrainResponse
-		(*RebootNodesRequest)(nil),    // 53: rowel.v1.RebootNodesRequest
-		(*RebootNodesResponse)(nil),   // 54: rowel.v1.RebootNodesResponse
-		(*ResumeRequest)(nil),         // 55: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),        // 56: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),    // 57: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),   // 58: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),         // 59: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 60: rowel.v1.StatusResponse
-		(*ControllerStatistics)(nil),  // 61: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),        // 62: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),         // 63: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),        // 64: rowel.v1.EventsResponse
-		(*Event)(nil),                 // 65: rowel.v1.Event
-		(*PolicyStatus)(nil),          // 66: rowel.v1.PolicyStatus
-		nil,                           // 67: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                           // 68: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                           // 69: rowel.v1.StatusResponse.JobsEntry
-		nil,                           // 70: rowel.v1.StatusResponse.NodesEntry
-		nil,                           // 71: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),            // 72: rowel.v1.Submission
-		JobState(0),                   // 73: rowel.v1.JobState
-		(*Job)(nil),                   // 74: rowel.v1.Job
-		(*JobRef)(nil),                // 75: rowel.v1.JobRef
-		(*Payload)(nil),               // 76: rowel.v1.Payload
-		(*JobFilter)(nil),             // 77: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 78: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 79: rowel.v1.JobChanges
-		SignalScope(0),                // 80: rowel.v1.SignalScope
-		OutputStream(0),               // 81: rowel.v1.OutputStream
-		(*StepMessage)(nil),           // 82: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil), // 83: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 84: google.protobuf.Duration
-		(*Resources)(nil),             // 85: rowel.v1.Resources
-		(*Node)(nil),                  // 86: rowel.v1.Node
-		(*CertificateStatus)(nil),     // 87: rowel.v1.CertificateStatus
-		(*CheckReport)(nil),           // 88: rowel.v1.CheckReport
-		(*MemberStatus)(nil),          // 89: rowel.v1.MemberStatus
-		(*CertificateSummary)(nil),    // 90: rowel.v1.CertificateSummary
+		(*AssociationUsage)(nil),      // 35: rowel.v1.AssociationUsage
+		(*ReportSum)(nil),             // 36: rowel.v1.ReportSum
+		(*ExplainRequest)(nil),        // 37: rowel.v1.ExplainRequest
+		(*ExplainResponse)(nil),       // 38: rowel.v1.ExplainResponse
+		(*RuleCount)(nil),             // 39: rowel.v1.RuleCount
+		(*ExpectedRequest)(nil),       // 40: rowel.v1.ExpectedRequest
+		(*ExpectedResponse)(nil),      // 41: rowel.v1.ExpectedResponse
+		(*ExpectedStart)(nil),         // 42: rowel.v1.ExpectedStart
+		(*PrioritiesRequest)(nil),     // 43: rowel.v1.PrioritiesRequest
+		(*PrioritiesResponse)(nil),    // 44: rowel.v1.PrioritiesResponse
+		(*JobPriority)(nil),           // 45: rowel.v1.JobPriority
+		(*Factors)(nil),               // 46: rowel.v1.Factors
+		(*ListNodesRequest)(nil),      // 47: rowel.v1.ListNodesRequest
+		(*ListNodesResponse)(nil),     // 48: rowel.v1.ListNodesResponse
+		(*NodeLoad)(nil),              // 49: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),        // 50: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),       // 51: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),          // 52: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),         // 53: rowel.v1.DrainResponse
+		(*RebootNodesRequest)(nil),    // 54: rowel.v1.RebootNodesRequest
+		(*RebootNodesResponse)(nil),   // 55: rowel.v1.RebootNodesResponse
+		(*ResumeRequest)(nil),         // 56: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),        // 57: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),    // 58: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),   // 59: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),         // 60: rowel.v1.StatusRequest
+		(*StatusResponse)(nil),        // 61: rowel.v1.StatusResponse
+		(*ControllerStatistics)(nil),  // 62: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),        // 63: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),         // 64: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),        // 65: rowel.v1.EventsResponse
+		(*Event)(nil),                 // 66: rowel.v1.Event
+		(*PolicyStatus)(nil),          // 67: rowel.v1.PolicyStatus
+		nil,                           // 68: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                           // 69: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                           // 70: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                           // 71: rowel.v1.StatusResponse.JobsEntry
+		nil,                           // 72: rowel.v1.StatusResponse.NodesEntry
+		nil,                           // 73: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),            // 74: rowel.v1.Submission
+		JobState(0),                   // 75: rowel.v1.JobState
+		(*Job)(nil),                   // 76: rowel.v1.Job
+		(*JobRef)(nil),                // 77: rowel.v1.JobRef
+		(*Payload)(nil),               // 78: rowel.v1.Payload
+		(*JobFilter)(nil),             // 79: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 80: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 81: rowel.v1.JobChanges
+		SignalScope(0),                // 82: rowel.v1.SignalScope
+		OutputStream(0),               // 83: rowel.v1.OutputStream
+		(*StepMessage)(nil),           // 84: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil), // 85: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 86: google.protobuf.Duration
+		(*Resources)(nil),             // 87: rowel.v1.Resources
+		(*Node)(nil),                  // 88: rowel.v1.Node
+		(*CertificateStatus)(nil),     // 89: rowel.v1.CertificateStatus
+		(*Outage)(nil),                // 90: rowel.v1.Outage
+		(*CheckReport)(nil),           // 91: rowel.v1.CheckReport
+		(*MemberStatus)(nil),          // 92: rowel.v1.MemberStatus
+		(*CertificateSummary)(nil),    // 93: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	72,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	74,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
-	37,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
+	38,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	73,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	74,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	75,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	76,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 8: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	75,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	74,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	76,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	75,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	77,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	77,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	76,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	78,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	77,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	79,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 14: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	78,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	78,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	78,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	78,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	79,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	78,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	78,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	78,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	80,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	81,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	80,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 24: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	75,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	74,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	75,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	81,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	81,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	82,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	73,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	83,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	83,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	74,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	74,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	83,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	83,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	83,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	83,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
-	35,  // 40: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
-	35,  // 41: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
-	35,  // 42: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
-	35,  // 43: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	74,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	84,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	75,  // 46: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	74,  // 47: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	85,  // 48: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	38,  // 49: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	41,  // 50: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	41,  // 51: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	83,  // 52: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	44,  // 53: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	45,  // 54: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	74,  // 55: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	45,  // 56: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	86,  // 57: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	67,  // 58: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	87,  // 59: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	68,  // 60: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	86,  // 61: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	74,  // 62: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	83,  // 63: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	84,  // 64: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	88,  // 65: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	87,  // 66: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	89,  // 67: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	69,  // 68: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	70,  // 69: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	66,  // 70: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	83,  // 71: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	61,  // 72: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	90,  // 73: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	71,  // 74: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	62,  // 75: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	83,  // 76: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	65,  // 77: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	83,  // 78: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	48,  // 79: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 80: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 81: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 82: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 83: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 84: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 85: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 86: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 87: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 88: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 89: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 90: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 91: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 92: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 93: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 94: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 95: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 96: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	31,  // 97: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	33,  // 98: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	36,  // 99: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	39,  // 100: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	42,  // 101: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	46,  // 102: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	49,  // 103: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	51,  // 104: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	55,  // 105: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	57,  // 106: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	53,  // 107: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	59,  // 108: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	63,  // 109: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	2,   // 110: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 111: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 112: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 113: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 114: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 115: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 116: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 117: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 118: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 119: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 120: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 121: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 122: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 123: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 124: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	82,  // 125: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	30,  // 126: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	32,  // 127: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	34,  // 128: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	37,  // 129: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	40,  // 130: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	43,  // 131: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	47,  // 132: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	50,  // 133: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	52,  // 134: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	56,  // 135: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	58,  // 136: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	54,  // 137: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	60,  // 138: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	64,  // 139: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	110, // [110:140] is the sub-list for method output_type
-	80,  // [80:110] is the sub-list for method input_type
-	80,  // [80:80] is the sub-list for extension type_name
-	80,  // [80:80] is the sub-list for extension extendee
-	0,   // [0:80] is the sub-list for field type_name
+	77,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	76,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	77,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	83,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	83,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	84,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	75,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	85,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	85,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	76,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	76,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	85,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	85,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	85,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	85,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	36,  // 40: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
+	36,  // 41: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
+	36,  // 42: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
+	36,  // 43: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
+	76,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	86,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	35,  // 46: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
+	68,  // 47: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	77,  // 48: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	76,  // 49: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	87,  // 50: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	39,  // 51: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	42,  // 52: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	42,  // 53: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	85,  // 54: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	45,  // 55: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	46,  // 56: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	76,  // 57: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	46,  // 58: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	88,  // 59: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	69,  // 60: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	89,  // 61: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	70,  // 62: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	90,  // 63: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	88,  // 64: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	76,  // 65: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	85,  // 66: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	86,  // 67: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	91,  // 68: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	89,  // 69: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	92,  // 70: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	71,  // 71: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	72,  // 72: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	67,  // 73: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	85,  // 74: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	62,  // 75: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	93,  // 76: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	73,  // 77: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	63,  // 78: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	85,  // 79: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	66,  // 80: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	85,  // 81: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	49,  // 82: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 83: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 84: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 85: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 86: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 87: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 88: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 89: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 90: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 91: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 92: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 93: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 94: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 95: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 96: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 97: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 98: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 99: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	31,  // 100: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	33,  // 101: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	37,  // 102: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	40,  // 103: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	43,  // 104: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	47,  // 105: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	50,  // 106: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	52,  // 107: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	56,  // 108: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	58,  // 109: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	54,  // 110: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	60,  // 111: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	64,  // 112: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	2,   // 113: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 114: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 115: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 116: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 117: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 118: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 119: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 120: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 121: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 122: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 123: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 124: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 125: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 126: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 127: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	84,  // 128: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	30,  // 129: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	32,  // 130: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	34,  // 131: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	38,  // 132: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	41,  // 133: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	44,  // 134: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	48,  // 135: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	51,  // 136: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	53,  // 137: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	57,  // 138: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	59,  // 139: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	55,  // 140: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	61,  // 141: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	65,  // 142: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	113, // [113:143] is the sub-list for method output_type
+	83,  // [83:113] is the sub-list for method input_type
+	83,  // [83:83] is the sub-list for extension type_name
+	83,  // [83:83] is the sub-list for extension extendee
+	0,   // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -5069,7 +5206,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   72,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   5,
 		},

@@ -145,6 +145,8 @@ func FromJobChanges(c *core.JobChanges) (*JobChanges, error) {
 		Name: c.Name, Comment: c.Comment, Partition: c.Partition, Nice: c.Nice, Priority: c.Priority, MaxAtOnce: c.MaxAtOnce,
 		Account: c.Account, Qos: c.QOS, Constraint: c.Constraint, NodeList: c.NodeList, Exclude: c.Exclude,
 		BeginUnixNano: fromNano(c.Begin), EndUnixNano: fromNano(c.End), Reservation: c.Reservation,
+		Requeue: c.Requeue, Output: c.Output, Error: c.Error, MailTo: c.MailTo,
+		AdminComment: c.AdminComment, MinTimeSeconds: c.MinTimeSeconds, EvenShares: c.EvenShares, Size: fromSizeChanges(&c.Size),
 	}
 	if c.Dependencies != nil {
 		m.Dependencies = &Dependencies{List: fromDependencies(c.Dependencies.List), AnyOf: c.Dependencies.AnyOf}
@@ -168,6 +170,8 @@ func ToJobChanges(m *JobChanges) (core.JobChanges, error) {
 		Name: m.Name, Comment: m.Comment, Partition: m.Partition, Nice: m.Nice, Priority: m.Priority, MaxAtOnce: m.MaxAtOnce,
 		Account: m.Account, QOS: m.Qos, Constraint: m.Constraint, NodeList: m.NodeList, Exclude: m.Exclude,
 		Begin: toNano(m.BeginUnixNano), End: toNano(m.EndUnixNano), Reservation: m.Reservation,
+		Requeue: m.Requeue, Output: m.Output, Error: m.Error, MailTo: m.MailTo,
+		AdminComment: m.AdminComment, MinTimeSeconds: m.MinTimeSeconds, EvenShares: m.EvenShares, Size: toSizeChanges(m.Size),
 	}
 	if m.Dependencies != nil {
 		list, err := toDependencies(m.Dependencies.List)
@@ -184,6 +188,30 @@ func ToJobChanges(m *JobChanges) (core.JobChanges, error) {
 		c.TimeLimit = &limit
 	}
 	return c, nil
+}
+
+func fromSizeChanges(c *core.SizeChanges) *SizeChanges {
+	if *c == (core.SizeChanges{}) {
+		return nil
+	}
+	return &SizeChanges{
+		Nodes: c.Nodes, MaxNodes: c.MaxNodes, Tasks: c.Tasks, Cpus: c.CPUs,
+		CpusPerTask: c.CPUsPerTask, TasksPerNode: c.TasksPerNode, CpusPerNode: c.CPUsPerNode, MemoryMib: c.MemoryMiB,
+		MemPerCpuMib: c.MemPerCPU, Gres: (*string)(c.Gres), GresPerJob: (*string)(c.GresPerJob), GresPerTask: (*string)(c.GresPerTask),
+		Licenses: (*string)(c.Licenses),
+	}
+}
+
+func toSizeChanges(m *SizeChanges) core.SizeChanges {
+	if m == nil {
+		return core.SizeChanges{}
+	}
+	return core.SizeChanges{
+		Nodes: m.Nodes, MaxNodes: m.MaxNodes, Tasks: m.Tasks, CPUs: m.Cpus,
+		CPUsPerTask: m.CpusPerTask, TasksPerNode: m.TasksPerNode, CPUsPerNode: m.CpusPerNode, MemoryMiB: m.MemoryMib,
+		MemPerCPU: m.MemPerCpuMib, Gres: (*core.Gres)(m.Gres), GresPerJob: (*core.Gres)(m.GresPerJob), GresPerTask: (*core.Gres)(m.GresPerTask),
+		Licenses: (*core.Gres)(m.Licenses),
+	}
 }
 
 func fromJobSize(s *core.JobSize) *JobSize {

@@ -31,11 +31,11 @@ func ToRegisterNode(m *RegisterNode) core.RegisterNode {
 }
 
 func fromDrainNode(c core.DrainNode) *DrainNode {
-	return &DrainNode{Name: c.Name, Drain: c.Drain, Reason: c.Reason, By: c.By}
+	return &DrainNode{Name: c.Name, Drain: c.Drain, Reason: c.Reason, By: c.By, Down: c.Down}
 }
 
 func toDrainNode(m *DrainNode) core.DrainNode {
-	return core.DrainNode{Name: m.GetName(), Drain: m.GetDrain(), Reason: m.GetReason(), By: m.GetBy()}
+	return core.DrainNode{Name: m.GetName(), Drain: m.GetDrain(), Reason: m.GetReason(), By: m.GetBy(), Down: m.GetDown()}
 }
 
 func fromMarkNodes(c core.MarkNodes) *MarkNodes {

@@ -53,8 +53,9 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.Terms.all_memory":    true, // the job gets the default memory
 	"rowel.v1.Terms.node_memory":   true, // likewise
 
-	"rowel.v1.Terms.oversubscribe": true, // no partition allows it yet
-	"rowel.v1.JobSpec.omitted":     true, // the job keeps the defaults of its first partition
+	"rowel.v1.Terms.oversubscribe":    true, // no partition allows it yet
+	"rowel.v1.JobChanges.even_shares": true,
+	"rowel.v1.JobSpec.omitted":        true, // the job keeps the defaults of its first partition
 
 	"rowel.v1.Usage.system_milliseconds": true, // all CPU time counts as user time
 
@@ -116,6 +117,8 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 		return nil
 	}
 	switch {
+	case name == "rowel.v1.ReplaceSpec.spec" && known.level < 5 && len(value.Bytes()) > maxSpecBytesBefore5:
+		err = notKnown("specifications over 4 MiB")
 	case name == "rowel.v1.ReplaceSpec.spec":
 		err = known.checkSpec(value.Bytes())
 	case name == "rowel.v1.ActivatePlugin.config":

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 
 	"github.com/rowelhq/rowel/core"
@@ -106,13 +107,16 @@ func (s *schema) copyUnknown(path string, from, to map[string]any) {
 	}
 }
 
-// blocksByName indexes the named blocks in a list.
+// blocksByName indexes the blocks in a list by their labels. Those with the same label are told apart by their order.
 func blocksByName(list any) map[string]map[string]any {
 	blocks := map[string]map[string]any{}
 	items, _ := list.([]any)
 	for _, item := range items {
 		block, _ := item.(map[string]any)
-		if name, named := block["name"].(string); named {
+		if name, named := cmp.Or(block["name"], block["account"], block["nodes"]).(string); named {
+			for blocks[name] != nil {
+				name += " "
+			}
 			blocks[name] = block
 		}
 	}

@@ -145,6 +145,7 @@ type Command struct {
 	//	*Command_FinishCalls
 	//	*Command_RebootNodes
 	//	*Command_WantNodes
+	//	*Command_EditSpec
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	Event         *AuditEvent    `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"` // audit event of the command; not set: it is not audited
 	unknownFields protoimpl.UnknownFields
@@ -593,6 +594,15 @@ func (x *Command) GetWantNodes() *WantNodes {
 	return nil
 }
 
+func (x *Command) GetEditSpec() *EditSpec {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_EditSpec); ok {
+			return x.EditSpec
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -784,6 +794,10 @@ type Command_WantNodes struct {
 	WantNodes *WantNodes `protobuf:"bytes,113,opt,name=want_nodes,json=wantNodes,proto3,oneof"`
 }
 
+type Command_EditSpec struct {
+	EditSpec *EditSpec `protobuf:"bytes,114,opt,name=edit_spec,json=editSpec,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -873,6 +887,8 @@ func (*Command_FinishCalls) isCommand_Kind() {}
 func (*Command_RebootNodes) isCommand_Kind() {}
 
 func (*Command_WantNodes) isCommand_Kind() {}
+
+func (*Command_EditSpec) isCommand_Kind() {}
 
 type CreateToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2885,6 +2901,7 @@ type DrainNode struct {
 	Drain         bool                   `protobuf:"varint,2,opt,name=drain,proto3" json:"drain,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2945,6 +2962,13 @@ func (x *DrainNode) GetBy() string {
 		return x.By
 	}
 	return ""
+}
+
+func (x *DrainNode) GetDown() bool {
+	if x != nil {
+		return x.Down
+	}
+	return false
 }
 
 type MarkNodes struct {
@@ -3590,6 +3614,8 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Batch
 	//	*SnapshotRecord_Call
 	//	*SnapshotRecord_Allowance
+	//	*SnapshotRecord_Edit
+	//	*SnapshotRecord_Outage
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -3885,6 +3911,24 @@ func (x *SnapshotRecord) GetAllowance() *Allowance {
 	return nil
 }
 
+func (x *SnapshotRecord) GetEdit() *StoredEdit {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Edit); ok {
+			return x.Edit
+		}
+	}
+	return nil
+}
+
+func (x *SnapshotRecord) GetOutage() *Outage {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Outage); ok {
+			return x.Outage
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -4010,6 +4054,14 @@ type SnapshotRecord_Allowance struct {
 	Allowance *Allowance `protobuf:"bytes,113,opt,name=allowance,proto3,oneof"`
 }
 
+type SnapshotRecord_Edit struct {
+	Edit *StoredEdit `protobuf:"bytes,114,opt,name=edit,proto3,oneof"`
+}
+
+type SnapshotRecord_Outage struct {
+	Outage *Outage `protobuf:"bytes,115,opt,name=outage,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -4069,6 +4121,10 @@ func (*SnapshotRecord_Batch) isSnapshotRecord_Kind() {}
 func (*SnapshotRecord_Call) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_Allowance) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Edit) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Outage) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
@@ -4745,16 +4801,145 @@ func (x *SnapshotEnd) GetRecords() uint64 {
 	return 0
 }
 
+type EditSpec struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Edit          *SpecEdit              `protobuf:"bytes,1,opt,name=edit,proto3" json:"edit,omitempty"`
+	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"`
+	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EditSpec) Reset() {
+	*x = EditSpec{}
+	mi := &file_core_wire_log_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EditSpec) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EditSpec) ProtoMessage() {}
+
+func (x *EditSpec) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
+func (*EditSpec) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *EditSpec) GetEdit() *SpecEdit {
+	if x != nil {
+		return x.Edit
+	}
+	return nil
+}
+
+func (x *EditSpec) GetSeen() uint64 {
+	if x != nil {
+		return x.Seen
+	}
+	return 0
+}
+
+func (x *EditSpec) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+// A block of the specification as the last command left it. The one of kind "*" is about all edits.
+type StoredEdit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Block         *EditedBlock           `protobuf:"bytes,1,opt,name=block,proto3" json:"block,omitempty"`
+	Text          []byte                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`    // core.ClusterSpec as JSON, with only this block or without it
+	Index         uint64                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"` // of the last edit; only for "*"
+	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"` // about the size of the whole specification; only for "*"
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredEdit) Reset() {
+	*x = StoredEdit{}
+	mi := &file_core_wire_log_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredEdit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredEdit) ProtoMessage() {}
+
+func (x *StoredEdit) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
+func (*StoredEdit) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *StoredEdit) GetBlock() *EditedBlock {
+	if x != nil {
+		return x.Block
+	}
+	return nil
+}
+
+func (x *StoredEdit) GetText() []byte {
+	if x != nil {
+		return x.Text
+	}
+	return nil
+}
+
+func (x *StoredEdit) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *StoredEdit) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
+	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/spec.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
 	"\x05Entry\x12$\n" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xe1\x15\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x94\x16\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -4815,7 +5000,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\ffinish_calls\x18o \x01(\v2\x15.rowel.v1.FinishCallsH\x00R\vfinishCalls\x12:\n" +
 	"\freboot_nodes\x18p \x01(\v2\x15.rowel.v1.RebootNodesH\x00R\vrebootNodes\x124\n" +
 	"\n" +
-	"want_nodes\x18q \x01(\v2\x13.rowel.v1.WantNodesH\x00R\twantNodes\x12*\n" +
+	"want_nodes\x18q \x01(\v2\x13.rowel.v1.WantNodesH\x00R\twantNodes\x121\n" +
+	"\tedit_spec\x18r \x01(\v2\x12.rowel.v1.EditSpecH\x00R\beditSpec\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05eventB\x06\n" +
 	"\x04kind\"4\n" +
 	"\vCreateToken\x12%\n" +
@@ -4982,12 +5168,13 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\aboot_id\x18\b \x01(\tR\x06bootId\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"]\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"q\n" +
 	"\tDrainNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05drain\x18\x02 \x01(\bR\x05drain\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x0e\n" +
-	"\x02by\x18\x04 \x01(\tR\x02by\"5\n" +
+	"\x02by\x18\x04 \x01(\tR\x02by\x12\x12\n" +
+	"\x04down\x18\x05 \x01(\bR\x04down\"5\n" +
 	"\tMarkNodes\x12(\n" +
 	"\x05marks\x18\x01 \x03(\v2\x12.rowel.v1.NodeMarkR\x05marks\"\x81\x01\n" +
 	"\bNodeMark\x12\x12\n" +
@@ -5033,7 +5220,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xb4\v\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\x8c\f\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -5066,7 +5253,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x06cursor\x18n \x01(\v2\x15.rowel.v1.EventCursorH\x00R\x06cursor\x12,\n" +
 	"\x05batch\x18o \x01(\v2\x14.rowel.v1.EventBatchH\x00R\x05batch\x12+\n" +
 	"\x04call\x18p \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04call\x123\n" +
-	"\tallowance\x18q \x01(\v2\x13.rowel.v1.AllowanceH\x00R\tallowance\x12)\n" +
+	"\tallowance\x18q \x01(\v2\x13.rowel.v1.AllowanceH\x00R\tallowance\x12*\n" +
+	"\x04edit\x18r \x01(\v2\x14.rowel.v1.StoredEditH\x00R\x04edit\x12*\n" +
+	"\x06outage\x18s \x01(\v2\x10.rowel.v1.OutageH\x00R\x06outage\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\xeb\x01\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -5121,7 +5310,17 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x04jobs\x18\x02 \x03(\x04R\x04jobs\x12$\n" +
 	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\"'\n" +
 	"\vSnapshotEnd\x12\x18\n" +
-	"\arecords\x18\x01 \x01(\x04R\arecordsB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\arecords\x18\x01 \x01(\x04R\arecords\"V\n" +
+	"\bEditSpec\x12&\n" +
+	"\x04edit\x18\x01 \x01(\v2\x12.rowel.v1.SpecEditR\x04edit\x12\x12\n" +
+	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x0e\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\"y\n" +
+	"\n" +
+	"StoredEdit\x12+\n" +
+	"\x05block\x18\x01 \x01(\v2\x15.rowel.v1.EditedBlockR\x05block\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\fR\x04text\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytesB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_log_proto_rawDescOnce sync.Once
@@ -5136,7 +5335,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -5192,55 +5391,60 @@ var (
 		(*StoredText)(nil),            // 51: rowel.v1.StoredText
 		(*StoredRequest)(nil),         // 52: rowel.v1.StoredRequest
 		(*SnapshotEnd)(nil),           // 53: rowel.v1.SnapshotEnd
-		nil,                           // 54: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 55: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 56: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 57: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 58: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 59: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 60: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 61: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 62: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 63: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 64: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 65: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 66: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 67: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 68: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 69: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 70: rowel.v1.WantNodes
-		(*AuditEvent)(nil),            // 71: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 72: rowel.v1.Token
-		(*Certificate)(nil),           // 73: rowel.v1.Certificate
-		(*Revocation)(nil),            // 74: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 75: rowel.v1.JobSpec
-		(*Payload)(nil),               // 76: rowel.v1.Payload
-		(*StateChange)(nil),           // 77: rowel.v1.StateChange
-		(*JobRef)(nil),                // 78: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 79: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 80: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 81: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 82: google.protobuf.Timestamp
-		JobState(0),                   // 83: rowel.v1.JobState
-		(*Usage)(nil),                 // 84: rowel.v1.Usage
-		(*StepRecord)(nil),            // 85: rowel.v1.StepRecord
-		(*Resources)(nil),             // 86: rowel.v1.Resources
-		(*Member)(nil),                // 87: rowel.v1.Member
-		(*Node)(nil),                  // 88: rowel.v1.Node
-		(*Job)(nil),                   // 89: rowel.v1.Job
-		(*Plugin)(nil),                // 90: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 91: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 92: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 93: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 94: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 95: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 96: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 97: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 98: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 99: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 100: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 101: rowel.v1.Allowance
-		(*StepBatch)(nil),             // 102: rowel.v1.StepBatch
+		(*EditSpec)(nil),              // 54: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 55: rowel.v1.StoredEdit
+		nil,                           // 56: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 57: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 58: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 59: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 60: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 61: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 62: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 63: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 64: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 65: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 66: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 67: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 68: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 69: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 70: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 71: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 72: rowel.v1.WantNodes
+		(*AuditEvent)(nil),            // 73: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 74: rowel.v1.Token
+		(*Certificate)(nil),           // 75: rowel.v1.Certificate
+		(*Revocation)(nil),            // 76: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 77: rowel.v1.JobSpec
+		(*Payload)(nil),               // 78: rowel.v1.Payload
+		(*StateChange)(nil),           // 79: rowel.v1.StateChange
+		(*JobRef)(nil),                // 80: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 81: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 82: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 83: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 84: google.protobuf.Timestamp
+		JobState(0),                   // 85: rowel.v1.JobState
+		(*Usage)(nil),                 // 86: rowel.v1.Usage
+		(*StepRecord)(nil),            // 87: rowel.v1.StepRecord
+		(*Resources)(nil),             // 88: rowel.v1.Resources
+		(*Member)(nil),                // 89: rowel.v1.Member
+		(*Node)(nil),                  // 90: rowel.v1.Node
+		(*Job)(nil),                   // 91: rowel.v1.Job
+		(*Plugin)(nil),                // 92: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 93: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 94: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 95: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 96: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 97: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 98: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 99: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 100: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 101: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 102: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 103: rowel.v1.Allowance
+		(*Outage)(nil),                // 104: rowel.v1.Outage
+		(*StepBatch)(nil),             // 105: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 106: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 107: rowel.v1.EditedBlock
 	}
 )
 
@@ -5258,18 +5462,18 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	14,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	15,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	18,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	55,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	56,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	57,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	58,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	59,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	60,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	61,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	62,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	63,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	64,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	65,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	66,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	57,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	58,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	59,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	60,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	61,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	62,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	63,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	64,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	65,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	66,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	67,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	68,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
 	40,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
 	41,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	16,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
@@ -5286,93 +5490,98 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	67,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	68,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	69,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	70,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	71,  // 45: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	72,  // 46: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	73,  // 47: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	73,  // 48: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	73,  // 49: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	74,  // 50: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	71,  // 51: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	75,  // 52: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	76,  // 53: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	10,  // 54: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	77,  // 55: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	78,  // 56: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	79,  // 57: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	80,  // 58: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 59: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 60: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 61: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 62: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	77,  // 63: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	80,  // 64: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	81,  // 65: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	19,  // 66: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	23,  // 67: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	25,  // 68: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	22,  // 69: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	21,  // 70: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	77,  // 71: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	82,  // 72: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	24,  // 73: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	23,  // 74: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	24,  // 75: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	27,  // 76: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	83,  // 77: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	82,  // 78: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	84,  // 79: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	85,  // 80: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	30,  // 81: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	84,  // 82: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	54,  // 83: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	86,  // 84: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	34,  // 85: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	82,  // 86: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	36,  // 87: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	82,  // 88: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	87,  // 89: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	44,  // 90: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	87,  // 91: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	45,  // 92: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	49,  // 93: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	88,  // 94: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	89,  // 95: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	89,  // 96: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	50,  // 97: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	52,  // 98: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	90,  // 99: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	91,  // 100: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	92,  // 101: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	93,  // 102: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	94,  // 103: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	72,  // 104: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	71,  // 105: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	21,  // 106: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	95,  // 107: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	96,  // 108: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	97,  // 109: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	48,  // 110: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	46,  // 111: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	74,  // 112: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	47,  // 113: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	98,  // 114: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	99,  // 115: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	100, // 116: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	101, // 117: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	53,  // 118: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	73,  // 119: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	102, // 120: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	76,  // 121: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	51,  // 122: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	123, // [123:123] is the sub-list for method output_type
-	123, // [123:123] is the sub-list for method input_type
-	123, // [123:123] is the sub-list for extension type_name
-	123, // [123:123] is the sub-list for extension extendee
-	0,   // [0:123] is the sub-list for field type_name
+	69,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	70,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	71,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	72,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	54,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	73,  // 46: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	74,  // 47: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	75,  // 48: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	75,  // 49: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	75,  // 50: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	76,  // 51: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	73,  // 52: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	77,  // 53: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	78,  // 54: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	10,  // 55: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	79,  // 56: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	80,  // 57: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	81,  // 58: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	82,  // 59: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 60: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 61: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 62: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 63: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	79,  // 64: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	82,  // 65: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 66: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	19,  // 67: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	23,  // 68: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	25,  // 69: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	22,  // 70: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	21,  // 71: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	79,  // 72: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	84,  // 73: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	24,  // 74: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	23,  // 75: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	24,  // 76: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	27,  // 77: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	85,  // 78: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	84,  // 79: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	86,  // 80: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	87,  // 81: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	30,  // 82: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	86,  // 83: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	56,  // 84: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	88,  // 85: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	34,  // 86: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	84,  // 87: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	36,  // 88: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	84,  // 89: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	89,  // 90: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	44,  // 91: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	89,  // 92: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	45,  // 93: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	49,  // 94: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	90,  // 95: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	91,  // 96: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	91,  // 97: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	50,  // 98: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	52,  // 99: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	92,  // 100: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	93,  // 101: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	94,  // 102: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	95,  // 103: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	96,  // 104: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	74,  // 105: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	73,  // 106: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	21,  // 107: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	97,  // 108: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	98,  // 109: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	99,  // 110: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	48,  // 111: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	46,  // 112: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	76,  // 113: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	47,  // 114: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	100, // 115: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	101, // 116: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	102, // 117: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	103, // 118: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	55,  // 119: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	104, // 120: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	53,  // 121: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	75,  // 122: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	105, // 123: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	78,  // 124: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	51,  // 125: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	106, // 126: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	107, // 127: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	128, // [128:128] is the sub-list for method output_type
+	128, // [128:128] is the sub-list for method input_type
+	128, // [128:128] is the sub-list for extension type_name
+	128, // [128:128] is the sub-list for extension extendee
+	0,   // [0:128] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5385,6 +5594,7 @@ func file_core_wire_log_proto_init() {
 	file_core_wire_certificate_proto_init()
 	file_core_wire_data_proto_init()
 	file_core_wire_plugin_types_proto_init()
+	file_core_wire_spec_proto_init()
 	file_core_wire_step_record_proto_init()
 	file_core_wire_types_proto_init()
 	file_core_wire_log_proto_msgTypes[1].OneofWrappers = []any{
@@ -5433,6 +5643,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_FinishCalls)(nil),
 		(*Command_RebootNodes)(nil),
 		(*Command_WantNodes)(nil),
+		(*Command_EditSpec)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[12].OneofWrappers = []any{}
 	file_core_wire_log_proto_msgTypes[43].OneofWrappers = []any{
@@ -5464,6 +5675,8 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_Batch)(nil),
 		(*SnapshotRecord_Call)(nil),
 		(*SnapshotRecord_Allowance)(nil),
+		(*SnapshotRecord_Edit)(nil),
+		(*SnapshotRecord_Outage)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}
@@ -5472,7 +5685,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   55,
+			NumMessages:   57,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

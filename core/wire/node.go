@@ -1,6 +1,10 @@
 package wire
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"errors"
+
+	"github.com/rowelhq/rowel/core"
+)
 
 // FromResources returns the message of r, never nil.
 func FromResources(r core.Resources) *Resources {
@@ -30,6 +34,7 @@ func FromNode(n *core.Node) *Node {
 		Drain:        n.Drain,
 		DrainReason:  n.DrainReason,
 		DrainedBy:    n.DrainedBy,
+		SetDown:      n.SetDown,
 		RegisteredAt: FromTime(n.RegisteredAt),
 		ChangedAt:    FromTime(n.ChangedAt),
 		ModifyIndex:  n.ModifyIndex,
@@ -77,6 +82,7 @@ func ToNode(m *Node) (*core.Node, error) {
 		Drain:        m.GetDrain(),
 		DrainReason:  m.GetDrainReason(),
 		DrainedBy:    m.GetDrainedBy(),
+		SetDown:      m.GetSetDown(),
 		RegisteredAt: registeredAt,
 		ChangedAt:    changedAt,
 		ModifyIndex:  m.GetModifyIndex(),
@@ -99,4 +105,22 @@ func ToMember(m *Member) core.Member {
 		APIAddress: m.GetApiAddress(),
 		Version:    m.GetVersion(),
 	}
+}
+
+// FromOutage converts an outage to its message.
+func FromOutage(o *core.Outage) *Outage {
+	return &Outage{
+		Number: o.Number, Node: o.Node, Start: FromTime(o.Start), End: FromTime(o.End), Down: o.Down, Unreachable: o.Unreachable,
+		Reason: o.Reason, By: o.By, Capacity: FromResources(o.Capacity),
+	}
+}
+
+// ToOutage is the inverse of FromOutage.
+func ToOutage(m *Outage) (core.Outage, error) {
+	start, badStart := ToTime(m.GetStart())
+	end, badEnd := ToTime(m.GetEnd())
+	return core.Outage{
+		Number: m.GetNumber(), Node: m.GetNode(), Start: start, End: end, Down: m.GetDown(), Unreachable: m.GetUnreachable(),
+		Reason: m.GetReason(), By: m.GetBy(), Capacity: ToResources(m.GetCapacity()),
+	}, errors.Join(badStart, badEnd)
 }

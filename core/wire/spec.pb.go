@@ -24,18 +24,372 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type ReloadRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReloadRequest) Reset() {
+	*x = ReloadRequest{}
+	mi := &file_core_wire_spec_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReloadRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReloadRequest) ProtoMessage() {}
+
+func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReloadRequest.ProtoReflect.Descriptor instead.
+func (*ReloadRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{0}
+}
+
+type ReloadResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notes         []string               `protobuf:"bytes,1,rep,name=notes,proto3" json:"notes,omitempty"` // the changes that require a restart
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReloadResponse) Reset() {
+	*x = ReloadResponse{}
+	mi := &file_core_wire_spec_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReloadResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReloadResponse) ProtoMessage() {}
+
+func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReloadResponse.ProtoReflect.Descriptor instead.
+func (*ReloadResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ReloadResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+type BlockKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // account, partition, qos, reservation or user; without a name: fallback_qos, node or rights
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockKey) Reset() {
+	*x = BlockKey{}
+	mi := &file_core_wire_spec_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockKey) ProtoMessage() {}
+
+func (x *BlockKey) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockKey.ProtoReflect.Descriptor instead.
+func (*BlockKey) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *BlockKey) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *BlockKey) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type SpecEdit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Keys          []*BlockKey            `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`     // the blocks to change
+	Blocks        []byte                 `protobuf:"bytes,2,opt,name=blocks,proto3" json:"blocks,omitempty"` // a specification in JSON with their new values, sorted by name; one that it lacks is removed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpecEdit) Reset() {
+	*x = SpecEdit{}
+	mi := &file_core_wire_spec_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpecEdit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpecEdit) ProtoMessage() {}
+
+func (x *SpecEdit) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpecEdit.ProtoReflect.Descriptor instead.
+func (*SpecEdit) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SpecEdit) GetKeys() []*BlockKey {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *SpecEdit) GetBlocks() []byte {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
+type EditSpecRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Edit          *SpecEdit              `protobuf:"bytes,1,opt,name=edit,proto3" json:"edit,omitempty"`
+	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"` // index of the specification that the change is based on
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EditSpecRequest) Reset() {
+	*x = EditSpecRequest{}
+	mi := &file_core_wire_spec_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EditSpecRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EditSpecRequest) ProtoMessage() {}
+
+func (x *EditSpecRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EditSpecRequest.ProtoReflect.Descriptor instead.
+func (*EditSpecRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *EditSpecRequest) GetEdit() *SpecEdit {
+	if x != nil {
+		return x.Edit
+	}
+	return nil
+}
+
+func (x *EditSpecRequest) GetSeen() uint64 {
+	if x != nil {
+		return x.Seen
+	}
+	return 0
+}
+
+type EditSpecResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Outdated      bool                   `protobuf:"varint,1,opt,name=outdated,proto3" json:"outdated,omitempty"` // nothing was changed, because the specification is newer than seen
+	Notes         []string               `protobuf:"bytes,2,rep,name=notes,proto3" json:"notes,omitempty"`        // warnings for the caller
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EditSpecResponse) Reset() {
+	*x = EditSpecResponse{}
+	mi := &file_core_wire_spec_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EditSpecResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EditSpecResponse) ProtoMessage() {}
+
+func (x *EditSpecResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EditSpecResponse.ProtoReflect.Descriptor instead.
+func (*EditSpecResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *EditSpecResponse) GetOutdated() bool {
+	if x != nil {
+		return x.Outdated
+	}
+	return false
+}
+
+func (x *EditSpecResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+// A block that a command has changed since a whole specification last did.
+type EditedBlock struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           *BlockKey              `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	TimeUnixNano  int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EditedBlock) Reset() {
+	*x = EditedBlock{}
+	mi := &file_core_wire_spec_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EditedBlock) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EditedBlock) ProtoMessage() {}
+
+func (x *EditedBlock) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EditedBlock.ProtoReflect.Descriptor instead.
+func (*EditedBlock) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *EditedBlock) GetKey() *BlockKey {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *EditedBlock) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *EditedBlock) GetTimeUnixNano() int64 {
+	if x != nil {
+		return x.TimeUnixNano
+	}
+	return 0
+}
+
 type GetSpecRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`                                   // read this controller's replica, which may lag
 	FeatureLevel  uint32                 `protobuf:"varint,2,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the client's; newer keys are left out of the answer. 0 counts as 3
 	OnlySlurm     bool                   `protobuf:"varint,3,opt,name=only_slurm,json=onlySlurm,proto3" json:"only_slurm,omitempty"`          // leave out everything but the slurm block
+	OnlyUsers     bool                   `protobuf:"varint,4,opt,name=only_users,json=onlyUsers,proto3" json:"only_users,omitempty"`          // leave out the users that are not listed (in any case), except the first
+	Users         []string               `protobuf:"bytes,5,rep,name=users,proto3" json:"users,omitempty"`
+	OnlyAccounts  bool                   `protobuf:"varint,6,opt,name=only_accounts,json=onlyAccounts,proto3" json:"only_accounts,omitempty"` // leave out the accounts, except those listed, those of the users, and those above them
+	Accounts      []string               `protobuf:"bytes,7,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	WithEdited    bool                   `protobuf:"varint,8,opt,name=with_edited,json=withEdited,proto3" json:"with_edited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetSpecRequest) Reset() {
 	*x = GetSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[0]
+	mi := &file_core_wire_spec_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -47,7 +401,7 @@ func (x *GetSpecRequest) String() string {
 func (*GetSpecRequest) ProtoMessage() {}
 
 func (x *GetSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[0]
+	mi := &file_core_wire_spec_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -60,7 +414,7 @@ func (x *GetSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpecRequest.ProtoReflect.Descriptor instead.
 func (*GetSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetSpecRequest) GetStale() bool {
@@ -84,17 +438,53 @@ func (x *GetSpecRequest) GetOnlySlurm() bool {
 	return false
 }
 
+func (x *GetSpecRequest) GetOnlyUsers() bool {
+	if x != nil {
+		return x.OnlyUsers
+	}
+	return false
+}
+
+func (x *GetSpecRequest) GetUsers() []string {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *GetSpecRequest) GetOnlyAccounts() bool {
+	if x != nil {
+		return x.OnlyAccounts
+	}
+	return false
+}
+
+func (x *GetSpecRequest) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *GetSpecRequest) GetWithEdited() bool {
+	if x != nil {
+		return x.WithEdited
+	}
+	return false
+}
+
 type GetSpecResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`    // JSON, as `rowel export --json` prints it
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // log index of the specification; pass it to Replace as seen
+	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`     // JSON, as `rowel export --json` prints it
+	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`  // log index of the specification; pass it to Replace as seen
+	Edited        []*EditedBlock         `protobuf:"bytes,3,rep,name=edited,proto3" json:"edited,omitempty"` // only with with_edited
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetSpecResponse) Reset() {
 	*x = GetSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[1]
+	mi := &file_core_wire_spec_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -106,7 +496,7 @@ func (x *GetSpecResponse) String() string {
 func (*GetSpecResponse) ProtoMessage() {}
 
 func (x *GetSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[1]
+	mi := &file_core_wire_spec_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -119,7 +509,7 @@ func (x *GetSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpecResponse.ProtoReflect.Descriptor instead.
 func (*GetSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetSpecResponse) GetSpec() []byte {
@@ -136,6 +526,13 @@ func (x *GetSpecResponse) GetIndex() uint64 {
 	return 0
 }
 
+func (x *GetSpecResponse) GetEdited() []*EditedBlock {
+	if x != nil {
+		return x.Edited
+	}
+	return nil
+}
+
 type ReplaceSpecRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`
@@ -148,7 +545,7 @@ type ReplaceSpecRequest struct {
 
 func (x *ReplaceSpecRequest) Reset() {
 	*x = ReplaceSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[2]
+	mi := &file_core_wire_spec_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -160,7 +557,7 @@ func (x *ReplaceSpecRequest) String() string {
 func (*ReplaceSpecRequest) ProtoMessage() {}
 
 func (x *ReplaceSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[2]
+	mi := &file_core_wire_spec_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -173,7 +570,7 @@ func (x *ReplaceSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpecRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReplaceSpecRequest) GetSpec() []byte {
@@ -214,7 +611,7 @@ type ReplaceSpecResponse struct {
 
 func (x *ReplaceSpecResponse) Reset() {
 	*x = ReplaceSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[3]
+	mi := &file_core_wire_spec_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +623,7 @@ func (x *ReplaceSpecResponse) String() string {
 func (*ReplaceSpecResponse) ProtoMessage() {}
 
 func (x *ReplaceSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[3]
+	mi := &file_core_wire_spec_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +636,7 @@ func (x *ReplaceSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpecResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReplaceSpecResponse) GetIndex() uint64 {
@@ -265,7 +662,7 @@ type LimitsRequest struct {
 
 func (x *LimitsRequest) Reset() {
 	*x = LimitsRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[4]
+	mi := &file_core_wire_spec_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -277,7 +674,7 @@ func (x *LimitsRequest) String() string {
 func (*LimitsRequest) ProtoMessage() {}
 
 func (x *LimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[4]
+	mi := &file_core_wire_spec_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -290,7 +687,7 @@ func (x *LimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsRequest.ProtoReflect.Descriptor instead.
 func (*LimitsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LimitsRequest) GetStale() bool {
@@ -309,7 +706,7 @@ type LimitsResponse struct {
 
 func (x *LimitsResponse) Reset() {
 	*x = LimitsResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[5]
+	mi := &file_core_wire_spec_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -321,7 +718,7 @@ func (x *LimitsResponse) String() string {
 func (*LimitsResponse) ProtoMessage() {}
 
 func (x *LimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[5]
+	mi := &file_core_wire_spec_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -334,7 +731,7 @@ func (x *LimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsResponse.ProtoReflect.Descriptor instead.
 func (*LimitsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LimitsResponse) GetLimits() []*LimitUsage {
@@ -359,7 +756,7 @@ type LimitUsage struct {
 
 func (x *LimitUsage) Reset() {
 	*x = LimitUsage{}
-	mi := &file_core_wire_spec_proto_msgTypes[6]
+	mi := &file_core_wire_spec_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -371,7 +768,7 @@ func (x *LimitUsage) String() string {
 func (*LimitUsage) ProtoMessage() {}
 
 func (x *LimitUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[6]
+	mi := &file_core_wire_spec_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -384,7 +781,7 @@ func (x *LimitUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitUsage.ProtoReflect.Descriptor instead.
 func (*LimitUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *LimitUsage) GetScope() string {
@@ -445,7 +842,7 @@ type SharesRequest struct {
 
 func (x *SharesRequest) Reset() {
 	*x = SharesRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[7]
+	mi := &file_core_wire_spec_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -457,7 +854,7 @@ func (x *SharesRequest) String() string {
 func (*SharesRequest) ProtoMessage() {}
 
 func (x *SharesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[7]
+	mi := &file_core_wire_spec_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -470,7 +867,7 @@ func (x *SharesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesRequest.ProtoReflect.Descriptor instead.
 func (*SharesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SharesRequest) GetStale() bool {
@@ -489,7 +886,7 @@ type SharesResponse struct {
 
 func (x *SharesResponse) Reset() {
 	*x = SharesResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[8]
+	mi := &file_core_wire_spec_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -501,7 +898,7 @@ func (x *SharesResponse) String() string {
 func (*SharesResponse) ProtoMessage() {}
 
 func (x *SharesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[8]
+	mi := &file_core_wire_spec_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -514,7 +911,7 @@ func (x *SharesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesResponse.ProtoReflect.Descriptor instead.
 func (*SharesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SharesResponse) GetShares() []*FairShare {
@@ -541,7 +938,7 @@ type FairShare struct {
 
 func (x *FairShare) Reset() {
 	*x = FairShare{}
-	mi := &file_core_wire_spec_proto_msgTypes[9]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +950,7 @@ func (x *FairShare) String() string {
 func (*FairShare) ProtoMessage() {}
 
 func (x *FairShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[9]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +963,7 @@ func (x *FairShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FairShare.ProtoReflect.Descriptor instead.
 func (*FairShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FairShare) GetAccount() string {
@@ -629,15 +1026,42 @@ var File_core_wire_spec_proto protoreflect.FileDescriptor
 
 const file_core_wire_spec_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/spec.proto\x12\browel.v1\"j\n" +
+	"\x14core/wire/spec.proto\x12\browel.v1\"\x0f\n" +
+	"\rReloadRequest\"&\n" +
+	"\x0eReloadResponse\x12\x14\n" +
+	"\x05notes\x18\x01 \x03(\tR\x05notes\"2\n" +
+	"\bBlockKey\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"J\n" +
+	"\bSpecEdit\x12&\n" +
+	"\x04keys\x18\x01 \x03(\v2\x12.rowel.v1.BlockKeyR\x04keys\x12\x16\n" +
+	"\x06blocks\x18\x02 \x01(\fR\x06blocks\"M\n" +
+	"\x0fEditSpecRequest\x12&\n" +
+	"\x04edit\x18\x01 \x01(\v2\x12.rowel.v1.SpecEditR\x04edit\x12\x12\n" +
+	"\x04seen\x18\x02 \x01(\x04R\x04seen\"D\n" +
+	"\x10EditSpecResponse\x12\x1a\n" +
+	"\boutdated\x18\x01 \x01(\bR\boutdated\x12\x14\n" +
+	"\x05notes\x18\x02 \x03(\tR\x05notes\"i\n" +
+	"\vEditedBlock\x12$\n" +
+	"\x03key\x18\x01 \x01(\v2\x12.rowel.v1.BlockKeyR\x03key\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12$\n" +
+	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\"\x81\x02\n" +
 	"\x0eGetSpecRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12#\n" +
 	"\rfeature_level\x18\x02 \x01(\rR\ffeatureLevel\x12\x1d\n" +
 	"\n" +
-	"only_slurm\x18\x03 \x01(\bR\tonlySlurm\";\n" +
+	"only_slurm\x18\x03 \x01(\bR\tonlySlurm\x12\x1d\n" +
+	"\n" +
+	"only_users\x18\x04 \x01(\bR\tonlyUsers\x12\x14\n" +
+	"\x05users\x18\x05 \x03(\tR\x05users\x12#\n" +
+	"\ronly_accounts\x18\x06 \x01(\bR\fonlyAccounts\x12\x1a\n" +
+	"\baccounts\x18\a \x03(\tR\baccounts\x12\x1f\n" +
+	"\vwith_edited\x18\b \x01(\bR\n" +
+	"withEdited\"j\n" +
 	"\x0fGetSpecResponse\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"z\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\x12-\n" +
+	"\x06edited\x18\x03 \x03(\v2\x15.rowel.v1.EditedBlockR\x06edited\"z\n" +
 	"\x12ReplaceSpecRequest\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x17\n" +
@@ -676,7 +1100,10 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\x03Get\x12\x18.rowel.v1.GetSpecRequest\x1a\x19.rowel.v1.GetSpecResponse\x12F\n" +
 	"\aReplace\x12\x1c.rowel.v1.ReplaceSpecRequest\x1a\x1d.rowel.v1.ReplaceSpecResponse\x12;\n" +
 	"\x06Limits\x12\x17.rowel.v1.LimitsRequest\x1a\x18.rowel.v1.LimitsResponse\x12;\n" +
-	"\x06Shares\x12\x17.rowel.v1.SharesRequest\x1a\x18.rowel.v1.SharesResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x06Shares\x12\x17.rowel.v1.SharesRequest\x1a\x18.rowel.v1.SharesResponse2\x8d\x01\n" +
+	"\x0fSpecEditService\x12=\n" +
+	"\x04Edit\x12\x19.rowel.v1.EditSpecRequest\x1a\x1a.rowel.v1.EditSpecResponse\x12;\n" +
+	"\x06Reload\x12\x17.rowel.v1.ReloadRequest\x1a\x18.rowel.v1.ReloadResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_spec_proto_rawDescOnce sync.Once
@@ -691,37 +1118,52 @@ func file_core_wire_spec_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 	file_core_wire_spec_proto_goTypes  = []any{
-		(*GetSpecRequest)(nil),      // 0: rowel.v1.GetSpecRequest
-		(*GetSpecResponse)(nil),     // 1: rowel.v1.GetSpecResponse
-		(*ReplaceSpecRequest)(nil),  // 2: rowel.v1.ReplaceSpecRequest
-		(*ReplaceSpecResponse)(nil), // 3: rowel.v1.ReplaceSpecResponse
-		(*LimitsRequest)(nil),       // 4: rowel.v1.LimitsRequest
-		(*LimitsResponse)(nil),      // 5: rowel.v1.LimitsResponse
-		(*LimitUsage)(nil),          // 6: rowel.v1.LimitUsage
-		(*SharesRequest)(nil),       // 7: rowel.v1.SharesRequest
-		(*SharesResponse)(nil),      // 8: rowel.v1.SharesResponse
-		(*FairShare)(nil),           // 9: rowel.v1.FairShare
+		(*ReloadRequest)(nil),       // 0: rowel.v1.ReloadRequest
+		(*ReloadResponse)(nil),      // 1: rowel.v1.ReloadResponse
+		(*BlockKey)(nil),            // 2: rowel.v1.BlockKey
+		(*SpecEdit)(nil),            // 3: rowel.v1.SpecEdit
+		(*EditSpecRequest)(nil),     // 4: rowel.v1.EditSpecRequest
+		(*EditSpecResponse)(nil),    // 5: rowel.v1.EditSpecResponse
+		(*EditedBlock)(nil),         // 6: rowel.v1.EditedBlock
+		(*GetSpecRequest)(nil),      // 7: rowel.v1.GetSpecRequest
+		(*GetSpecResponse)(nil),     // 8: rowel.v1.GetSpecResponse
+		(*ReplaceSpecRequest)(nil),  // 9: rowel.v1.ReplaceSpecRequest
+		(*ReplaceSpecResponse)(nil), // 10: rowel.v1.ReplaceSpecResponse
+		(*LimitsRequest)(nil),       // 11: rowel.v1.LimitsRequest
+		(*LimitsResponse)(nil),      // 12: rowel.v1.LimitsResponse
+		(*LimitUsage)(nil),          // 13: rowel.v1.LimitUsage
+		(*SharesRequest)(nil),       // 14: rowel.v1.SharesRequest
+		(*SharesResponse)(nil),      // 15: rowel.v1.SharesResponse
+		(*FairShare)(nil),           // 16: rowel.v1.FairShare
 	}
 )
 
 var file_core_wire_spec_proto_depIdxs = []int32{
-	6, // 0: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
-	9, // 1: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
-	0, // 2: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
-	2, // 3: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
-	4, // 4: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
-	7, // 5: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
-	1, // 6: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
-	3, // 7: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
-	5, // 8: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
-	8, // 9: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
-	6, // [6:10] is the sub-list for method output_type
-	2, // [2:6] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	2,  // 0: rowel.v1.SpecEdit.keys:type_name -> rowel.v1.BlockKey
+	3,  // 1: rowel.v1.EditSpecRequest.edit:type_name -> rowel.v1.SpecEdit
+	2,  // 2: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
+	6,  // 3: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
+	13, // 4: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
+	16, // 5: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
+	7,  // 6: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
+	9,  // 7: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
+	11, // 8: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
+	14, // 9: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
+	4,  // 10: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
+	0,  // 11: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
+	8,  // 12: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
+	10, // 13: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
+	12, // 14: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
+	15, // 15: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
+	5,  // 16: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
+	1,  // 17: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
+	12, // [12:18] is the sub-list for method output_type
+	6,  // [6:12] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_spec_proto_init() }
@@ -735,9 +1177,9 @@ func file_core_wire_spec_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_spec_proto_rawDesc), len(file_core_wire_spec_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   17,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_core_wire_spec_proto_goTypes,
 		DependencyIndexes: file_core_wire_spec_proto_depIdxs,

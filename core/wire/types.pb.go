@@ -616,6 +616,7 @@ type Terms struct {
 	UncountedMemory bool                   `protobuf:"varint,42,opt,name=uncounted_memory,json=uncountedMemory,proto3" json:"uncounted_memory,omitempty"` // set by the cluster: it holds no memory
 	Oversubscribe   bool                   `protobuf:"varint,43,opt,name=oversubscribe,proto3" json:"oversubscribe,omitempty"`                            // the job may share CPUs if its partition allows
 	Unscaled        *Unscaled              `protobuf:"bytes,44,opt,name=unscaled,proto3" json:"unscaled,omitempty"`                                       // set by the cluster
+	AdminComment    string                 `protobuf:"bytes,45,opt,name=admin_comment,json=adminComment,proto3" json:"admin_comment,omitempty"`           // only an operator's update sets it
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -956,6 +957,13 @@ func (x *Terms) GetUnscaled() *Unscaled {
 		return x.Unscaled
 	}
 	return nil
+}
+
+func (x *Terms) GetAdminComment() string {
+	if x != nil {
+		return x.AdminComment
+	}
+	return ""
 }
 
 // The amounts that a job had before a maximum of memory per CPU gave it more CPUs.
@@ -1819,8 +1827,9 @@ type Node struct {
 	ModifyIndex   uint64                 `protobuf:"varint,17,opt,name=modify_index,json=modifyIndex,proto3" json:"modify_index,omitempty"`
 	BootId        string                 `protobuf:"bytes,18,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	Objections    []*Objection           `protobuf:"bytes,30,rep,name=objections,proto3" json:"objections,omitempty"`
-	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"` // not set: no health check has exclusive use of the node
-	Power         *Power                 `protobuf:"bytes,32,opt,name=power,proto3" json:"power,omitempty"` // not set: it is on, and has never been powered down or rebooted
+	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"`                     // not set: no health check has exclusive use of the node
+	Power         *Power                 `protobuf:"bytes,32,opt,name=power,proto3" json:"power,omitempty"`                     // not set: it is on, and has never been powered down or rebooted
+	SetDown       bool                   `protobuf:"varint,33,opt,name=set_down,json=setDown,proto3" json:"set_down,omitempty"` // with drain: an operator has also failed its jobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2000,6 +2009,13 @@ func (x *Node) GetPower() *Power {
 		return x.Power
 	}
 	return nil
+}
+
+func (x *Node) GetSetDown() bool {
+	if x != nil {
+		return x.SetDown
+	}
+	return false
 }
 
 // The power state of a node.
@@ -2906,6 +2922,14 @@ type JobChanges struct {
 	EndUnixNano      *int64                 `protobuf:"varint,14,opt,name=end_unix_nano,json=endUnixNano,proto3,oneof" json:"end_unix_nano,omitempty"`       // the deadline; 0: none
 	Dependencies     *Dependencies          `protobuf:"bytes,15,opt,name=dependencies,proto3" json:"dependencies,omitempty"`                                 // not set: unchanged
 	Reservation      *string                `protobuf:"bytes,16,opt,name=reservation,proto3,oneof" json:"reservation,omitempty"`
+	Size             *SizeChanges           `protobuf:"bytes,17,opt,name=size,proto3" json:"size,omitempty"` // this and the following require feature level 5
+	Requeue          *bool                  `protobuf:"varint,18,opt,name=requeue,proto3,oneof" json:"requeue,omitempty"`
+	Output           *string                `protobuf:"bytes,19,opt,name=output,proto3,oneof" json:"output,omitempty"`
+	Error            *string                `protobuf:"bytes,20,opt,name=error,proto3,oneof" json:"error,omitempty"`
+	MailTo           *string                `protobuf:"bytes,21,opt,name=mail_to,json=mailTo,proto3,oneof" json:"mail_to,omitempty"`
+	AdminComment     *string                `protobuf:"bytes,22,opt,name=admin_comment,json=adminComment,proto3,oneof" json:"admin_comment,omitempty"` // requires the operator role; also for a running job
+	MinTimeSeconds   *uint32                `protobuf:"varint,23,opt,name=min_time_seconds,json=minTimeSeconds,proto3,oneof" json:"min_time_seconds,omitempty"`
+	EvenShares       bool                   `protobuf:"varint,24,opt,name=even_shares,json=evenShares,proto3" json:"even_shares,omitempty"` // the job takes no unequal shares of its nodes
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -3052,6 +3076,312 @@ func (x *JobChanges) GetReservation() string {
 	return ""
 }
 
+func (x *JobChanges) GetSize() *SizeChanges {
+	if x != nil {
+		return x.Size
+	}
+	return nil
+}
+
+func (x *JobChanges) GetRequeue() bool {
+	if x != nil && x.Requeue != nil {
+		return *x.Requeue
+	}
+	return false
+}
+
+func (x *JobChanges) GetOutput() string {
+	if x != nil && x.Output != nil {
+		return *x.Output
+	}
+	return ""
+}
+
+func (x *JobChanges) GetError() string {
+	if x != nil && x.Error != nil {
+		return *x.Error
+	}
+	return ""
+}
+
+func (x *JobChanges) GetMailTo() string {
+	if x != nil && x.MailTo != nil {
+		return *x.MailTo
+	}
+	return ""
+}
+
+func (x *JobChanges) GetAdminComment() string {
+	if x != nil && x.AdminComment != nil {
+		return *x.AdminComment
+	}
+	return ""
+}
+
+func (x *JobChanges) GetMinTimeSeconds() uint32 {
+	if x != nil && x.MinTimeSeconds != nil {
+		return *x.MinTimeSeconds
+	}
+	return 0
+}
+
+func (x *JobChanges) GetEvenShares() bool {
+	if x != nil {
+		return x.EvenShares
+	}
+	return false
+}
+
+// New amounts for a pending job.
+type SizeChanges struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Nodes         *uint32                `protobuf:"varint,1,opt,name=nodes,proto3,oneof" json:"nodes,omitempty"` // the least; also the most, unless that is given
+	MaxNodes      *uint32                `protobuf:"varint,2,opt,name=max_nodes,json=maxNodes,proto3,oneof" json:"max_nodes,omitempty"`
+	Tasks         *uint32                `protobuf:"varint,3,opt,name=tasks,proto3,oneof" json:"tasks,omitempty"`
+	Cpus          *uint32                `protobuf:"varint,4,opt,name=cpus,proto3,oneof" json:"cpus,omitempty"` // in all: sets the number of tasks, or with that the CPUs per task
+	CpusPerTask   *uint32                `protobuf:"varint,5,opt,name=cpus_per_task,json=cpusPerTask,proto3,oneof" json:"cpus_per_task,omitempty"`
+	TasksPerNode  *uint32                `protobuf:"varint,6,opt,name=tasks_per_node,json=tasksPerNode,proto3,oneof" json:"tasks_per_node,omitempty"`
+	CpusPerNode   *uint32                `protobuf:"varint,7,opt,name=cpus_per_node,json=cpusPerNode,proto3,oneof" json:"cpus_per_node,omitempty"`
+	MemoryMib     *uint64                `protobuf:"varint,8,opt,name=memory_mib,json=memoryMib,proto3,oneof" json:"memory_mib,omitempty"` // per node; either replaces the other memory requests
+	MemPerCpuMib  *uint64                `protobuf:"varint,9,opt,name=mem_per_cpu_mib,json=memPerCpuMib,proto3,oneof" json:"mem_per_cpu_mib,omitempty"`
+	Gres          *string                `protobuf:"bytes,10,opt,name=gres,proto3,oneof" json:"gres,omitempty"`
+	GresPerJob    *string                `protobuf:"bytes,11,opt,name=gres_per_job,json=gresPerJob,proto3,oneof" json:"gres_per_job,omitempty"`
+	GresPerTask   *string                `protobuf:"bytes,12,opt,name=gres_per_task,json=gresPerTask,proto3,oneof" json:"gres_per_task,omitempty"`
+	Licenses      *string                `protobuf:"bytes,13,opt,name=licenses,proto3,oneof" json:"licenses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SizeChanges) Reset() {
+	*x = SizeChanges{}
+	mi := &file_core_wire_types_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SizeChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SizeChanges) ProtoMessage() {}
+
+func (x *SizeChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SizeChanges.ProtoReflect.Descriptor instead.
+func (*SizeChanges) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *SizeChanges) GetNodes() uint32 {
+	if x != nil && x.Nodes != nil {
+		return *x.Nodes
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetMaxNodes() uint32 {
+	if x != nil && x.MaxNodes != nil {
+		return *x.MaxNodes
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetTasks() uint32 {
+	if x != nil && x.Tasks != nil {
+		return *x.Tasks
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetCpus() uint32 {
+	if x != nil && x.Cpus != nil {
+		return *x.Cpus
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetCpusPerTask() uint32 {
+	if x != nil && x.CpusPerTask != nil {
+		return *x.CpusPerTask
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetTasksPerNode() uint32 {
+	if x != nil && x.TasksPerNode != nil {
+		return *x.TasksPerNode
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetCpusPerNode() uint32 {
+	if x != nil && x.CpusPerNode != nil {
+		return *x.CpusPerNode
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetMemoryMib() uint64 {
+	if x != nil && x.MemoryMib != nil {
+		return *x.MemoryMib
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetMemPerCpuMib() uint64 {
+	if x != nil && x.MemPerCpuMib != nil {
+		return *x.MemPerCpuMib
+	}
+	return 0
+}
+
+func (x *SizeChanges) GetGres() string {
+	if x != nil && x.Gres != nil {
+		return *x.Gres
+	}
+	return ""
+}
+
+func (x *SizeChanges) GetGresPerJob() string {
+	if x != nil && x.GresPerJob != nil {
+		return *x.GresPerJob
+	}
+	return ""
+}
+
+func (x *SizeChanges) GetGresPerTask() string {
+	if x != nil && x.GresPerTask != nil {
+		return *x.GresPerTask
+	}
+	return ""
+}
+
+func (x *SizeChanges) GetLicenses() string {
+	if x != nil && x.Licenses != nil {
+		return *x.Licenses
+	}
+	return ""
+}
+
+// A period in which a node was down or drained. Fields are those of core.Outage.
+type Outage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Start         *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
+	End           *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=end,proto3" json:"end,omitempty"`
+	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`
+	Unreachable   bool                   `protobuf:"varint,6,opt,name=unreachable,proto3" json:"unreachable,omitempty"`
+	Reason        string                 `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	By            string                 `protobuf:"bytes,8,opt,name=by,proto3" json:"by,omitempty"`
+	Capacity      *Resources             `protobuf:"bytes,9,opt,name=capacity,proto3" json:"capacity,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Outage) Reset() {
+	*x = Outage{}
+	mi := &file_core_wire_types_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Outage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Outage) ProtoMessage() {}
+
+func (x *Outage) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Outage.ProtoReflect.Descriptor instead.
+func (*Outage) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *Outage) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Outage) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Outage) GetStart() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *Outage) GetEnd() *timestamppb.Timestamp {
+	if x != nil {
+		return x.End
+	}
+	return nil
+}
+
+func (x *Outage) GetDown() bool {
+	if x != nil {
+		return x.Down
+	}
+	return false
+}
+
+func (x *Outage) GetUnreachable() bool {
+	if x != nil {
+		return x.Unreachable
+	}
+	return false
+}
+
+func (x *Outage) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Outage) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *Outage) GetCapacity() *Resources {
+	if x != nil {
+		return x.Capacity
+	}
+	return nil
+}
+
 var File_core_wire_types_proto protoreflect.FileDescriptor
 
 const file_core_wire_types_proto_rawDesc = "" +
@@ -3105,7 +3435,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
 	"\battached\x18\x1d \x01(\bR\battached\x12\x18\n" +
-	"\aomitted\x18\x1e \x01(\rR\aomitted\"\xb9\v\n" +
+	"\aomitted\x18\x1e \x01(\rR\aomitted\"\xde\v\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -3164,7 +3494,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\fexact_memory\x18) \x01(\bR\vexactMemory\x12)\n" +
 	"\x10uncounted_memory\x18* \x01(\bR\x0funcountedMemory\x12$\n" +
 	"\roversubscribe\x18+ \x01(\bR\roversubscribe\x12.\n" +
-	"\bunscaled\x18, \x01(\v2\x12.rowel.v1.UnscaledR\bunscaled\"\x9b\x01\n" +
+	"\bunscaled\x18, \x01(\v2\x12.rowel.v1.UnscaledR\bunscaled\x12#\n" +
+	"\radmin_comment\x18- \x01(\tR\fadminComment\"\x9b\x01\n" +
 	"\bUnscaled\x12\"\n" +
 	"\rcpus_per_task\x18\x01 \x01(\rR\vcpusPerTask\x12\"\n" +
 	"\rcpus_per_node\x18\x02 \x01(\rR\vcpusPerNode\x12 \n" +
@@ -3252,7 +3583,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
-	"\x13system_milliseconds\x18\x03 \x01(\x04R\x12systemMilliseconds\"\xa3\x06\n" +
+	"\x13system_milliseconds\x18\x03 \x01(\x04R\x12systemMilliseconds\"\xbe\x06\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x122\n" +
@@ -3280,7 +3611,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"objections\x18\x1e \x03(\v2\x13.rowel.v1.ObjectionR\n" +
 	"objections\x12%\n" +
 	"\x05claim\x18\x1f \x01(\v2\x0f.rowel.v1.ClaimR\x05claim\x12%\n" +
-	"\x05power\x18  \x01(\v2\x0f.rowel.v1.PowerR\x05power\x1a9\n" +
+	"\x05power\x18  \x01(\v2\x0f.rowel.v1.PowerR\x05power\x12\x19\n" +
+	"\bset_down\x18! \x01(\bR\asetDown\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x91\x01\n" +
@@ -3358,7 +3690,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x06_owner\"O\n" +
 	"\fDependencies\x12(\n" +
 	"\x04list\x18\x01 \x03(\v2\x14.rowel.v1.DependencyR\x04list\x12\x15\n" +
-	"\x06any_of\x18\x02 \x01(\bR\x05anyOf\"\xa1\x06\n" +
+	"\x06any_of\x18\x02 \x01(\bR\x05anyOf\"\x8f\t\n" +
 	"\n" +
 	"JobChanges\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tH\x00R\x04name\x88\x01\x01\x12\x1d\n" +
@@ -3380,7 +3712,16 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x0fbegin_unix_nano\x18\r \x01(\x03H\fR\rbeginUnixNano\x88\x01\x01\x12'\n" +
 	"\rend_unix_nano\x18\x0e \x01(\x03H\rR\vendUnixNano\x88\x01\x01\x12:\n" +
 	"\fdependencies\x18\x0f \x01(\v2\x16.rowel.v1.DependenciesR\fdependencies\x12%\n" +
-	"\vreservation\x18\x10 \x01(\tH\x0eR\vreservation\x88\x01\x01B\a\n" +
+	"\vreservation\x18\x10 \x01(\tH\x0eR\vreservation\x88\x01\x01\x12)\n" +
+	"\x04size\x18\x11 \x01(\v2\x15.rowel.v1.SizeChangesR\x04size\x12\x1d\n" +
+	"\arequeue\x18\x12 \x01(\bH\x0fR\arequeue\x88\x01\x01\x12\x1b\n" +
+	"\x06output\x18\x13 \x01(\tH\x10R\x06output\x88\x01\x01\x12\x19\n" +
+	"\x05error\x18\x14 \x01(\tH\x11R\x05error\x88\x01\x01\x12\x1c\n" +
+	"\amail_to\x18\x15 \x01(\tH\x12R\x06mailTo\x88\x01\x01\x12(\n" +
+	"\radmin_comment\x18\x16 \x01(\tH\x13R\fadminComment\x88\x01\x01\x12-\n" +
+	"\x10min_time_seconds\x18\x17 \x01(\rH\x14R\x0eminTimeSeconds\x88\x01\x01\x12\x1f\n" +
+	"\veven_shares\x18\x18 \x01(\bR\n" +
+	"evenSharesB\a\n" +
 	"\x05_nameB\n" +
 	"\n" +
 	"\b_commentB\f\n" +
@@ -3400,7 +3741,57 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\b_excludeB\x12\n" +
 	"\x10_begin_unix_nanoB\x10\n" +
 	"\x0e_end_unix_nanoB\x0e\n" +
-	"\f_reservation*\xfd\x02\n" +
+	"\f_reservationB\n" +
+	"\n" +
+	"\b_requeueB\t\n" +
+	"\a_outputB\b\n" +
+	"\x06_errorB\n" +
+	"\n" +
+	"\b_mail_toB\x10\n" +
+	"\x0e_admin_commentB\x13\n" +
+	"\x11_min_time_seconds\"\x93\x05\n" +
+	"\vSizeChanges\x12\x19\n" +
+	"\x05nodes\x18\x01 \x01(\rH\x00R\x05nodes\x88\x01\x01\x12 \n" +
+	"\tmax_nodes\x18\x02 \x01(\rH\x01R\bmaxNodes\x88\x01\x01\x12\x19\n" +
+	"\x05tasks\x18\x03 \x01(\rH\x02R\x05tasks\x88\x01\x01\x12\x17\n" +
+	"\x04cpus\x18\x04 \x01(\rH\x03R\x04cpus\x88\x01\x01\x12'\n" +
+	"\rcpus_per_task\x18\x05 \x01(\rH\x04R\vcpusPerTask\x88\x01\x01\x12)\n" +
+	"\x0etasks_per_node\x18\x06 \x01(\rH\x05R\ftasksPerNode\x88\x01\x01\x12'\n" +
+	"\rcpus_per_node\x18\a \x01(\rH\x06R\vcpusPerNode\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"memory_mib\x18\b \x01(\x04H\aR\tmemoryMib\x88\x01\x01\x12*\n" +
+	"\x0fmem_per_cpu_mib\x18\t \x01(\x04H\bR\fmemPerCpuMib\x88\x01\x01\x12\x17\n" +
+	"\x04gres\x18\n" +
+	" \x01(\tH\tR\x04gres\x88\x01\x01\x12%\n" +
+	"\fgres_per_job\x18\v \x01(\tH\n" +
+	"R\n" +
+	"gresPerJob\x88\x01\x01\x12'\n" +
+	"\rgres_per_task\x18\f \x01(\tH\vR\vgresPerTask\x88\x01\x01\x12\x1f\n" +
+	"\blicenses\x18\r \x01(\tH\fR\blicenses\x88\x01\x01B\b\n" +
+	"\x06_nodesB\f\n" +
+	"\n" +
+	"_max_nodesB\b\n" +
+	"\x06_tasksB\a\n" +
+	"\x05_cpusB\x10\n" +
+	"\x0e_cpus_per_taskB\x11\n" +
+	"\x0f_tasks_per_nodeB\x10\n" +
+	"\x0e_cpus_per_nodeB\r\n" +
+	"\v_memory_mibB\x12\n" +
+	"\x10_mem_per_cpu_mibB\a\n" +
+	"\x05_gresB\x0f\n" +
+	"\r_gres_per_jobB\x10\n" +
+	"\x0e_gres_per_taskB\v\n" +
+	"\t_licenses\"\xa3\x02\n" +
+	"\x06Outage\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x120\n" +
+	"\x05start\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05start\x12,\n" +
+	"\x03end\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x03end\x12\x12\n" +
+	"\x04down\x18\x05 \x01(\bR\x04down\x12 \n" +
+	"\vunreachable\x18\x06 \x01(\bR\vunreachable\x12\x16\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\x12\x0e\n" +
+	"\x02by\x18\b \x01(\tR\x02by\x12/\n" +
+	"\bcapacity\x18\t \x01(\v2\x13.rowel.v1.ResourcesR\bcapacity*\xfd\x02\n" +
 	"\bJobState\x12\x19\n" +
 	"\x15JOB_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11JOB_STATE_PENDING\x10\x01\x12\x15\n" +
@@ -3433,7 +3824,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 32)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 34)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -3465,11 +3856,13 @@ var (
 		(*JobSelection)(nil),          // 27: rowel.v1.JobSelection
 		(*Dependencies)(nil),          // 28: rowel.v1.Dependencies
 		(*JobChanges)(nil),            // 29: rowel.v1.JobChanges
-		nil,                           // 30: rowel.v1.Node.LabelsEntry
-		nil,                           // 31: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 32: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 34: google.protobuf.Duration
+		(*SizeChanges)(nil),           // 30: rowel.v1.SizeChanges
+		(*Outage)(nil),                // 31: rowel.v1.Outage
+		nil,                           // 32: rowel.v1.Node.LabelsEntry
+		nil,                           // 33: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 34: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 35: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 36: google.protobuf.Duration
 	}
 )
 
@@ -3477,59 +3870,63 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	33, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	33, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	35, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	35, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
 	25, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	33, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	35, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
 	14, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
 	4,  // 14: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
 	0,  // 15: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 16: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	12, // 17: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	33, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	33, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	33, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	35, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	35, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	35, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	9,  // 21: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
 	14, // 22: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	33, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	35, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 24: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	33, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	35, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
 	18, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	30, // 27: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	32, // 27: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
 	1,  // 28: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
 	1,  // 29: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	33, // 30: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	33, // 31: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	35, // 30: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	35, // 31: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
 	19, // 32: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
 	20, // 33: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
 	16, // 34: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	33, // 35: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	35, // 35: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
 	17, // 36: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	33, // 37: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	33, // 38: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	33, // 39: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	34, // 40: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	34, // 41: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	35, // 37: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	35, // 38: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	35, // 39: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	36, // 40: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	36, // 41: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
 	22, // 42: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	31, // 43: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	33, // 43: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
 	23, // 44: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	32, // 45: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	34, // 45: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
 	0,  // 46: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
 	25, // 47: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
 	26, // 48: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
 	8,  // 49: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
 	28, // 50: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	51, // [51:51] is the sub-list for method output_type
-	51, // [51:51] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	30, // 51: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	35, // 52: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	35, // 53: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 54: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	55, // [55:55] is the sub-list for method output_type
+	55, // [55:55] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -3540,13 +3937,14 @@ func file_core_wire_types_proto_init() {
 	file_core_wire_types_proto_msgTypes[24].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[26].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[28].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   32,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

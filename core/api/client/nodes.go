@@ -114,6 +114,14 @@ func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail
 	return detail, err
 }
 
+// SetDown is Drain, but the nodes' jobs fail or are requeued as after a node failure. It requires feature level 5.
+func (c *Client) SetDown(ctx context.Context, names []string, reason string) error {
+	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Nodes().Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason, Down: true}))
+		return err
+	})
+}
+
 // Drain stops new jobs from starting on the named nodes. Running jobs continue.
 func (c *Client) Drain(ctx context.Context, names []string, reason string) error {
 	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
@@ -154,4 +162,23 @@ func (c *Client) RebootNodes(ctx context.Context, command core.RebootNodes) erro
 		}))
 		return err
 	})
+}
+
+// Outages returns the periods in which nodes were down or drained: the last [core.MaxOutages], then those that last.
+func (c *Client) Outages(ctx context.Context) (outages []core.Outage, err error) {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Outages: true}))
+		if err != nil {
+			return err
+		}
+		if len(response.Msg.GetNodes()) > 0 {
+			return core.Errorf(core.Conflict, "the controller's release records no outages: upgrade it")
+		}
+		outages = make([]core.Outage, len(response.Msg.GetOutages()))
+		for i := 0; i < len(outages) && err == nil; i++ {
+			outages[i], err = wire.ToOutage(response.Msg.GetOutages()[i])
+		}
+		return err
+	})
+	return outages, err
 }

@@ -25,6 +25,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// SpecServiceName is the fully-qualified name of the SpecService service.
 	SpecServiceName = "rowel.v1.SpecService"
+	// SpecEditServiceName is the fully-qualified name of the SpecEditService service.
+	SpecEditServiceName = "rowel.v1.SpecEditService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -43,6 +45,10 @@ const (
 	SpecServiceLimitsProcedure = "/rowel.v1.SpecService/Limits"
 	// SpecServiceSharesProcedure is the fully-qualified name of the SpecService's Shares RPC.
 	SpecServiceSharesProcedure = "/rowel.v1.SpecService/Shares"
+	// SpecEditServiceEditProcedure is the fully-qualified name of the SpecEditService's Edit RPC.
+	SpecEditServiceEditProcedure = "/rowel.v1.SpecEditService/Edit"
+	// SpecEditServiceReloadProcedure is the fully-qualified name of the SpecEditService's Reload RPC.
+	SpecEditServiceReloadProcedure = "/rowel.v1.SpecEditService/Reload"
 )
 
 // SpecServiceClient is a client for the rowel.v1.SpecService service.
@@ -197,4 +203,104 @@ func (UnimplementedSpecServiceHandler) Limits(context.Context, *connect.Request[
 
 func (UnimplementedSpecServiceHandler) Shares(context.Context, *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecService.Shares is not implemented"))
+}
+
+// SpecEditServiceClient is a client for the rowel.v1.SpecEditService service.
+type SpecEditServiceClient interface {
+	// Edit changes single blocks of the specification. The kinds of block decide which role it requires.
+	Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error)
+	// Reload has the leader read its configuration file again, as SIGHUP does.
+	Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error)
+}
+
+// NewSpecEditServiceClient constructs a client for the rowel.v1.SpecEditService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewSpecEditServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) SpecEditServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	specEditServiceMethods := wire.File_core_wire_spec_proto.Services().ByName("SpecEditService").Methods()
+	return &specEditServiceClient{
+		edit: connect.NewClient[wire.EditSpecRequest, wire.EditSpecResponse](
+			httpClient,
+			baseURL+SpecEditServiceEditProcedure,
+			connect.WithSchema(specEditServiceMethods.ByName("Edit")),
+			connect.WithClientOptions(opts...),
+		),
+		reload: connect.NewClient[wire.ReloadRequest, wire.ReloadResponse](
+			httpClient,
+			baseURL+SpecEditServiceReloadProcedure,
+			connect.WithSchema(specEditServiceMethods.ByName("Reload")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// specEditServiceClient implements SpecEditServiceClient.
+type specEditServiceClient struct {
+	edit   *connect.Client[wire.EditSpecRequest, wire.EditSpecResponse]
+	reload *connect.Client[wire.ReloadRequest, wire.ReloadResponse]
+}
+
+// Edit calls rowel.v1.SpecEditService.Edit.
+func (c *specEditServiceClient) Edit(ctx context.Context, req *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error) {
+	return c.edit.CallUnary(ctx, req)
+}
+
+// Reload calls rowel.v1.SpecEditService.Reload.
+func (c *specEditServiceClient) Reload(ctx context.Context, req *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error) {
+	return c.reload.CallUnary(ctx, req)
+}
+
+// SpecEditServiceHandler is an implementation of the rowel.v1.SpecEditService service.
+type SpecEditServiceHandler interface {
+	// Edit changes single blocks of the specification. The kinds of block decide which role it requires.
+	Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error)
+	// Reload has the leader read its configuration file again, as SIGHUP does.
+	Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error)
+}
+
+// NewSpecEditServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewSpecEditServiceHandler(svc SpecEditServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	specEditServiceMethods := wire.File_core_wire_spec_proto.Services().ByName("SpecEditService").Methods()
+	specEditServiceEditHandler := connect.NewUnaryHandler(
+		SpecEditServiceEditProcedure,
+		svc.Edit,
+		connect.WithSchema(specEditServiceMethods.ByName("Edit")),
+		connect.WithHandlerOptions(opts...),
+	)
+	specEditServiceReloadHandler := connect.NewUnaryHandler(
+		SpecEditServiceReloadProcedure,
+		svc.Reload,
+		connect.WithSchema(specEditServiceMethods.ByName("Reload")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.SpecEditService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case SpecEditServiceEditProcedure:
+			specEditServiceEditHandler.ServeHTTP(w, r)
+		case SpecEditServiceReloadProcedure:
+			specEditServiceReloadHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedSpecEditServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedSpecEditServiceHandler struct{}
+
+func (UnimplementedSpecEditServiceHandler) Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.Edit is not implemented"))
+}
+
+func (UnimplementedSpecEditServiceHandler) Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.Reload is not implemented"))
 }

@@ -19,6 +19,7 @@ type LazyConn struct {
 	Jobs         func() wireconnect.JobServiceClient
 	Steps        func() wireconnect.StepServiceClient
 	Nodes        func() wireconnect.NodeServiceClient
+	SpecEdit     func() wireconnect.SpecEditServiceClient
 	NodePower    func() wireconnect.NodePowerServiceClient
 	NodeAdmin    func() wireconnect.NodeAdminServiceClient
 	Cluster      func() wireconnect.ClusterServiceClient
@@ -52,6 +53,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 		Jobs:      lazily(wireconnect.NewJobServiceClient, e, options, connect.WithReadMaxBytes(maxListBytes)),
 		Steps:     lazily(wireconnect.NewStepServiceClient, e, options),
 		Nodes:     lazily(wireconnect.NewNodeServiceClient, e, options),
+		SpecEdit:  lazily(wireconnect.NewSpecEditServiceClient, e, options),
 		NodePower: lazily(wireconnect.NewNodePowerServiceClient, e, options),
 		NodeAdmin: lazily(wireconnect.NewNodeAdminServiceClient, e, options),
 		Cluster:   lazily(wireconnect.NewClusterServiceClient, e, options),

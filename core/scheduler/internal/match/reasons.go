@@ -68,8 +68,12 @@ func (r *reasons) explain(q query) cluster.Verdict {
 		return cluster.Because(core.ReasonResources, NoNodes+" in %s", in)
 	case c.large >= q.nodes && len(c.reserved) > 0:
 		by := r.regions.rules.Shuts(in.ground, c.reserved[0].Name)
+		until := by.End.Format(time.RFC3339)
+		if by.Repeat > 0 {
+			until += ", and again every " + by.Repeat.String()
+		}
 		return cluster.Because(unavailable, "the suitable nodes are reserved: %s from %s until %s",
-			by.Name, by.Start.Format(time.RFC3339), by.End.Format(time.RFC3339))
+			by.Name, by.Start.Format(time.RFC3339), until)
 	case c.large >= q.nodes && len(c.outOfService) == 0:
 		return cluster.Because(bad, "no set of %s in %s satisfies the job's constraints", nodes, in)
 	case c.large >= q.nodes:

@@ -1,0 +1,103 @@
+package client
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// SpecFilter leaves users and accounts out of a large specification. The zero value leaves out nothing, and so does a
+// controller of an earlier release.
+type SpecFilter struct {
+	OnlyUsers    bool // those in Users, in any case, and the first: a cluster without users admits everyone
+	OnlyAccounts bool // those in Accounts, those of the users, and all above them
+	Users        []string
+	Accounts     []string
+}
+
+// PartOfSpec is [Client.Spec] with a filter. Do not pass its result to [Client.ReplaceSpec].
+func (c *Client) PartOfSpec(ctx context.Context, f SpecFilter) (spec *core.ClusterSpec, index uint64, err error) {
+	return c.spec(ctx, &wire.GetSpecRequest{
+		FeatureLevel: wire.FeatureLevel, OnlyUsers: f.OnlyUsers, Users: f.Users, OnlyAccounts: f.OnlyAccounts, Accounts: f.Accounts,
+	})
+}
+
+// EditedBlocks lists the blocks that [Client.EditSpec] has changed since a whole specification last did.
+func (c *Client) EditedBlocks(ctx context.Context) (blocks []core.EditedBlock, err error) {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.Spec().Get(ctx, connect.NewRequest(&wire.GetSpecRequest{OnlySlurm: true, WithEdited: true}))
+		if err == nil {
+			for _, m := range response.Msg.GetEdited() {
+				blocks = append(blocks, wire.ToEditedBlock(m))
+			}
+		}
+		return err
+	})
+	return blocks, err
+}
+
+// maxEditAttempts bounds how often an edit starts again because another came first.
+const maxEditAttempts = 100
+
+// EditSpec calls change on a part of the specification, commits the blocks that it has changed, and returns warnings.
+// If the specification changes meanwhile, it calls change again. See [core.SpecEdit]; it requires feature level 5.
+func (c *Client) EditSpec(ctx context.Context, f SpecFilter, change func(*core.ClusterSpec) error) (notes []string, _ error) {
+	for attempt := range maxEditAttempts {
+		before, seen, err := c.PartOfSpec(ctx, f)
+		if err != nil {
+			return nil, err
+		}
+		edit, err := editOf(before, change)
+		if err != nil || len(edit.GetKeys()) == 0 {
+			return nil, err
+		}
+		outdated := false
+		err = call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+			response, err := e.SpecEdit().Edit(ctx, connect.NewRequest(&wire.EditSpecRequest{Edit: edit, Seen: seen}))
+			if err == nil {
+				outdated, notes = response.Msg.GetOutdated(), response.Msg.GetNotes()
+			}
+			return err
+		})
+		if !outdated {
+			return notes, err
+		}
+		retry.Sleep(ctx, rand.N(time.Duration(attempt+1)*20*time.Millisecond))
+	}
+	return nil, core.Errorf(core.Conflict, "the specification keeps changing: repeat the command later")
+}
+
+// editOf returns what change does to a copy of a specification.
+func editOf(before *core.ClusterSpec, change func(*core.ClusterSpec) error) (*wire.SpecEdit, error) {
+	text, err := wire.FromClusterSpec(before)
+	if err != nil {
+		return nil, err
+	}
+	after, err := wire.ToClusterSpec(text)
+	if err == nil {
+		err = change(&after)
+	}
+	if err != nil {
+		return nil, err
+	}
+	after.Normalize()
+	return wire.FromSpecEdit(new(before.EditTo(&after)))
+}
+
+// Reload has the leader read its configuration file again, and returns warnings. It requires the admin role.
+func (c *Client) Reload(ctx context.Context) (notes []string, err error) {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		response, err := e.SpecEdit().Reload(ctx, connect.NewRequest(&wire.ReloadRequest{}))
+		if err == nil {
+			notes = response.Msg.GetNotes()
+		}
+		return err
+	})
+	return notes, err
+}

@@ -1,0 +1,130 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// specEditService answers rowel.v1.SpecEditService; see core/wire/spec.proto for the contract.
+type specEditService struct{ *Server }
+
+// Edit changes blocks of the specification.
+func (s specEditService) Edit(
+	ctx context.Context, request *connect.Request[wire.EditSpecRequest],
+) (*connect.Response[wire.EditSpecResponse], error) {
+	return onLeader(ctx, s.Server, request, wireconnect.SpecEditServiceClient.Edit, s.edit)
+}
+
+// Reload has the leader read its configuration file again.
+func (s specEditService) Reload(
+	ctx context.Context, request *connect.Request[wire.ReloadRequest],
+) (*connect.Response[wire.ReloadResponse], error) {
+	return onLeader(ctx, s.Server, request, wireconnect.SpecEditServiceClient.Reload,
+		func(context.Context, identity, *wire.ReloadRequest) (*wire.ReloadResponse, error) {
+			if s.config.Reloader == nil {
+				return &wire.ReloadResponse{Notes: []string{"the controller has no configuration file to reload"}}, nil
+			}
+			notes, err := s.config.Reloader.Reload()
+			return &wire.ReloadResponse{Notes: notes}, err
+		})
+}
+
+// Reloader reads a controller's configuration file again, and returns warnings.
+type Reloader interface {
+	Reload() (notes []string, err error)
+}
+
+func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpecRequest) (*wire.EditSpecResponse, error) {
+	sent, err := wire.ToSpecEdit(q.GetEdit())
+	if err != nil {
+		return nil, err
+	}
+	if err := s.config.Replica.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	view, answer := s.config.View(), &wire.EditSpecResponse{}
+	current, index := view.Spec()
+	if answer.Outdated = index != q.GetSeen(); answer.Outdated {
+		return answer, nil
+	}
+	before, after := current.Blocks(sent.Keys...), sent.Blocks.Blocks(sent.Keys...)
+	if ignored := sent.Blocks.EditTo(&after).Keys; len(ignored) > 0 {
+		return nil, core.Errorf(core.Invalid, "invalid edit: %.100s is out of order, or missing from the keys", ignored[0])
+	}
+	command := core.EditSpec{SpecEdit: before.EditTo(&after), Seen: index, By: id.User}
+	if len(command.Keys) == 0 {
+		return answer, nil
+	}
+	if err := mayEdit(id, view, command); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(view.CheckCost(command), checkUnused(view, &before, &after)); err != nil {
+		return nil, err
+	}
+	_, err = s.config.Replica.Propose(ctx, command)
+	if _, now := s.config.View().Spec(); core.KindOf(err) == core.Conflict && now != index {
+		return &wire.EditSpecResponse{Outdated: true}, nil
+	}
+	switch users := len(current.Users); {
+	case users == 0 && len(after.Users) > 0:
+		answer.Notes = []string{"the cluster now has users, so only they can submit jobs"}
+	case users > 0 && len(before.Users) == users && len(after.Users) == 0:
+		answer.Notes = []string{"the cluster has no users now, so anyone can submit jobs"}
+	}
+	return answer, err
+}
+
+// checkUnused refuses to remove a membership or a reservation that an unfinished job uses.
+func checkUnused(view *state.View, before, after *core.ClusterSpec) error {
+	if len(before.Users)+len(before.Reservations) == 0 {
+		return nil
+	}
+	old, next := view.Rules().WithUsers(before.Users), view.Rules().WithUsers(after.Users)
+	lists := []iter.Seq[*core.Job]{view.Allocated()}
+	for _, u := range before.Users {
+		lists = append(lists, view.PendingOf(u.Name))
+	}
+	if len(before.Reservations) > 0 {
+		lists = append(lists, view.Pending())
+	}
+	for _, jobs := range lists {
+		for job := range jobs {
+			key, used := cluster.KeyOf(job.Spec), ""
+			own := func(r core.Reservation) bool { return r.Name == job.Spec.On().Reservation }
+			if old.Membership(key) != nil && next.Membership(key) == nil {
+				used = "user " + key.User + " from account " + key.Account
+			} else if slices.ContainsFunc(before.Reservations, own) && !slices.ContainsFunc(after.Reservations, own) {
+				used = "reservation " + job.Spec.On().Reservation
+			}
+			if used != "" {
+				return core.Errorf(core.Conflict, "cannot remove %s: it is in use by job %s; wait for that or cancel it", used, job.DisplayID())
+			}
+		}
+	}
+	return nil
+}
+
+// editedText names the first blocks of an edit.
+func editedText(keys []core.BlockKey) string {
+	const most = 5
+	var names []string
+	for _, key := range keys[:min(len(keys), most)] {
+		names = append(names, key.String())
+	}
+	if len(keys) > most {
+		names = append(names, fmt.Sprint(len(keys)-most, " more"))
+	}
+	return strings.Join(names, ", ")
+}

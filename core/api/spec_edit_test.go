@@ -1,0 +1,99 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+func member(user, account string) core.User {
+	return core.User{Name: user, Accounts: []core.Membership{{Account: account}}}
+}
+
+func delegatedSpec() core.ClusterSpec {
+	spec := core.ClusterSpec{
+		QOS: []core.QOS{{Name: "high"}, {Name: "low"}},
+		Accounts: []core.Account{
+			{Name: "lab", Coordinators: []string{"coordinator"}, QOS: []string{"low"}, Limits: core.Limits{Max: core.Bounds{Jobs: new(uint32(5))}}},
+			{Name: "other"},
+			{Name: "sub", Parent: "lab"},
+		},
+		Users: []core.User{member("ann", "sub"), member("bob", "other"), {Name: "user", Accounts: []core.Membership{{Account: "other"}, {Account: "lab"}}}},
+	}
+	spec.Normalize()
+	return spec
+}
+
+func TestWhoMayEditWhat(t *testing.T) {
+	r := newReplica(t, "ctl-1", state.New(), &sync.Mutex{}, true)
+	r.must(core.ReplaceSpec{Spec: delegatedSpec(), By: "root"})
+	type spec = *core.ClusterSpec
+	for name, c := range map[string]struct {
+		least  string
+		change func(spec)
+	}{
+		"own default account":  {"user", func(s spec) { slices.Reverse(s.Users[2].Accounts) }},
+		"own shares":           {"coordinator", func(s spec) { s.Users[2].Accounts[1].Shares = 9 }},
+		"add a member":         {"coordinator", func(s spec) { s.Users = append(s.Users, member("zed", "sub")) }},
+		"remove a member":      {"coordinator", func(s spec) { s.Users = s.Users[1:] }},
+		"add a sub-account":    {"coordinator", func(s spec) { s.Accounts = append(s.Accounts, core.Account{Name: "z", Parent: "sub"}) }},
+		"lower a maximum":      {"coordinator", func(s spec) { s.Users[0].Accounts[0].Limits.Max.Jobs = new(uint32(4)) }},
+		"raise a maximum":      {"operator", func(s spec) { s.Users[0].Accounts[0].Limits.Max.Jobs = new(uint32(6)) }},
+		"grant a QOS":          {"operator", func(s spec) { s.Accounts[2].QOS = []string{"+high"} }},
+		"coordinated account":  {"operator", func(s spec) { s.Accounts[0].Shares = 9 }},
+		"move an account out":  {"operator", func(s spec) { s.Accounts[2].Parent = "" }},
+		"move an account in":   {"operator", func(s spec) { s.Accounts[1].Parent = "lab" }},
+		"coordinate another":   {"operator", func(s spec) { s.Accounts[1].Coordinators = []string{"coordinator"} }},
+		"member of another":    {"operator", func(s spec) { s.Users[1] = member("bob", "lab") }},
+		"add a reservation":    {"operator", func(s spec) { s.Reservations = []core.Reservation{{Name: "r"}} }},
+		"change a QOS":         {"admin", func(s spec) { s.QOS[0].Priority = 9 }},
+		"change a partition":   {"admin", func(s spec) { s.Partitions[0].Tier = 9 }},
+		"change a user's role": {"admin", func(s spec) { s.Rights.Admins = []string{"operator"} }},
+	} {
+		before, after := delegatedSpec(), delegatedSpec()
+		c.change(&after)
+		for user, role := range map[string]core.Role{
+			"user": core.RoleUser, "coordinator": core.RoleUser, "operator": core.RoleOperator, "admin": core.RoleAdmin,
+		} {
+			var id identity
+			id.User, id.Role = user, role
+			err := mayEdit(id, r.server.config.View(), core.EditSpec{SpecEdit: before.EditTo(&after)})
+			allowed := user == c.least || user == "admin" || user == "operator" && c.least != "admin"
+			if (err == nil) != allowed || err != nil && core.KindOf(err) != core.Denied {
+				t.Errorf("%s by %s: %v", name, user, err)
+			}
+		}
+	}
+}
+
+func TestConcurrentEditsAreAllKeptAndAudited(t *testing.T) {
+	r := alone(t, true)
+	r.must(core.ReplaceSpec{Spec: delegatedSpec(), By: "root"})
+	var editors sync.WaitGroup
+	for i := range 8 {
+		to := r.local()
+		editors.Go(func() {
+			if _, err := to.EditSpec(t.Context(), client.SpecFilter{OnlyUsers: true, Users: []string{"BOB"}}, func(s *core.ClusterSpec) error {
+				if len(s.Users) != 2 {
+					return fmt.Errorf("the filter passes %v", s.Users)
+				}
+				s.Users[1].Accounts[0].Shares++
+				s.Users = append(s.Users, member(fmt.Sprint("z", i), "lab"))
+				return nil
+			}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	editors.Wait()
+	view := r.server.config.View()
+	events := view.AuditEvents(99, func(e *core.AuditEvent) bool { return e.Target == "user bob, user z3" && e.Refused == "" })
+	if users := view.Rules().Spec().Users; len(users) != 11 || users[1].Accounts[0].Shares != 8 || len(events) != 1 {
+		t.Errorf("users %v, events %v", users, events)
+	}
+}

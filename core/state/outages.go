@@ -1,0 +1,47 @@
+package state
+
+import (
+	"iter"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+const levelOfOutages = 5
+
+// recordOutage stores the outage that a change of a node ends, in the place of the oldest if there are too many.
+// Either node may be nil.
+func (e *entry) recordOutage(old, node *core.Node) {
+	if old == nil || node != nil && node.ChangedAt.Equal(old.ChangedAt) || e.level < levelOfOutages {
+		return
+	}
+	outage, ended := old.Outage()
+	if !ended {
+		return
+	}
+	last, err := e.txn.Last(tableOutages, indexID)
+	if must(err); last != nil {
+		outage.Number = last.(*core.Outage).Number
+	}
+	outage.Number, outage.End, outage.Reason = outage.Number+1, e.at, shorten(outage.Reason, core.MaxNameBytes)
+	must(e.txn.Insert(tableOutages, &outage))
+	if outage.Number > core.MaxOutages {
+		_, err := e.txn.DeleteAll(tableOutages, indexID, numberKey(outage.Number-core.MaxOutages))
+		must(err)
+	}
+}
+
+// Outages yields the finished outages of nodes, then those that last.
+func (v *View) Outages() iter.Seq[core.Outage] {
+	return func(yield func(core.Outage) bool) {
+		for outage := range all[core.Outage](v, tableOutages, indexID, nil) {
+			if !yield(*outage) {
+				return
+			}
+		}
+		for node := range v.Nodes() {
+			if outage, lasts := node.Outage(); lasts && !yield(outage) {
+				return
+			}
+		}
+	}
+}
