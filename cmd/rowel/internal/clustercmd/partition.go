@@ -66,18 +66,27 @@ continue.`,
 }
 
 func setPartitionState(c *cli.Context, client *api.Client) error {
-	spec, seen, err := client.Spec(c.Context)
-	if err != nil {
+	change := func(spec *core.ClusterSpec) error {
+		for _, name := range c.Args().Tail() {
+			at := slices.IndexFunc(spec.Partitions, func(p core.Partition) bool { return p.Name == name })
+			if at < 0 {
+				return core.Errorf(core.NotFound, "partition %.80q not found in the specification: see rowel export", name)
+			}
+			spec.Partitions[at].State = strings.ToLower(c.Args().First())
+		}
+		return nil
+	}
+	_, err := client.EditSpec(c.Context, api.SpecFilter{OnlyUsers: true, OnlyAccounts: true}, change)
+	if kind := core.KindOf(err); err == nil || kind == core.Denied || kind == core.Unavailable {
 		return err
 	}
-	for _, name := range c.Args().Tail() {
-		at := slices.IndexFunc(spec.Partitions, func(p core.Partition) bool { return p.Name == name })
-		if at < 0 {
-			return core.Errorf(core.NotFound, "partition %.80q not found in the specification: see rowel export", name)
-		}
-		spec.Partitions[at].State = strings.ToLower(c.Args().First())
+	spec, seen, err := client.Spec(c.Context) // below feature level 5, only the whole can be replaced
+	if err == nil {
+		err = change(spec)
 	}
-	_, err = client.ReplaceSpec(c.Context, spec, seen, false)
+	if err == nil {
+		_, err = client.ReplaceSpec(c.Context, spec, seen, false)
+	}
 	return err
 }
 

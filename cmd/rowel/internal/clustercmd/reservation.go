@@ -33,7 +33,7 @@ func Reservation(now command.Clock) *cli.Command {
 			Usage:     "show the details of reservations",
 			ArgsUsage: "[RESERVATION...]",
 			Description: command.Manual(`Prints the named reservations (default: all) in scontrol's format. To define
-reservations, use rowel apply.`,
+reservations, use rowel apply or scontrol create.`,
 				"rowel reservation show course",
 				command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(command.JSONFlag()),
@@ -66,7 +66,7 @@ func showReservations(c *cli.Context, now time.Time) error {
 			if i > 0 {
 				fmt.Fprintln(c.App.Writer)
 			}
-			if err := writeReservation(c.App.Writer, &output.Reservations[i], now); err != nil {
+			if err := writeReservation(c.App.Writer, new(output.Reservations[i].At(now)), now); err != nil {
 				return err
 			}
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
-// maxSpecFileBytes leaves room for indentation and comments around the 4 MiB that a cluster stores.
+// maxSpecFileBytes leaves room for indentation and comments around the specification of a large site.
 const maxSpecFileBytes = 16 << 20
 
 // applyOutput is the JSON output of apply.
@@ -27,6 +27,8 @@ type applyOutput struct {
 	Removed int    `json:"removed"` // number of blocks removed
 	Applied bool   `json:"applied"` // false for a dry run, or if nothing changed
 	Index   uint64 `json:"index"`   // log index of the current specification
+
+	Undone []string `json:"undone"` // blocks whose last change by sacctmgr or scontrol the file undoes
 }
 
 // Apply returns the command "rowel apply".
@@ -40,7 +42,7 @@ func Apply() *cli.Command {
 active plugins with those in FILE; anything that it leaves out is removed. FILE is HCL, or JSON if its name ends in .json;
 - is standard input. The command checks the file, prints the changes and asks for confirmation; without a terminal it
 requires --yes. It first installs shipped plugins that the file names and the cluster lacks. The change is atomic, and is
-refused if the specification has changed meanwhile.`,
+refused if the specification has changed meanwhile. It names each change by sacctmgr or scontrol that it undoes.`,
 			`rowel export > spec.hcl
 			rowel apply spec.hcl --dry-run
 			rowel apply spec.hcl --yes`,
@@ -53,6 +55,8 @@ refused if the specification has changed meanwhile.`,
 				Name: "dry-run", Aliases: []string{"n"},
 				Usage: "validate the file and print the changes without applying them",
 			},
+			&cli.StringFlag{Name: "only", Usage: "`SECTIONS` change only these, such as partition,node (default: all)"},
+			&cli.StringFlag{Name: "except", Usage: "`SECTIONS` leave these unchanged, such as account,user (default: none)"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
@@ -66,12 +70,16 @@ func apply(c *cli.Context) error {
 		return command.UsageErrorf("%s: confirmation needs a terminal: give --yes, or --dry-run to see what would change",
 			command.Name(c))
 	}
-	spec, err := readSpec(c)
+	complete, err := readSpec(c)
 	if err != nil {
 		return err
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		before, seen, err := client.Spec(c.Context)
+		if err != nil {
+			return err
+		}
+		spec, err := complete(before)
 		if err != nil {
 			return err
 		}
@@ -81,6 +89,10 @@ func apply(c *cli.Context) error {
 		}
 		diff := config.DiffSpecs(before, spec)
 		if err := writePlan(c, &diff); err != nil {
+			return err
+		}
+		undone, err := warnOfUndoneEdits(c, client, before, spec)
+		if err != nil {
 			return err
 		}
 		replaced := core.SpecReplaced{Index: seen, Unchanged: true}
@@ -106,15 +118,18 @@ func apply(c *cli.Context) error {
 				}
 			}
 		}
-		return writeApplied(c, &diff, replaced)
+		return writeApplied(c, &diff, replaced, undone)
 	})
 }
 
-// readSpec reads the file that the command line names.
-func readSpec(c *cli.Context) (*core.ClusterSpec, error) {
+// readSpec reads the file that the command line names. Its result adds the sections that are to stay unchanged.
+func readSpec(c *cli.Context) (complete func(current *core.ClusterSpec) (*core.ClusterSpec, error), _ error) {
+	sections, err := selectedSections(c)
+	if err != nil {
+		return nil, err
+	}
 	path := c.Args().First()
 	var src []byte
-	var err error
 	if path == "-" {
 		path = "standard input"
 		src, err = io.ReadAll(inputfile.Limit(c.App.Reader, path, maxSpecFileBytes))
@@ -124,11 +139,18 @@ func readSpec(c *cli.Context) (*core.ClusterSpec, error) {
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the specification: %w", command.TrimPathError(err))
 	}
-	spec, err := config.ParseSpec(path, src)
-	if err != nil {
-		return nil, &command.ExitError{Code: core.ExitBadInput, Err: err}
+	complete = func(current *core.ClusterSpec) (*core.ClusterSpec, error) {
+		spec, err := config.ParseSections(path, src, sections, current)
+		if err != nil {
+			return nil, &command.ExitError{Code: core.ExitBadInput, Err: err}
+		}
+		return spec, nil
 	}
-	return spec, nil
+	if len(sections) < len(config.SpecSections()) {
+		return complete, nil
+	}
+	spec, err := complete(nil) // the errors of a whole file need no controller
+	return func(*core.ClusterSpec) (*core.ClusterSpec, error) { return spec, nil }, err
 }
 
 // writePlan prints the pending changes.
@@ -146,10 +168,10 @@ func writePlan(c *cli.Context, diff *config.SpecDiff) error {
 }
 
 // writeApplied prints the result of apply.
-func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecReplaced) error {
+func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecReplaced, undone []string) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer,
-			applyOutput{diff.Added, diff.Changed, diff.Removed, !replaced.Unchanged, replaced.Index})
+			applyOutput{diff.Added, diff.Changed, diff.Removed, !replaced.Unchanged, replaced.Index, undone})
 	}
 	if replaced.Unchanged {
 		return nil

@@ -52,7 +52,9 @@ func load(c *cli.Context, r *request, now time.Time) (*site, error) {
 		var spec *core.ClusterSpec
 		var specErr error
 		var both sync.WaitGroup
-		both.Go(func() { spec, _, specErr = from.Spec(c.Context) })
+		both.Go(func() {
+			spec, _, specErr = from.PartOfSpec(c.Context, client.SpecFilter{OnlyUsers: true, OnlyAccounts: true})
+		})
 		nodes, err := from.Nodes(c.Context, false)
 		both.Wait()
 		if err = cmp.Or(specErr, err); err != nil {
@@ -101,8 +103,9 @@ func newSite(spec *core.ClusterSpec, nodes []*core.Node, now time.Time) *site {
 			features: strings.Join(s.rules.Features(n), ","), weight: s.rules.Weight(n.Name),
 		})
 	}
-	for _, r := range spec.Reservations {
-		if !active(r, now) {
+	for i, r := range spec.Reservations {
+		r = r.At(now)
+		if spec.Reservations[i] = r; !active(r, now) {
 			continue
 		}
 		for _, n := range s.named(r.Nodes) {

@@ -170,8 +170,8 @@ func checkNodesExist(c *cli.Context, from *client.Client) error {
 	if !c.IsSet("nodelist") {
 		return nil
 	}
-	spec, _, err := from.Spec(c.Context)
-	if err != nil || !spec.Slurm.Strict {
+	settings, err := from.SlurmSettings(c.Context)
+	if err != nil || !settings.Strict {
 		return err
 	}
 	nodes, err := from.Nodes(c.Context, false)

@@ -1,0 +1,46 @@
+package speccmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/config"
+)
+
+// selectedSections returns the sections that --only and --except leave to the file.
+func selectedSections(c *cli.Context) ([]string, error) {
+	all, only, except := config.SpecSections(), command.SplitList(c.String("only")), command.SplitList(c.String("except"))
+	for _, name := range slices.Concat(only, except) {
+		if !slices.Contains(all, name) {
+			return nil, command.UsageErrorf("%s: unknown section %.80q: use %s", command.Name(c), name, strings.Join(all, ", "))
+		}
+	}
+	return slices.DeleteFunc(all, func(name string) bool {
+		return c.IsSet("only") && !slices.Contains(only, name) || slices.Contains(except, name)
+	}), nil
+}
+
+// warnOfUndoneEdits names and returns the blocks that commands have changed, and that a file would change again.
+func warnOfUndoneEdits(c *cli.Context, client *api.Client, before, after *core.ClusterSpec) ([]string, error) {
+	edited, err := client.EditedBlocks(c.Context)
+	changed, undone := map[core.BlockKey]bool{}, []string{}
+	for _, key := range before.EditTo(after).Keys {
+		changed[key] = true
+	}
+	for _, block := range edited {
+		if changed[block.BlockKey] {
+			undone = append(undone, block.String())
+			command.Warn(c.App.ErrWriter, fmt.Sprintf("warning: the file overwrites or removes %s, which %s set by command at %s; --except=%s keeps it",
+				block, view.Printable(block.By), notation.Time(block.At), block.Kind))
+		}
+	}
+	return undone, err
+}
