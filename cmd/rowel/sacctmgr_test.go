@@ -83,13 +83,18 @@ func TestAccountListsFollowWhoMaySubmit(t *testing.T) {
 
 func TestSacctmgrRefusesByName(t *testing.T) {
 	for line, message := range map[string]string{
-		"":                          "interactive mode is not supported",
-		"-i add user ann account=a": `add is not supported: edit the specification ("rowel export") and run "rowel apply"`,
-		"mod qos high set prio=1":   "mod is not supported",
-		"dump ref":                  `use "rowel export"`,
+		"-r add user ann account=a": "not allowed with --readonly",
+		"add user ann":              "missing user or account",
+		"add wckey k":               "unsupported entity",
+		"mod qos high prio=1":       "nothing to set",
+		"mod user ann set colour=1": `unknown option "colour=1"`,
+		"mod job 7 set cluster=a":   "set AdminComment=TEXT",
+		"delete user":               "delete takes conditions",
+		"dump":                      "dump CLUSTER",
+		"rollup":                    "Rowel has no slurmdbd",
 		"paint":                     "invalid keyword",
 		"show":                      "unsupported entity",
-		"show event":                `use "rowel events"`,
+		"show event colour=red":     "unknown condition",
 		"show user colour=red":      `unknown condition "colour=red"`,
 		"show assoc ann":            `invalid condition "ann"`,
 		"show user format=colour":   `Invalid field requested: "colour"`,

@@ -114,7 +114,7 @@ func fieldsOf(table []definition) []Field {
 func emptyFields() []definition {
 	var table []definition
 	for _, group := range []struct{ job, step, fields string }{
-		{"", "", `AdminComment:15 BlockID:16 Container:19 Extra:14 FailedNode:10 McsLabel:12 ReservationId:8
+		{"", "", `BlockID:16 Container:19 Extra:14 FailedNode:10 McsLabel:12 ReservationId:8
 			SegmentSize:11 SLUID:14 OriginalSLUID:14 SubmitLine:20 SystemComment:15
 			AveDiskRead:14 AveDiskWrite:14 AvePages:10 AveVMSize:10
 			MaxDiskRead:12 MaxDiskReadNode:15 MaxDiskReadTask:15 MaxDiskWrite:12 MaxDiskWriteNode:16 MaxDiskWriteTask:16

@@ -42,6 +42,7 @@ func (o *Options) identity() []definition {
 		{"ReqReservation", 20, text, reservation, nil},
 		{"Priority", 10, number, func(j job) string { return view.Decimal(j.Priority) }, nil},
 		{"WCKey", 10, text, func(j job) string { return j.Spec.On().WCKey }, nil},
+		{"AdminComment", 15, text, func(j job) string { return j.Spec.On().AdminComment }, nil},
 		{"Comment", 14, text, func(j job) string { return j.Spec.Comment }, nil},
 		{"WorkDir", 20, text, func(j job) string { return j.Spec.WorkDir }, nil},
 		{"StdIn", 20, text, func(j job) string { return cmp.Or(j.Spec.On().Input, os.DevNull) }, nil},

@@ -46,7 +46,7 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 		"job_id": j.ID, "name": s.Name, "user": s.User, "group": slurmfmt.GroupName(s.GID), "cluster": o.Cluster,
 		"account": s.Account, "partition": s.Partition, "qos": s.QOS, "qosreq": s.QOS, "array": arrayJSON(j),
 		"association": object{"account": s.Account, "cluster": o.Cluster, "partition": "", "user": s.User, "id": 0},
-		"comment":     object{"administrator": "", "job": s.Comment, "system": ""},
+		"comment":     object{"administrator": s.On().AdminComment, "job": s.Comment, "system": ""},
 		"state":       object{"current": []string{j.State.String()}, "reason": j.Reason.String()},
 		"required": object{
 			"CPUs":            requested.CPUs,

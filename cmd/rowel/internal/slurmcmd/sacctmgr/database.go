@@ -7,18 +7,18 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 )
-
-// rootAccount is the name of the account at the top of Slurm's tree.
-const rootAccount = "root"
 
 // database is the specification in the form of Slurm's accounting database.
 type database struct {
 	cluster      string
 	spec         *core.ClusterSpec
-	associations []*association // each account, then its users, then its sub-accounts
-	users        []*user        // sorted by name
+	associations []*association               // each account, then its users, then its sub-accounts
+	users        []*user                      // sorted by name
+	budgets      map[string]map[string]uint64 // minutes, by account and TRES
 
 	// Only for the entities cluster and tres:
 	nodes      []*core.Node
@@ -30,7 +30,8 @@ type association struct {
 	account    *core.Account
 	user       *user        // nil: the account's own
 	parent     *association // nil: the root
-	shares     uint32
+	partition  string
+	shares     uint32 // or acctedit.ParentShares
 	limits     core.Limits
 	qos        []string
 	defaultQOS string
@@ -45,17 +46,22 @@ type user struct {
 // listed as members of all. With inherit, associations show the limits and QOS that they get from their parents.
 func newDatabase(spec *core.ClusterSpec, guests []string, inherit bool) *database {
 	spec.Normalize()
-	d := &database{cluster: spec.Slurm.Name(), spec: spec}
-	t := tree{database: d, inherit: inherit, members: d.addUsers(guests), children: map[string][]*core.Account{}}
+	d := &database{cluster: spec.Slurm.Name(), spec: spec, budgets: acctedit.Budgets(spec)}
+	t := tree{database: d, members: d.addUsers(guests), children: map[string][]*core.Account{}}
+	if inherit {
+		t.rules = cluster.New(spec)
+	}
 	for i := range spec.Accounts {
 		a := &spec.Accounts[i]
 		t.children[a.Parent] = append(t.children[a.Parent], a)
 	}
 	// An account of the specification may have the root's name. If it is the only one at the top, it is the root.
-	if top := t.children[""]; len(top) == 1 && top[0].Name == rootAccount {
-		t.add(top[0], nil, t.children[rootAccount])
+	if top := t.children[""]; len(top) == 1 && top[0].Name == acctedit.Root {
+		t.add(top[0], nil, t.children[acctedit.Root])
+	} else if at := slices.IndexFunc(top, func(a *core.Account) bool { return a.Name == acctedit.Root }); at >= 0 && !inherit {
+		t.add(top[at], nil, slices.Concat(top[:at], top[at+1:], t.children[acctedit.Root])) // a dump can have only one
 	} else {
-		t.add(&core.Account{Name: rootAccount}, nil, top)
+		t.add(&core.Account{Name: acctedit.Root}, nil, top)
 	}
 	return d
 }
@@ -99,6 +105,9 @@ func (d *database) addUsers(guests []string) map[*core.Account][]member {
 	for _, name := range d.spec.Rights.Admins {
 		find(name).adminLevel = "Administrator"
 	}
+	if root := byName[acctedit.Root]; root != nil && root.adminLevel == "None" {
+		root.adminLevel = "Administrator"
+	}
 	d.users = slices.SortedFunc(maps.Values(byName), func(a, b *user) int { return cmp.Compare(a.name, b.name) })
 	return members
 }
@@ -106,40 +115,48 @@ func (d *database) addUsers(guests []string) map[*core.Account][]member {
 // tree builds the associations.
 type tree struct {
 	*database
-	inherit  bool
+	rules    *cluster.Rules // nil: associations show only their own settings
 	members  map[*core.Account][]member
 	children map[string][]*core.Account // by the parent's name
 }
 
 func (t *tree) add(account *core.Account, parent *association, children []*core.Account) {
 	own := t.link(&association{
-		account: account, shares: account.Shares, limits: account.Limits, qos: account.QOS, defaultQOS: account.DefaultQOS,
-	}, parent)
+		account: account, shares: shares(account.Shares, account.ParentShares), limits: account.Limits,
+		qos: account.QOS, defaultQOS: account.DefaultQOS,
+	}, parent, nil)
 	for _, m := range t.members[account] {
-		t.link(&association{account: account, user: m.user, shares: m.Shares, limits: m.Limits}, own)
+		t.link(&association{
+			account: account, user: m.user, partition: m.Partition, shares: shares(m.Shares, m.ParentShares), limits: m.Limits,
+			qos: m.QOSList(), defaultQOS: m.DefaultQOS,
+		}, own, &m.Membership)
 	}
 	for _, child := range children {
 		t.add(child, own, t.children[child.Name])
 	}
 }
 
-func (t *tree) link(a, parent *association) *association {
+func shares(own uint32, ofParent bool) uint32 {
+	if ofParent {
+		return acctedit.ParentShares
+	}
+	return max(own, 1)
+}
+
+func (t *tree) link(a, parent *association, m *core.Membership) *association {
 	t.associations = append(t.associations, a)
-	a.parent, a.shares = parent, max(a.shares, 1)
-	if parent == nil {
-		if len(a.qos) == 0 {
-			for _, q := range t.spec.QOS {
-				a.qos = append(a.qos, q.Name)
-			}
+	if a.parent = parent; parent == nil && len(a.qos) == 0 {
+		for _, q := range t.spec.QOS {
+			a.qos = append(a.qos, q.Name)
 		}
+	}
+	if t.rules == nil {
 		return a
 	}
-	if t.inherit {
+	in := t.rules.Inherit(a.account.Name, m)
+	if a.qos, a.defaultQOS, a.limits.Max = in.QOS, in.DefaultQOS, in.Max; parent != nil {
 		a.limits.PerUser = tighter(a.limits.PerUser, parent.limits.PerUser)
 		a.limits.PerJob = tighter(a.limits.PerJob, parent.limits.PerJob)
-		if a.defaultQOS = cmp.Or(a.defaultQOS, parent.defaultQOS); len(a.qos) == 0 {
-			a.qos = parent.qos
-		}
 	}
 	return a
 }

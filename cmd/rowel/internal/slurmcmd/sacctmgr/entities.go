@@ -73,7 +73,6 @@ func entities() []entity {
 
 // otherEntities names the command that replaces each of the entities that Rowel does not list.
 var otherEntities = [...]struct{ name, instead string }{
-	{"events", "rowel events"},
 	{"reservations", "sinfo -T"},
 	{"resources", "scontrol show licenses"},
 	{"stats", "sdiag"},
@@ -94,7 +93,7 @@ func findEntity(word string) (entity, error) {
 			return entity{}, fmt.Errorf("show %s is not supported: use %q", other.name, other.instead)
 		}
 	}
-	return entity{}, fmt.Errorf("unsupported entity %.80q: use account, user, association, qos, cluster, tres or config",
+	return entity{}, fmt.Errorf("unsupported entity %.80q: use account, user, association, qos, cluster, tres, event or config",
 		word)
 }
 

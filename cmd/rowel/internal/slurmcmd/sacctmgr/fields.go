@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -52,7 +53,7 @@ func fields(tree bool) []Field {
 	if name := account.Value; tree {
 		account.Width, account.Value = -20, func(r row) string { return strings.Repeat(" ", r.depth) + name(r) }
 	}
-	return slices.Concat([]Field{account}, identityFields(), limitFields(), qosFields(), clusterFields(), emptyFields())
+	return slices.Concat([]Field{account}, identityFields(), limitFields(), qosFields(), clusterFields(), rareFields())
 }
 
 func identityFields() []Field {
@@ -65,7 +66,7 @@ func identityFields() []Field {
 			return r.name
 		}),
 		field("Cluster Clusters", 10, func(r row) string { return r.cluster }),
-		field("Partition Partitions", 10, func(row) string { return "" }),
+		field("Partition Partitions", 10, of(associationOf, func(a *association) string { return a.partition })),
 		field("ParentName Parent", 10, of(associationOf, func(a *association) string {
 			if a.user != nil || a.parent == nil {
 				return ""
@@ -73,11 +74,14 @@ func identityFields() []Field {
 			return a.parent.account.Name
 		})),
 		field("Share Fairshare Shares", 9, of(associationOf, func(a *association) string {
+			if a.shares == acctedit.ParentShares {
+				return "parent"
+			}
 			return view.Decimal(a.shares)
 		})),
 		field("QOS QOSLevel", 20, of(associationOf, func(a *association) string { return sortedList(a.qos) })),
-		field("Descr Description Descriptions", 20, func(r row) string { return r.name }),
-		field("Org Organization Organizations", 20, of(accountOf, organization)),
+		field("Descr Description Descriptions", 20, row.description),
+		field("Org Organization Organizations", 20, of(accountOf, acctedit.Organization)),
 		field("DefaultAccount:Def+Acct", 10, of(userOf, func(u *user) string { return u.defaultAccount })),
 		field("DefaultQOS:Def+QOS", 9, of(associationOf, func(a *association) string { return a.defaultQOS })),
 		field("Admin AdminLevel", 9, of(userOf, func(u *user) string { return u.adminLevel })),
@@ -91,12 +95,27 @@ func identityFields() []Field {
 
 func sortedList(items []string) string { return strings.Join(slices.Sorted(slices.Values(items)), ",") }
 
-// organization follows Slurm's default: the parent account, or the account itself at the top.
-func organization(a *core.Account) string {
-	if a.Parent == "" || a.Parent == rootAccount {
-		return a.Name
+func (r row) description() string {
+	switch {
+	case r.qos != nil:
+		return cmp.Or(r.qos.Description, r.name)
+	case r.account != nil:
+		return cmp.Or(r.account.Description, r.account.Name)
 	}
-	return a.Parent
+	return r.name
+}
+
+// budget returns the GrpTRESMins of an account's own association. It is never nil.
+func (r row) budget() []tres {
+	list := []tres{}
+	for _, t := range []tres{{Type: "billing", ID: 5}, {Type: "cpu", ID: 1}, {Type: "gres", Name: "gpu"}} {
+		if a, limited := r.association, false; a != nil && a.user == nil {
+			if t.Count, limited = r.budgets[a.account.Name][t.key()]; limited {
+				list = append(list, t)
+			}
+		}
+	}
+	return list
 }
 
 // coordination returns the accounts that a user's row coordinates, or the coordinators of another row's account.
@@ -114,7 +133,9 @@ func (r row) coordination() []string {
 func (r row) limits() core.Limits {
 	switch {
 	case r.association != nil:
-		return r.association.limits
+		l := r.association.limits
+		l.PerUser, l.PerJob = tighter(l.PerUser, core.Bounds{Jobs: l.Max.Jobs, Submitted: l.Max.Submitted}), tighter(l.PerJob, l.Max)
+		return l
 	case r.qos != nil:
 		return r.qos.Limits
 	}
@@ -155,12 +176,7 @@ func limitFields() []Field {
 		field("MaxTRES MaxTRESPerJob MaxTRESPJ", 13, perJob(formatTRES)),
 		field("MaxCPUs MaxCPUsPerJob", 8, perJob(cpus)),
 		field("MaxNodes MaxNodesPerJob", 8, perJob(nodes)),
-		field("MaxWall MaxWallDurationPerJob", 11, perJob(func(b bounds) string {
-			if b.Wall == 0 {
-				return ""
-			}
-			return notation.Duration(time.Duration(b.Wall))
-		})),
+		field("MaxWall MaxWallDurationPerJob", 11, perJob(func(b bounds) string { return duration(b.Wall) })),
 		field("MaxJobsPU MaxJobsPerUser", 9, perUser(jobs)),
 		field("MaxSubmitPU MaxSubmitJobsPerUser MaxSubmitJobsPU MaxSubmitPerUser", 11, perUser(submitted)),
 		field("MaxTRESPU MaxTRESPerUser", 13, perUser(formatTRES)),
@@ -194,8 +210,8 @@ func clusterFields() []Field {
 	}
 }
 
-// emptyFields returns the fields that Rowel has no value for. Each item has a width and the arguments of field.
-func emptyFields() []Field {
+// rareFields returns the other fields, most of which Rowel has no value for. Each item has a width and the arguments of field.
+func rareFields() []Field {
 	const table = `11 GrpWall, 13 GrpTRESMins, 13 GrpTRESRunMins, 11 GrpCPUMins, 13 GrpCPURunMins, 13 GrpJobsAccrue,
 		13 MaxJobsAccrue, 15 MaxJobsAccruePA MaxJobsAccruePerAccount, 15 MaxJobsAccruePU MaxJobsAccruePerUser,
 		14 MaxTRESPerNode MaxTRESPN, 13 MaxTRESMins MaxTRESMinsPerJob MaxTRESMinsPJ, 11 MaxCPUMins MaxCPUMinsPerJob,
@@ -206,11 +222,41 @@ func emptyFields() []Field {
 		19 PreemptExemptTime, 10 UsageThres UsageThreshold, 40 Flags, 10 QOSRAW:QOS_RAW QOSRAWLevel, 8 ParentID,
 		6 LFT, 6 RGT, -20 Lineage, 20 Comment, 10 DefaultWCKey:Def+WCKey, 10 WCKey WCKeys, 9 Class Classification,
 		20 Features, 10 Federation, 12 FedState, 12 FedStateRaw, 14 PluginIDSelect`
+	values := map[string]func(row) string{
+		"GrpTRESMins": func(r row) string { return joinTRES(r.budget()) },
+		"GrpCPUMins": func(r row) string {
+			return strings.TrimPrefix(joinTRES(slices.DeleteFunc(r.budget(), func(t tres) bool { return t.Type != "cpu" })), "cpu=")
+		},
+		"PreemptExemptTime": of(qosOf, func(q *core.QOS) string { return duration(q.MinRunTime) }),
+		"Flags":             of(qosOf, func(q *core.QOS) string { return map[bool]string{true: "OverPartQOS"}[q.OverridesPartition] }),
+		"Lineage":           of(associationOf, (*association).lineage),
+	}
 	var list []Field
 	for item := range strings.SplitSeq(table, ",") {
 		digits, names, _ := strings.Cut(strings.TrimSpace(item), " ")
 		width, _ := strconv.Atoi(digits)
-		list = append(list, field(names, width, func(row) string { return "" }))
+		if values[names] == nil {
+			values[names] = func(row) string { return "" }
+		}
+		list = append(list, field(names, width, values[names]))
 	}
 	return list
+}
+
+func duration(d core.Duration) string {
+	if d == 0 {
+		return ""
+	}
+	return notation.Duration(time.Duration(d))
+}
+
+// lineage returns the association's path in the tree, such as /science/physics/0-ann/.
+func (a *association) lineage() string {
+	switch {
+	case a.parent == nil:
+		return "/"
+	case a.user == nil:
+		return a.parent.lineage() + a.account.Name + "/"
+	}
+	return a.parent.lineage() + strings.TrimSuffix("0-"+a.user.name+"/"+a.partition, "/") + "/"
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 )
 
@@ -29,7 +30,7 @@ func rowsJSON(e entity, rows []row) []object {
 func accountJSON(rows []row) object {
 	r := rows[0]
 	return object{
-		"name": r.name, "description": r.name, "organization": organization(r.account), "flags": []string{},
+		"name": r.name, "description": r.description(), "organization": acctedit.Organization(r.account), "flags": []string{},
 		"associations": referencesJSON(rows), "coordinators": coordinatorsJSON(r.account.Coordinators),
 	}
 }
@@ -57,7 +58,7 @@ func referencesJSON(rows []row) []object {
 	for _, r := range rows {
 		if a := r.association; a != nil {
 			list = append(list, object{
-				"account": a.account.Name, "cluster": r.cluster, "partition": "", "id": 0,
+				"account": a.account.Name, "cluster": r.cluster, "partition": a.partition, "id": 0,
 				"user": cmp.Or(a.user, &user{}).name,
 			})
 		}
@@ -74,15 +75,17 @@ func boundJSON(n *uint32) slurmfmt.OptionalNumber {
 
 func associationJSON(rows []row) object {
 	a, o := rows[0].association, referencesJSON(rows)[0]
-	limits, parent := a.limits, ""
+	limits, parent := rows[0].limits(), ""
 	if a.user == nil && a.parent != nil {
 		parent = a.parent.account.Name
 	}
 	maps.Copy(o, object{
 		"parent_account": parent, "shares_raw": a.shares, "is_default": rows[0].isDefault(), "comment": "",
 		"qos": slurmfmt.List(sortedList(a.qos)), "default": object{"qos": a.defaultQOS}, "flags": []string{},
-		"priority": slurmfmt.Infinite(),
+		"priority": slurmfmt.Infinite(), "lineage": a.lineage(), "accounting": []object{},
+		"min": object{"priority_threshold": slurmfmt.Infinite()},
 		"max": object{
+			"per": object{"account": object{"wall_clock": slurmfmt.Infinite()}},
 			"jobs": object{
 				"active": boundJSON(limits.PerUser.Jobs), "total": boundJSON(limits.PerUser.Submitted),
 				"accruing": slurmfmt.Infinite(),
@@ -93,6 +96,8 @@ func associationJSON(rows []row) object {
 			},
 			"tres": object{
 				"total": limitTRES(limits.Group), "per": object{"job": limitTRES(limits.PerJob), "node": []tres{}},
+				"group":   object{"minutes": rows[0].budget(), "active": []tres{}},
+				"minutes": object{"total": []tres{}, "per": object{"job": []tres{}}},
 			},
 		},
 	})
@@ -102,20 +107,29 @@ func associationJSON(rows []row) object {
 func qosJSON(rows []row) object {
 	q, unlimited := rows[0].qos, slurmfmt.Infinite()
 	group, perUser, perJob := q.Limits.Group, q.Limits.PerUser, q.Limits.PerJob
+	exempt, none := unlimited, []tres{}
+	if q.MinRunTime > 0 {
+		exempt = slurmfmt.Number(uint32(time.Duration(q.MinRunTime) / time.Second))
+	}
+	least := object{"priority_threshold": unlimited, "tres": object{"per": object{"job": none}}}
+	minutes := object{"total": none, "per": object{"qos": none, "job": none, "account": none, "user": none}}
 	return object{
-		"name": q.Name, "description": q.Name, "id": 0, "flags": []string{},
+		"name": q.Name, "description": rows[0].description(), "id": 0, "usage_threshold": unlimited,
+		"flags":    slurmfmt.List(map[bool]string{true: "OVERRIDE_PARTITION_QOS"}[q.OverridesPartition]),
 		"priority": slurmfmt.Number(q.Priority), "usage_factor": slurmfmt.Number(usageFactor(q)),
 		"preempt": object{
 			"list": slurmfmt.List(sortedList(q.Preempts)), "mode": []string{strings.ToUpper(cmp.Or(q.Preempt, "disabled"))},
+			"exempt_time": exempt,
 		},
-		"limits": object{"grace_time": 0, "max": object{
+		"limits": object{"grace_time": 0, "factor": unlimited, "min": least, "max": object{
+			"accruing":    object{"per": object{"account": unlimited, "user": unlimited}},
 			"active_jobs": object{"count": boundJSON(group.Jobs), "accruing": unlimited},
 			"jobs": object{
 				"count":       boundJSON(group.Submitted),
 				"active_jobs": object{"per": object{"account": unlimited, "user": boundJSON(perUser.Jobs)}},
 				"per":         object{"account": unlimited, "user": boundJSON(perUser.Submitted)},
 			},
-			"tres": object{"total": limitTRES(group), "per": object{
+			"tres": object{"total": limitTRES(group), "minutes": minutes, "per": object{
 				"account": []tres{}, "job": limitTRES(perJob), "node": []tres{}, "user": limitTRES(perUser),
 			}},
 			"wall_clock": object{"per": object{"qos": unlimited, "job": slurmfmt.Limit(time.Duration(perJob.Wall))}},

@@ -8,6 +8,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // keywords are the words of "show" that take no value. Those after onlydefaults have no effect, because Rowel keeps
@@ -114,6 +115,12 @@ func (r *request) namedUsers() []string {
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
+
+// filter leaves out the users that no selected row can show.
+func (r *request) filter() client.SpecFilter {
+	byName := r.conditions["User"].values != nil || r.entity.name == "users" && r.conditions["Name"].values != nil
+	return client.SpecFilter{OnlyUsers: byName || r.entity.withAssoc == "" && r.entity.name != "associations", Users: r.namedUsers()}
 }
 
 // rows returns the selected rows. Without "withassoc", an account or user has one row and no association.

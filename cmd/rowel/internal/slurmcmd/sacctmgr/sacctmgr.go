@@ -1,4 +1,4 @@
-// Package sacctmgr implements the read-only part of Slurm's sacctmgr on the cluster's specification.
+// Package sacctmgr implements Slurm's sacctmgr on the cluster's specification.
 package sacctmgr
 
 import (
@@ -21,62 +21,44 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// changingVerbs are the commands of sacctmgr that change Slurm's database.
-const changingVerbs = "add archive clear create delete load modify reconfigure remove rollup shutdown update"
-
 // Command returns the command "rowel sacctmgr".
 func Command(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "sacctmgr",
 		Category:  command.CategorySlurm,
-		Usage:     "list accounts, users, associations and QOS, as Slurm does",
-		ArgsUsage: "show ENTITY [where] [NAME | FIELD=VALUES | withassoc | format=LIST]...",
-		Description: command.Manual(`Lists one of: account, user, association, qos, cluster, tres, config.
-The records come from the specification; change it with "rowel apply". "list" is the same as "show".`,
+		Usage:     "list and change accounts, users, associations and QOS, as Slurm does",
+		ArgsUsage: "[show|add|modify|delete ENTITY ... | dump|load ...]",
+		Description: command.Manual(`Runs one command of Slurm's sacctmgr on the cluster's specification or, without arguments, one
+for each line of standard input. "show" lists one of: account, user, association, qos, cluster, tres, event, config.
+docs/administration.md lists the settings, and who can change them.`,
 			`rowel sacctmgr show association tree format=account,user,share,grptres
-			rowel sacctmgr -nP show user alice withassoc format=account,qos`,
-			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			rowel sacctmgr -nP show user alice withassoc format=account,qos
+			rowel sacctmgr -i add account biology Fairshare=10 GrpTRES=cpu=64`,
+			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(slurmcli.ReportFlags(), []cli.Flag{
 			&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
 			&cli.BoolFlag{Name: "associations", Aliases: []string{"s"}, Usage: "the same as withassoc"},
-			&cli.BoolFlag{Name: "immediate", Aliases: []string{"i"}, Usage: "never prompt (always the case)"},
-			&cli.BoolFlag{Name: "readonly", Aliases: []string{"r"}, Usage: "change nothing (always the case)"},
-			&cli.BoolFlag{Name: "quiet", Aliases: []string{"Q"}, Usage: "print only records and errors (the default)"},
+			&cli.BoolFlag{Name: "immediate", Aliases: []string{"i"}, Usage: "commit changes without asking"},
+			&cli.BoolFlag{Name: "readonly", Aliases: []string{"r"}, Usage: "refuse all changes"},
+			&cli.BoolFlag{Name: "quiet", Aliases: []string{"Q"}, Usage: "omit the summary of a change"},
 			slurmcli.VerboseFlag(),
 		}, slurmcli.DocumentFlags())...),
-		Action: func(c *cli.Context) error { return run(c, c.Args().Slice(), now()) },
+		Action: func(c *cli.Context) error {
+			s := &session{c, now, slurmcli.Input(c)}
+			if c.NArg() == 0 {
+				return slurmcli.Interact(c, s.input, "associations quiet readonly verbose", s.run)
+			}
+			return s.run(c.Args().Slice())
+		},
 	}
-}
-
-func run(c *cli.Context, args []string, now time.Time) error {
-	if len(args) == 0 {
-		return command.UsageErrorf("%s: interactive mode is not supported: give a command, such as \"show user\"",
-			command.Name(c))
-	}
-	is := func(verbs string) bool {
-		return slices.ContainsFunc(strings.Fields(verbs), func(verb string) bool {
-			return slurmcli.Abbreviates(args[0], verb)
-		})
-	}
-	switch {
-	case is("show list"):
-		return show(c, args[1:], now)
-	case is("version"):
-		_, err := fmt.Fprintln(c.App.Writer, "slurm", slurmfmt.Version)
-		return err
-	case is(changingVerbs):
-		return command.UsageErrorf(
-			"%s: %s is not supported: edit the specification (\"rowel export\") and run \"rowel apply\"",
-			command.Name(c), args[0])
-	case is("dump"):
-		return command.UsageErrorf("%s: dump is not supported: use \"rowel export\"", command.Name(c))
-	}
-	return command.UsageErrorf("%s: invalid keyword: %.80q; use show or list", command.Name(c), args[0])
 }
 
 func show(c *cli.Context, args []string, now time.Time) error {
 	if len(args) > 0 && len(args[0]) > 1 && slurmcli.Abbreviates(args[0], "configuration") {
 		return remote.Do(c, func(from *client.Client) error { return showConfig(c, from, now) })
+	}
+	if len(args) > 0 && names(args[0], "events") {
+		return showEvents(c, args[1:], now)
 	}
 	r, err := parseRequest(args, c.Bool("associations"))
 	if err != nil {
@@ -88,7 +70,7 @@ func show(c *cli.Context, args []string, now time.Time) error {
 	}
 	slurmcli.ReportFields(c, layout)
 	return remote.Do(c, func(from *client.Client) error {
-		d, err := load(c, from, r)
+		d, err := fetch(c, from, r)
 		if err != nil {
 			return err
 		}
@@ -100,9 +82,9 @@ func show(c *cli.Context, args []string, now time.Time) error {
 	})
 }
 
-// load fetches the specification, and what else the requested entity shows.
-func load(c *cli.Context, from *client.Client, r *request) (*database, error) {
-	spec, _, err := from.Spec(c.Context)
+// fetch reads the specification, and what else the requested entity shows.
+func fetch(c *cli.Context, from *client.Client, r *request) (*database, error) {
+	spec, _, err := from.PartOfSpec(c.Context, r.filter())
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +111,7 @@ func leaderAddress(status *wire.StatusResponse) (host, port string) {
 }
 
 func showConfig(c *cli.Context, from *client.Client, now time.Time) error {
-	spec, _, err := from.Spec(c.Context)
+	spec, _, err := from.PartOfSpec(c.Context, withoutUsers)
 	if err != nil {
 		return err
 	}

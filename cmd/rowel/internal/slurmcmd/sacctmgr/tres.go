@@ -72,9 +72,11 @@ func limitTRES(b core.Bounds) []tres {
 }
 
 // formatTRES returns the resource limits among bounds, such as cpu=4,gres/gpu=2,mem=8G.
-func formatTRES(b core.Bounds) string {
+func formatTRES(b core.Bounds) string { return joinTRES(limitTRES(b)) }
+
+func joinTRES(list []tres) string {
 	var pairs []string
-	for _, t := range limitTRES(b) {
+	for _, t := range list {
 		amount := strconv.FormatUint(t.Count, 10)
 		if t.Type == "mem" {
 			amount = slurmfmt.Units{}.Memory(t.Count)

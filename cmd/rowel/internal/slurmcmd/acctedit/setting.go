@@ -1,0 +1,118 @@
+package acctedit
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Setting is one KEY=VALUE, KEY+=VALUE or KEY-=VALUE.
+type Setting struct {
+	Key   string // the name of one of sacctmgr's fields, in full
+	Sign  string // "+", "-" or empty
+	Value string
+	Text  string // as it was written
+}
+
+// apply runs a change, and names the setting in its error.
+func (s Setting) apply(change func() error) error {
+	err := errors.New("only lists take += and -=: write =")
+	if s.Sign == "" || s.Key == "QOS" || s.Key == "Preempt" || s.Key == "Flags" {
+		err = change()
+	}
+	if err != nil {
+		return fmt.Errorf("%.300s: %w", s.Text, err)
+	}
+	return nil
+}
+
+func expected(what string) error { return errors.New("invalid value: use " + what) }
+
+// clears reports whether a value removes a limit or restores a default.
+func clears(value string) bool {
+	return slices.Contains([]string{"-1", "unlimited", "infinite"}, strings.ToLower(value))
+}
+
+// items returns the items of a list, each with the setting's sign.
+func (s Setting) items() (list []string) {
+	for item := range strings.SplitSeq(s.Value, ",") {
+		if item = strings.TrimSpace(item); item != "" && s.Value != "-1" {
+			list = append(list, s.Sign+item)
+		}
+	}
+	return list
+}
+
+func cutSign(item string) (sign, name string) {
+	if item[0] == '+' || item[0] == '-' {
+		return item[:1], item[1:]
+	}
+	return "", item
+}
+
+// number returns 0 for a value that clears.
+func (s Setting) number() (uint32, error) {
+	n, err := strconv.ParseUint(s.Value, 10, 32)
+	if err != nil && !clears(s.Value) {
+		return 0, expected("a whole number, or -1 to clear it")
+	}
+	return uint32(n), nil
+}
+
+// unsupported accepts a setting that Rowel lacks only if it has the value that Rowel behaves by.
+func (s Setting) unsupported(entity string) error {
+	isZero := strings.Trim(s.Value, "0:.") == "" && slices.Contains([]string{"GraceTime", "Priority", "UsageThres"}, s.Key)
+	limits := func(item string) bool { return !clears(item[strings.LastIndex(item, "=")+1:]) }
+	if isZero || !slices.ContainsFunc(s.items(), limits) {
+		return nil
+	}
+	return fmt.Errorf("%s is not supported for %s: leave it out; docs/administration.md lists the settings", s.Key, entity)
+}
+
+// values points to what accounts and memberships have in common.
+type values struct {
+	shares       *uint32
+	parentShares *bool
+	limits       *core.Limits
+	qos          *[]string
+	defaultQOS   *string
+}
+
+// ParentShares is how a dump writes Fairshare=parent.
+const ParentShares = math.MaxInt32
+
+func (e *Editor) setAssociation(a Association, v values, s Setting) (err error) {
+	switch s.Key {
+	case "Share":
+		return e.setShares(v, s)
+	case "QOS":
+		e.regraded = append(e.regraded, a)
+		*v.qos, err = e.changedQOSList(*v.qos, s.items())
+	case "DefaultQOS":
+		if *v.defaultQOS = ""; len(s.items()) > 0 {
+			e.regraded = append(e.regraded, a)
+			*v.defaultQOS, err = e.qosName(s.Value)
+		}
+	default:
+		return setAssociationLimit(v.limits, s)
+	}
+	return err
+}
+
+func (e *Editor) setShares(v values, s Setting) error {
+	n, err := s.number()
+	if *v.parentShares = n == ParentShares || strings.EqualFold(s.Value, "parent"); *v.parentShares {
+		n, err = 0, nil
+	} else if s.Value == "0" {
+		e.notef("Fairshare=0 is stored as 1, the smallest share")
+	}
+	if max(n, 1) != max(*v.shares, 1) {
+		*v.shares = n
+	}
+	return err
+}

@@ -1,0 +1,102 @@
+package sacctmgr
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
+	"github.com/rowelhq/rowel/core"
+)
+
+func changeSpec(spec *core.ClusterSpec, change func(*transaction) error) error {
+	spec.Normalize()
+	t := &transaction{Editor: acctedit.New(spec, false), spec: spec, lines: map[string][]string{}}
+	if err := t.run(change); err != nil {
+		return err
+	}
+	return spec.Validate()
+}
+
+func loaded(t *testing.T, text string) (*core.ClusterSpec, error) {
+	path, spec := filepath.Join(t.TempDir(), "dump.cfg"), &core.ClusterSpec{}
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	lines, err := readDump(path)
+	if err != nil {
+		return nil, err
+	}
+	return spec, changeSpec(spec, func(t *transaction) error {
+		return (&loader{transaction: t, listed: map[acctedit.Association]bool{}}).load(lines)
+	})
+}
+
+const smallDump = `QOS - 'high':Priority=3
+Cluster - 'rowel':QOS='normal,high'
+Account - 'lab':MaxTRES=cpu=4,gres/nic=2
+Parent - 'lab'
+User - 'ann':QOS='high'
+`
+
+func modifyAnn(t *testing.T, words string) (*core.ClusterSpec, error) {
+	spec, err := loaded(t, smallDump)
+	if err != nil {
+		t.Fatal(err)
+	}
+	st, err := settingKeys().parse(strings.Fields("set " + words))
+	if err != nil {
+		return nil, err
+	}
+	return spec, changeSpec(spec, func(t *transaction) error {
+		return applyTo(acctedit.Association{Account: "lab", User: "ann"}, t.SetMember, st.set)
+	})
+}
+
+func TestSettingsOfAnAssociation(t *testing.T) {
+	for words, want := range map[string]string{
+		"qos-=high":                        "|cpu=4,gres/nic=2", // not the account's again
+		"qos-=high qos+=normal":            "normal|cpu=4,gres/nic=2",
+		"qos=''":                           "high,normal|cpu=4,gres/nic=2",
+		"maxcpus=1k maxtres=GRES/nic=3":    "high|cpu=1024,gres/nic=3",
+		"maxcpus=9 maxtres=cpu=-1,mem=1T":  "high|cpu=4,gres/nic=2,mem=1T",
+		"grpwall=-1 priority=0":            "high|cpu=4,gres/nic=2",
+		"grpwall=0":                        "grpwall=0: GrpWall is not supported",
+		"maxtres=billing=3":                "maxtres=billing=3: a limit on billing",
+		"maxtres=wall=3":                   "maxtres=wall=3: invalid value",
+		"maxjobs+=1":                       "maxjobs+=1: only lists",
+		"qos=high,+normal":                 "qos=high,+normal: invalid value",
+		"qos='' qos-=high defaultqos=high": "user ann in account lab would have no access",
+	} {
+		spec, err := modifyAnn(t, words)
+		if err != nil {
+			if !strings.HasPrefix(err.Error(), want) {
+				t.Errorf("%s: %v", words, err)
+			}
+			continue
+		}
+		ann := userRows(newDatabase(spec, nil, true))[0]
+		if got := sortedList(ann.association.qos) + "|" + formatTRES(ann.limits().PerJob); got != want {
+			t.Errorf("%s: got %q, want %q", words, got, want)
+		}
+	}
+}
+
+func FuzzDumpOfAnyChangeLoads(f *testing.F) {
+	f.Add("fairshare=parent maxwall=0 grptres=mem=1025,gres/gpu:A100=2 qos+=normal defaultqos=normal")
+	f.Add("qos-=high")
+	f.Fuzz(func(t *testing.T, words string) {
+		spec, err := modifyAnn(t, words)
+		if err != nil {
+			return
+		}
+		first := string(formatDump(newDatabase(spec, nil, false)))
+		if spec, err = loaded(t, first); err != nil {
+			t.Fatalf("%v in\n%s", err, first)
+		}
+		if second := string(formatDump(newDatabase(spec, nil, false))); second != first {
+			t.Errorf("%s\nbecomes\n%s", first, second)
+		}
+	})
+}

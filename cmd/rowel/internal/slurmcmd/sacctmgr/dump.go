@@ -1,0 +1,126 @@
+package sacctmgr
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// The keys of each kind of line, in Slurm's order. A trailing apostrophe means that the value is quoted.
+const (
+	dumpedLimits = ` DefaultQOS' Fairshare GrpTRESMins GrpTRES GrpJobs GrpSubmitJobs MaxTRESPerJob MaxJobs MaxSubmitJobs
+		MaxWallDurationPerJob QOS'`
+	dumpedAccount = `Description' Organization'` + dumpedLimits
+	dumpedUser    = `Partition' DefaultAccount' AdminLevel' Coordinator'` + dumpedLimits
+	dumpedQOS     = `Description' Flags' GrpJobs GrpSubmitJobs GrpTRES MaxJobsPU MaxSubmitJobsPU MaxTRESPerJob MaxTRESPerUser
+		MaxWallDurationPerJob Preempt' PreemptMode' PreemptExemptTime Priority UsageFactor`
+)
+
+// dump writes the accounts, users and QOS to a file that load reads.
+func (s *session) dump(args []string) error {
+	st, err := fileKeys().parse(args)
+	path := st.where.takeOne("File")
+	if err != nil || len(st.where) != 1 || len(st.set) > 0 {
+		return s.usagef(`write "dump CLUSTER [file=FILE]"`)
+	}
+	return remote.Do(s.Context, func(from *client.Client) error {
+		spec, _, err := from.Spec(s.ctx())
+		if err != nil {
+			return err
+		}
+		if err := checkCluster(spec, st.where[0].Value); err != nil {
+			return err
+		}
+		for _, a := range spec.Accounts {
+			if limits := formatTRES(a.Limits.PerUser); limits != "" {
+				command.Warn(s.App.ErrWriter, fmt.Sprintf("the dump lacks account %s's limits.per_user (%s), which Slurm has no key for", a.Name, limits))
+			}
+		}
+		if path == "" {
+			path = "./" + strings.ReplaceAll(spec.Slurm.Name(), "/", "_") + ".cfg"
+			fmt.Fprintf(s.App.Writer, " No filename given, using %s.\n", path)
+		}
+		return os.WriteFile(path, formatDump(newDatabase(spec, nil, false)), 0o666) // not by renaming: it may be /dev/stdout
+	})
+}
+
+func formatDump(d *database) []byte {
+	b := bytes.NewBufferString("# Load this file with: sacctmgr load file=FILE\n")
+	qos, cluster := lineWriter(b, "QOS", dumpedQOS), lineWriter(b, "Cluster", dumpedLimits)
+	account, user := lineWriter(b, "Account", dumpedAccount), lineWriter(b, "User", dumpedUser)
+	for _, r := range qosRows(d) {
+		qos(r.name, r)
+	}
+	rows, children := associationRows(d), map[*association][]row{}
+	for _, r := range rows {
+		children[r.association.parent] = append(children[r.association.parent], r)
+	}
+	cluster(d.cluster, rows[0])
+	for _, parent := range rows {
+		if len(children[parent.association]) > 0 {
+			fmt.Fprintf(b, "Parent - '%s'\n", parent.account.Name)
+		}
+		for _, r := range children[parent.association] {
+			if r.user != nil {
+				user(r.user.name, r)
+			} else {
+				account(r.account.Name, r)
+			}
+		}
+	}
+	return b.Bytes()
+}
+
+func lineWriter(b *bytes.Buffer, title, keys string) func(name string, r row) {
+	var columns []*Field
+	list, all := strings.Fields(keys), fields(false)
+	for _, key := range list {
+		columns = append(columns, slurmcli.FindField(all, strings.TrimSuffix(key, "'")))
+	}
+	return func(name string, r row) {
+		r.name = name
+		fmt.Fprintf(b, "%s - '%s'", title, name)
+		for i, column := range columns {
+			key, quoted := strings.CutSuffix(list[i], "'")
+			if value := dumpedValue(column.Name, column.Value(r)); value != "" && quoted {
+				fmt.Fprintf(b, ":%s=%s", key, quote(value))
+			} else if value != "" {
+				fmt.Fprintf(b, ":%s=%s", key, value)
+			}
+		}
+		b.WriteByte('\n')
+	}
+}
+
+// dumpedValue returns a field's value as a dump has it, or nothing for a default.
+func dumpedValue(field, shown string) string {
+	switch field + "=" + shown {
+	case "Admin=None", "PreemptMode=cluster", "Priority=0", "UsageFactor=1.000000":
+		return ""
+	case "Share=parent":
+		return strconv.Itoa(acctedit.ParentShares)
+	}
+	if field == "MaxWall" && shown != "" {
+		d, _ := notation.ParseTimeLimit(shown) // the field has formatted it
+		return strconv.Itoa(int(d / time.Minute))
+	}
+	return shown
+}
+
+// quote encloses a text so that it cannot end early and become settings. The format has no escapes.
+func quote(text string) string {
+	if !strings.Contains(text, "'") {
+		return "'" + text + "'"
+	}
+	return `"` + strings.ReplaceAll(text, `"`, "'") + `"`
+}

@@ -1,0 +1,151 @@
+package sacctmgr
+
+import (
+	"cmp"
+	"fmt"
+	osuser "os/user"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// event is one line of "show event".
+type event struct {
+	core.Outage
+	cluster string
+}
+
+func (e event) state() string {
+	switch {
+	case e.Unreachable:
+		return "DOWN*"
+	case e.Down:
+		return "DOWN"
+	}
+	return "DRAIN"
+}
+
+func eventFields(now time.Time) []columns.Field[event] {
+	column := func(names string, width int, value func(event) string) columns.Field[event] {
+		f := field(names, width, nil)
+		return columns.Field[event]{Name: f.Name, Title: f.Title, Aliases: f.Aliases, Width: width, Value: value, UserText: true}
+	}
+	return []columns.Field[event]{
+		column("Cluster Clusters", 10, func(e event) string { return e.cluster }),
+		column("NodeName NodeNames", -15, func(e event) string { return e.Node }),
+		column("State", 6, event.state),
+		column("TimeStart Start", 19, func(e event) string { return slurmfmt.Time(e.Start, now) }),
+		column("TimeEnd End", 19, func(e event) string { return slurmfmt.Time(e.End, now) }),
+		column("Duration", 13, func(e event) string { return notation.Duration(cmp.Or(e.End, now).Sub(e.Start)) }),
+		column("Reason", 30, func(e event) string { return e.Reason }),
+		column("User Users", 10, func(e event) string {
+			if u, err := osuser.Lookup(e.By); err == nil {
+				return e.By + "(" + u.Uid + ")"
+			}
+			return e.By
+		}),
+		column("Event", 7, func(event) string { return "Node" }),
+		column("ClusterNodes:Cluster+Nodes", 20, func(event) string { return "" }),
+		column("CPUCount:CPU+Cnt", 7, func(e event) string { return fmt.Sprint(e.Capacity.CPUs) }),
+		column("TRES", 20, func(e event) string {
+			t := slurmfmt.NodesTRES([]*core.Node{{Capacity: e.Capacity}})
+			t.Nodes = 0
+			return t.Sorted(slurmfmt.Units{})
+		}),
+	}
+}
+
+// eventQuery is a parsed "show event".
+type eventQuery struct {
+	since, until time.Time
+	format       string
+	tests        []func(event) bool
+}
+
+func (q *eventQuery) parse(arg string, now time.Time) (err error) {
+	key, value, assigned := strings.Cut(unquote(arg), "=")
+	values := command.SplitList(value)
+	oneOf := func(own func(event) string) {
+		q.tests = append(q.tests, func(e event) bool {
+			return slices.ContainsFunc(values, func(v string) bool { return strings.EqualFold(v, own(e)) })
+		})
+	}
+	switch {
+	case !assigned && names(key, "where all_clusters"):
+	case !assigned && names(key, "all_time"):
+		q.since = time.Time{}
+	case !assigned && names(key, "nodes cluster"):
+		return q.parse("event="+key, now)
+	case names(key, "format"):
+		q.format = value
+	case names(key, "start"):
+		q.since, err = notation.ParsePoint(value, now)
+	case names(key, "end"):
+		q.until, err = notation.ParsePoint(value, now)
+	case names(key, "events"):
+		q.tests = append(q.tests, func(event) bool { return slices.ContainsFunc(values, func(v string) bool { return names(v, "nodes") }) })
+	case names(key, "clusters"):
+		oneOf(func(e event) string { return e.cluster })
+	case names(key, "condflags") && strings.EqualFold(value, "open"):
+		q.tests = append(q.tests, func(e event) bool { return e.End.IsZero() })
+	case names(key, "nodes nodename"):
+		values, err = core.ExpandHosts(value)
+		oneOf(func(e event) string { return e.Node })
+	case names(key, "states"):
+		oneOf(func(e event) string { return strings.TrimSuffix(e.state(), "*") })
+	case names(key, "users"):
+		oneOf(func(e event) string { return e.By })
+	case names(key, "reason"):
+		q.tests = append(q.tests, func(e event) bool { return strings.Contains(strings.ToLower(e.Reason), strings.ToLower(value)) })
+	default:
+		return fmt.Errorf("unknown condition %.80q: use Start, End, All_Time, Nodes, States, Reason, User or CondFlags=Open", arg)
+	}
+	return err
+}
+
+// showEvents lists the periods in which nodes were down or drained, by default since the start of yesterday.
+func showEvents(c *cli.Context, args []string, now time.Time) error {
+	q := eventQuery{
+		since:  time.Date(now.Year(), now.Month(), now.Day()-1, 0, 0, 0, 0, now.Location()),
+		format: "Cluster,NodeName,Start,End,State,Reason,User",
+	}
+	for _, arg := range args {
+		if err := q.parse(arg, now); err != nil {
+			return command.UsageErrorf("%s: %w", command.Name(c), err)
+		}
+	}
+	if slurmcli.WantsDocument(c) {
+		return command.UsageErrorf("%s: events have no JSON or YAML form: use --parsable2", command.Name(c))
+	}
+	layout, err := slurmcli.ParseReport(c, eventFields(now), q.format)
+	if err != nil {
+		return err
+	}
+	return slurmcli.Connect(c, true, func(from *client.Client, cluster string) error {
+		outages, err := from.Outages(c.Context)
+		if err != nil {
+			return err
+		}
+		var events []event
+		for _, o := range outages {
+			e := event{o, cluster}
+			if (o.End.IsZero() || !o.End.Before(q.since)) && (q.until.IsZero() || o.Start.Before(q.until)) &&
+				!slices.ContainsFunc(q.tests, func(test func(event) bool) bool { return !test(e) }) {
+				events = append(events, e)
+			}
+		}
+		slices.SortStableFunc(events, func(a, b event) int { return core.CompareHosts(a.Node, b.Node) })
+		return jobflag.WriteRecords(c, layout, events)
+	})
+}
