@@ -25,14 +25,14 @@ func Update(now command.Clock) *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "change the options of pending or running jobs",
 		ArgsUsage: "JOB...",
-		Description: command.Manual(`Changes pending jobs. For a running job, only the name, comment and time limit can
-change. Extending a running job or raising a priority requires the operator role. Admission rules and limits
+		Description: command.Manual(`Changes pending jobs. For a running job, only the name, comments, time limit, --requeue and
+--mail-user can change. Extending a running job or raising a priority requires the operator role. Admission rules and limits
 apply as they do to a submission.
 JOB is a job ID (7) or array elements (7_3, 7_[1-3]). Omitted options keep their values.`,
 			`rowel update 7 --time=2:00:00 --partition=long
 			rowel update 7 --time=+30
 			rowel update 12 --array-limit=20`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(
+		Flags: remote.Flags(slices.Concat([]cli.Flag{
 			&cli.StringFlag{
 				Name: "time", Aliases: []string{"t"},
 				Usage: "`LIMIT` time limit, in the format of submit; +LIMIT adds and -LIMIT subtracts (default: unchanged)",
@@ -77,8 +77,7 @@ JOB is a job ID (7) or array elements (7_3, 7_[1-3]). Omitted options keep their
 				Usage: "`LIST` dependencies, such as afterok:7; empty clears them (default: unchanged)",
 			},
 			&cli.StringFlag{Name: "reservation", Usage: "`NAME` reservation to run in; empty clears it (default: unchanged)"},
-			command.JSONFlag(),
-		),
+		}, requestFlags(), []cli.Flag{command.JSONFlag()})...),
 		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
 			changes, err := jobChanges(c, now())
@@ -190,6 +189,9 @@ func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 			return core.JobChanges{}, command.UsageErrorf("%s: --time: %w", command.Name(c), err)
 		}
 		changes.TimeLimit = &limit
+	}
+	if err := parseRequestOptions(c, &changes); err != nil {
+		return core.JobChanges{}, err
 	}
 	if changes.Empty() && !c.Bool("first") {
 		return core.JobChanges{}, command.UsageErrorf("%s: nothing to change: give an option such as --time or --priority",

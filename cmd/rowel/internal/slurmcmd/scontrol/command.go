@@ -1,4 +1,4 @@
-// Package scontrol implements Slurm's scontrol. It formats records itself and leaves changes to the native commands.
+// Package scontrol implements Slurm's scontrol. It leaves changes of jobs to the native commands.
 package scontrol
 
 import (
@@ -25,7 +25,7 @@ func Command(now command.Clock, formatSpec func(*core.ClusterSpec) []byte) *cli.
 	return &cli.Command{
 		Name:      "scontrol",
 		Category:  command.CategorySlurm,
-		Usage:     "show and change jobs, nodes and partitions as Slurm does",
+		Usage:     "show and change jobs, nodes, partitions and reservations as Slurm does",
 		ArgsUsage: "[show|update|hold|release|requeue|... ...]",
 		Description: command.Manual(`Runs one request of Slurm's scontrol or, without arguments, one for each line of
 standard input. Keywords may be abbreviated and in any case. docs/slurm.md lists the requests.`,
@@ -53,7 +53,7 @@ standard input. Keywords may be abbreviated and in any case. docs/slurm.md lists
 			}
 			s := &session{Context: c, now: now, formatSpec: formatSpec}
 			if c.NArg() == 0 {
-				return s.interact()
+				return slurmcli.Interact(c, slurmcli.Input(c), "all details hide oneliner quiet verbose", s.run)
 			}
 			return s.run(c.Args().Slice())
 		},
@@ -102,8 +102,6 @@ func usagef(format string, args ...any) error {
 	return command.UsageErrorf("scontrol: "+format, args...)
 }
 
-const editSpecification = `edit the specification with "rowel export" and "rowel apply"`
-
 func requests() []keyword {
 	return []keyword{
 		{"show", show},
@@ -123,10 +121,10 @@ func requests() []keyword {
 		{"completing", completing},
 		{"listpids", listPIDs},
 		{"pidinfo", pidInfo},
-		{"delete", deleteNodes},
+		{"delete", remove},
 		{"version", func(s *session, _ []string) error { return s.printf("slurm %s\n", slurmfmt.Version) }},
-		refused("create", editSpecification+"; nodes register when their agent starts"),
-		refused("reconfigure", `"rowel apply" takes effect at once; send SIGHUP to a daemon to reload its configuration`),
+		{"create", create},
+		{"reconfigure", reconfigure},
 		{"reboot reboot_nodes", reboot},
 		{"cancel_reboot", cancelReboot},
 		refused("power", "the power automation powers nodes down and up"),

@@ -54,8 +54,10 @@ func control(check stateCheck, words ...string) func(*session, []string) error {
 			switch key = strings.ToLower(key); {
 			case key == "incomplete" && words[0] == "requeue":
 				options = append(options, "--state=RUNNING,SUSPENDED")
+			case key == "state" && isOneOf(value, "specialexit se") && slices.Contains(words, "--hold"):
+				command.WarnAll(s.App.ErrWriter, []string{"the job is held until it is released, but shows as PENDING, not as SPECIAL_EXIT"})
 			case key == "state":
-				return usagef("State=%.80s is not supported: requeuehold holds the job in state PENDING", value)
+				return usagef("invalid State=%.80s: only requeuehold takes a state, SpecialExit", value)
 			case assigned && (key == "jobname" || key == "name"):
 				options = append(options, "--name="+value)
 			case assigned && (key == "job" || key == "jobid"):

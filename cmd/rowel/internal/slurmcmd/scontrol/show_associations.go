@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
 // showAssociations implements show assoc_mgr: the users, associations and QOS of the specification. A limit is
@@ -74,16 +75,24 @@ func (a associations) associations() (records []record) {
 	for _, account := range a.spec.Accounts {
 		parents[account.Name] = account.Parent
 	}
-	add := func(account, user, parent string, shares uint32, limits core.Limits, counts func(*core.JobSpec) bool) {
-		if a.passes("accounts", account) && (user == "" || a.passes("users", user)) {
-			records = append(records, append(record{
-				{"ClusterName", a.cluster, "Account", account, "UserName", user, "Partition", ""},
-				{"SharesRaw", max(shares, 1), "ParentAccount", parent},
-			}, a.limits(limits, counts)...))
+	add := func(m core.Membership, user, parent string, counts func(*core.JobSpec) bool) {
+		if !a.passes("accounts", m.Account) || user != "" && !a.passes("users", user) {
+			return
 		}
+		most, own := a.rules.Inherit(m.Account, &m).Max, &m.Limits.PerJob
+		*own = core.Bounds{
+			CPUs: cmp.Or(own.CPUs, most.CPUs), MemoryMiB: cmp.Or(own.MemoryMiB, most.MemoryMiB), Nodes: cmp.Or(own.Nodes, most.Nodes),
+			GPUs: cmp.Or(own.GPUs, most.GPUs), Gres: cmp.Or(own.Gres, most.Gres), Wall: cmp.Or(own.Wall, most.Wall),
+		}
+		m.Limits.Max = most
+		records = append(records, append(record{
+			{"ClusterName", a.cluster, "Account", m.Account, "UserName", user, "Partition", m.Partition},
+			{"SharesRaw", max(m.Shares, 1), "ParentAccount", parent},
+		}, a.limits(m.Limits, counts)...))
 	}
 	for _, account := range a.spec.Accounts {
-		add(account.Name, "", cmp.Or(account.Parent, "root"), account.Shares, account.Limits, func(job *core.JobSpec) bool {
+		own := core.Membership{Account: account.Name, Shares: account.Shares, Limits: account.Limits}
+		add(own, "", cmp.Or(account.Parent, "root"), func(job *core.JobSpec) bool {
 			name := job.Account
 			for name != "" && name != account.Name {
 				name = parents[name]
@@ -92,9 +101,9 @@ func (a associations) associations() (records []record) {
 		})
 	}
 	for _, u := range a.spec.Users {
-		for _, m := range u.Accounts {
-			add(m.Account, u.Name, "", m.Shares, m.Limits, func(job *core.JobSpec) bool {
-				return job.User == u.Name && job.Account == m.Account
+		for i, m := range u.Accounts {
+			add(m, u.Name, "", func(job *core.JobSpec) bool {
+				return job.User == u.Name && a.rules.Membership(cluster.KeyOf(job)) == &u.Accounts[i]
 			})
 		}
 	}
@@ -134,6 +143,10 @@ func (a associations) limits(limits core.Limits, counts func(*core.JobSpec) bool
 		{"GrpJobs", usage(group.Jobs, running), "GrpSubmitJobs", usage(group.Submitted, submitted)},
 		{"GrpTRES", fmt.Sprintf("cpu=%s,mem=%s,node=%s,gres/gpu=%s",
 			usage(group.CPUs, cpus), usage(group.MemoryMiB, memory), usage(group.Nodes, nodes), usage(group.GPUs, gpus))},
+		{
+			"MaxJobs", when(limits.Max.Jobs != nil, usage(limits.Max.Jobs, running)),
+			"MaxSubmitJobs", when(limits.Max.Submitted != nil, usage(limits.Max.Submitted, submitted)),
+		},
 		{"MaxJobsPU", bound(limits.PerUser.Jobs), "MaxSubmitJobsPU", bound(limits.PerUser.Submitted), "MaxWallPJ", wall},
 		{"MaxTRESPU", boundTRES(limits.PerUser)},
 		{"MaxTRESPJ", boundTRES(limits.PerJob)},

@@ -167,6 +167,7 @@ func jobFiles(j *slurmjob.Job) record {
 	return record{
 		{"Command", orNull(spec.From().Command)},
 		{"WorkDir", spec.WorkDir},
+		{"AdminComment", ifSet(spec.On().AdminComment)},
 		{"Comment", ifSet(spec.Comment)},
 		{"StdErr", file(view.ErrorFile(spec))},
 		{"StdIn", file(j.Input())},

@@ -84,6 +84,9 @@ func showReservations(s *session, args []string) error {
 		nameOf := func(r core.Reservation) string { return r.Name }
 		return showNamed(s, "Reservation", v.spec.Reservations, nameOf, command.SplitList(identifiers(args)),
 			func(list []core.Reservation) error {
+				for i := range list {
+					list[i] = list[i].At(v.now)
+				}
 				return writeList(s, v.cluster, "reservations", list, v.reservationRecord, v.reservationJSON)
 			})
 	})
@@ -95,6 +98,14 @@ func (v *inventory) reservationNodes(r core.Reservation) (list string, flags []s
 	list, flags = r.Nodes, []string{"SPEC_NODES"}
 	if r.Nodes == core.AllNodes {
 		list, flags = slurmfmt.NodeList(nodes), append(flags, "ALL_NODES")
+	}
+	for flag, period := range repeatFlags {
+		if r.Repeat == period {
+			flags = slices.Insert(flags, 0, flag)
+		}
+	}
+	if r.IgnoreJobs {
+		flags = slices.Insert(flags, 0, "IGNORE_JOBS")
 	}
 	if r.Maintenance {
 		flags = slices.Insert(flags, 0, "MAINT")

@@ -1,0 +1,146 @@
+package scontrol
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+func takePartition(list *[]assignment) (string, bool) {
+	return take(list, prefixes("partitionname", 4)...)
+}
+
+func takeReservation(list *[]assignment) (string, bool) {
+	return take(list, prefixes("reservationname", 3)...)
+}
+
+// create adds a partition or a reservation. The kind may also stand alone, as in "create reservation Users=ann".
+func create(s *session, args []string) error {
+	reserves := false
+	list, err := parseAssignments(slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
+		is := slices.Contains(prefixes("reservationname", 3), strings.ToLower(arg))
+		reserves = reserves || is
+		return is || strings.EqualFold(arg, "partition")
+	}))
+	if err != nil {
+		return err
+	}
+	if name, found := takeReservation(&list); found || reserves {
+		return s.setReservation(name, list, true)
+	}
+	if name, found := takePartition(&list); found {
+		return s.setPartition(name, list, true)
+	}
+	return usagef("invalid entity to create: give PartitionName=NAME or reservation; nodes register when their agent starts")
+}
+
+// remove handles "delete".
+func remove(s *session, args []string) error {
+	list, err := parseAssignments(args)
+	if err != nil {
+		return err
+	}
+	if name, found := takeReservation(&list); found && len(list) == 0 {
+		return s.deleteReservation(name)
+	} else if !found && len(list) == 1 {
+		if name, found := takePartition(&list); found {
+			return s.deletePartition(name)
+		}
+		if names, found := take(&list, "nodename", "node", "nodes"); found {
+			return s.deleteNodes(names)
+		}
+	}
+	return usagef("delete takes one of PartitionName=NAME, ReservationName=NAME and NodeName=NAMES")
+}
+
+// edit commits what change does to the specification. It is called again if another change comes first.
+func (s *session) edit(change func(*client.Client, *inventory) error) error {
+	return s.connect(func(to *client.Client, _ string) error {
+		nodes, err := to.Nodes(s.ctx(), false)
+		if err != nil {
+			return err
+		}
+		slices.SortFunc(nodes, func(a, b *core.Node) int { return core.CompareHosts(a.Name, b.Name) })
+		notes, err := to.EditSpec(s.ctx(), client.SpecFilter{OnlyUsers: true}, func(spec *core.ClusterSpec) error {
+			return change(to, &inventory{spec.Slurm.Name(), spec, cluster.New(spec), nodes, s.now()})
+		})
+		command.WarnAll(s.App.ErrWriter, notes)
+		return err
+	})
+}
+
+func nodeNames(nodes []*core.Node) (names []string) {
+	for _, n := range nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// hosts expands a host list or ALL. Each node must have registered, or be named in the specification.
+func (v *inventory) hosts(list string) ([]string, error) {
+	if list == "" {
+		return nil, nil
+	} else if strings.EqualFold(list, core.AllNodes) {
+		return nodeNames(v.nodes), nil
+	}
+	known := map[string]bool{}
+	add := func(names []string, _ error) { // the controller has validated its lists
+		for _, name := range names {
+			known[name] = true
+		}
+	}
+	add(nodeNames(v.nodes), nil)
+	for _, p := range v.spec.Partitions {
+		add(core.ExpandHosts(p.Nodes))
+	}
+	for _, n := range v.spec.Nodes {
+		add(core.ExpandHosts(n.Nodes))
+	}
+	names, err := core.ExpandHosts(list)
+	if at := slices.IndexFunc(names, func(name string) bool { return !known[name] }); at >= 0 {
+		return nil, refusal("Invalid node name specified", "node %.80q does not exist; start its agent first", names[at])
+	}
+	return names, err
+}
+
+// refusal returns an error that begins with Slurm's text, which scripts match.
+func refusal(slurms, format string, args ...any) error {
+	return fmt.Errorf("%s: %w", slurms, fmt.Errorf(format, args...))
+}
+
+// nameList returns a setter's function for a list of names. fold, if not nil, corrects their case.
+func nameList(field *[]string, fold func(*string)) func(assignment) error {
+	return func(a assignment) error {
+		items := a.items()
+		for i := range items {
+			if strings.HasPrefix(items[i], "-") {
+				return fmt.Errorf("excluding %.80q is not supported: list those who have access, or remove one with -=", items[i][1:])
+			} else if fold != nil {
+				fold(&items[i])
+			}
+		}
+		*field = a.changed(*field, items)
+		return nil
+	}
+}
+
+func (v *inventory) foldAccount(name *string) { v.rules.FoldNames(name, nil) }
+
+func (v *inventory) foldQOS(name *string) { v.rules.FoldNames(nil, name) }
+
+// reconfigure has the leader read its configuration file again.
+func reconfigure(s *session, args []string) error {
+	if len(args) > 0 {
+		return usagef("too many arguments for reconfigure")
+	}
+	return s.connect(func(to *client.Client, _ string) error {
+		notes, err := to.Reload(s.ctx())
+		command.WarnAll(s.App.ErrWriter, notes)
+		return err
+	})
+}

@@ -1,0 +1,187 @@
+package scontrol
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+const (
+	invalidPartition = "Invalid partition name specified"
+
+	// noNodes selects no node. A partition without nodes and selector would have all.
+	noNodes = "no-nodes"
+)
+
+func (v *inventory) findPartition(name string) (int, error) {
+	at := slices.IndexFunc(v.spec.Partitions, func(p core.Partition) bool { return p.Name == name })
+	if at < 0 {
+		return at, refusal(invalidPartition, "partition %.80q does not exist", name)
+	}
+	return at, nil
+}
+
+func (s *session) setPartition(name string, list []assignment, creates bool) error {
+	if len(list) == 0 && !creates {
+		return usagef("no changes specified: give a key such as State=UP")
+	}
+	if !creates && len(list) == 1 && list[0].key == "state" && !strings.Contains(name+list[0].value, "-") {
+		return s.native("partition", "state", strings.ToLower(list[0].value), name) // which works at every feature level
+	}
+	return s.edit(func(_ *client.Client, v *inventory) error {
+		at, err := v.findPartition(name)
+		if creates && err == nil {
+			return refusal(invalidPartition, "partition %s already exists; use update", name)
+		} else if creates {
+			// Slurm's default rank is 1 and a specification's is 0. Either way, a new partition outranks none.
+			usual := v.rules.Default()
+			at = len(v.spec.Partitions)
+			v.spec.Partitions = append(v.spec.Partitions,
+				core.Partition{Name: name, Select: noNodes, Tier: min(usual.Tier, 1), Priority: min(usual.Priority, 1)})
+		} else if err != nil {
+			return err
+		}
+		return assign(v.partitionSetters(&v.spec.Partitions[at]), list)
+	})
+}
+
+func (s *session) deletePartition(name string) error {
+	return s.edit(func(_ *client.Client, v *inventory) error {
+		at, err := v.findPartition(name)
+		if err != nil {
+			return err
+		}
+		if v.spec.Partitions[at].Default {
+			return core.Errorf(core.Conflict, "cannot delete the default partition %s: give another one Default=YES first", name)
+		}
+		v.spec.Partitions = slices.Delete(v.spec.Partitions, at, at+1)
+		return nil
+	})
+}
+
+func (v *inventory) partitionSetters(p *core.Partition) []setter {
+	standard, most := &p.Jobs.DefaultMemory, &p.Jobs.MaxMemory
+	memory := func(rule *core.MemoryRule, field *uint64) func(assignment) error {
+		return func(a assignment) error { // the forms replace each other
+			if *rule = (core.MemoryRule{PerGPU: rule.PerGPU}); rule == standard {
+				p.MemPerCPU = 0
+			}
+			return parsed(field, parseMemory)(a)
+		}
+	}
+	sharing := func(a assignment) error { return setOversubscribe(&p.Jobs, a.value) }
+	return append([]setter{
+		{"State", parsed(&p.State, choice("up down drain inactive"))},
+		{"Nodes", func(a assignment) error { return v.setPartitionNodes(p, a) }},
+		{"Default", func(a assignment) error { return v.setDefault(p, a.value) }},
+		{"MaxTime", parsed(&p.MaxTime, parseMinutes)},
+		{"DefaultTime", parsed(&p.TimeLimit, parseMinutes)},
+		{"MinNodes", parsed(&p.MinNodes, parseCount)},
+		{"MaxNodes", parsed(&p.MaxNodes, parseCount)},
+		{"AllowAccounts", allowList(&p.Allow.Accounts, v.foldAccount)},
+		{"AllowQOS", allowList(&p.Allow.QOS, v.foldQOS)},
+		{"AllowUsers", allowList(&p.Allow.Users, nil)},
+		{"DenyAccounts", nameList(&p.Deny.Accounts, v.foldAccount)},
+		{"DenyQOS", nameList(&p.Deny.QOS, v.foldQOS)},
+		{"DenyUsers", nameList(&p.Deny.Users, nil)},
+		{"QOS", func(a assignment) error {
+			p.QOS, p.QOSOverrides = a.sign+a.text(), a.text() != ""
+			v.foldQOS(&p.QOS)
+			return nil
+		}},
+		{"Priority", func(a assignment) error {
+			return cmp.Or(parsed(&p.Tier, parseCount)(a), parsed(&p.Priority, parseCount)(a))
+		}},
+		{"PriorityTier", parsed(&p.Tier, parseCount)},
+		{"PriorityJobFactor", parsed(&p.Priority, parseCount)},
+		{"PreemptMode", parsed(&p.Preempt, choice("off cancel requeue suspend"))},
+		{"DefMemPerCPU", memory(standard, &p.MemPerCPU)},
+		{"DefMemPerNode", memory(standard, &standard.PerNode)},
+		{"MaxMemPerCPU", memory(most, &most.PerCPU)},
+		{"MaxMemPerNode", memory(most, &most.PerNode)},
+		{"JobDefaults", func(a assignment) error {
+			p.Jobs.CPUsPerGPU, standard.PerGPU = 0, 0
+			list, err := parseAssignments(a.items())
+			return cmp.Or(err, assign([]setter{
+				{"DefCpuPerGPU", parsed(&p.Jobs.CPUsPerGPU, parseCount)}, {"DefMemPerGPU", parsed(&standard.PerGPU, parseMemory)},
+			}, list))
+		}},
+		{"OverSubscribe", sharing},
+		{"Shared", sharing},
+		{"TRESBillingWeights", parsed(&p.Billing, parseBilling)},
+	}, fixed(`AllowGroups=ALL AllocNodes=ALL Alternate=NONE DisableRootJobs=NO ExclusiveUser=NO GraceTime=0 Hidden=NO LLN=NO
+		MaxCPUsPerNode=UNLIMITED OverTimeLimit=NONE ReqResv=NO RootOnly=NO`)...)
+}
+
+// allowList is nameList for a list that admits everyone if it is empty.
+func allowList(field *[]string, fold func(*string)) func(assignment) error {
+	return func(a assignment) error {
+		if strings.EqualFold(a.value, "ALL") {
+			a.value = ""
+		}
+		wasOpen := len(*field) == 0
+		err := nameList(field, fold)(a)
+		if a.sign != "" && (wasOpen || len(*field) == 0) {
+			return errors.New("+= and -= cannot change it from or to ALL: give the whole list")
+		}
+		return err
+	}
+}
+
+func (v *inventory) setPartitionNodes(p *core.Partition, a assignment) error {
+	if strings.EqualFold(a.value, core.AllNodes) {
+		p.Nodes, p.Select = "", ""
+		return nil
+	}
+	names, err := v.hosts(a.text())
+	listed, _ := core.ExpandHosts(p.Nodes) // the controller has validated it
+	names = a.changed(append(listed, nodeNames(v.partition(p.Name))...), names)
+	if p.Nodes, p.Select = foldHosts(names), ""; len(names) == 0 {
+		p.Select = noNodes
+	}
+	return err
+}
+
+func foldHosts(names []string) string {
+	return core.FoldHosts(slices.Compact(slices.SortedFunc(slices.Values(names), core.CompareHosts)))
+}
+
+func (v *inventory) setDefault(p *core.Partition, value string) error {
+	answer, err := choice("yes no")(value)
+	if answer == "no" && p.Default {
+		return errors.New("a cluster needs a default partition: give another one Default=YES")
+	}
+	for i := 0; i < len(v.spec.Partitions) && answer == "yes"; i++ {
+		v.spec.Partitions[i].Default = v.spec.Partitions[i].Name == p.Name
+	}
+	return err
+}
+
+func setOversubscribe(rules *core.JobRules, value string) error {
+	const usualJobs = "4"
+	word, count, _ := strings.Cut(value, ":")
+	mode, err := choice("no exclusive yes force")(word)
+	jobs, invalid := parseCount(cmp.Or(count, usualJobs))
+	rules.WholeNodes, rules.Oversubscribe = nil, core.Oversubscribe{}
+	switch mode {
+	case "exclusive":
+		rules.WholeNodes = new(true)
+	case "yes", "force":
+		rules.Oversubscribe = core.Oversubscribe{Jobs: jobs, Force: mode == "force"}
+	}
+	return cmp.Or(err, invalid)
+}
+
+func parseBilling(text string) (core.Billing, error) {
+	weights, others, valid := slurmconf.ParseBilling(command.SplitList(text))
+	if !valid || len(others) > 0 {
+		return weights, errors.New("use a list such as CPU=1.0,Mem=0.25G,GRES/gpu=2.0; Rowel bills nothing else")
+	}
+	return weights, nil
+}

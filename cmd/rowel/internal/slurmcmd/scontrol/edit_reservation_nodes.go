@@ -1,0 +1,133 @@
+package scontrol
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+const nodesBusy = "Requested nodes are busy"
+
+func (b *booking) setNodes(a assignment) error {
+	if b.named = true; strings.EqualFold(a.value, core.AllNodes) {
+		b.r.Nodes = core.AllNodes
+		return nil
+	}
+	names, err := b.hosts(a.text())
+	b.r.Nodes = foldHosts(a.changed(b.nodesOf(b.r), names))
+	return err
+}
+
+func (b *booking) nodesOf(r core.Reservation) []string {
+	if r.Nodes == core.AllNodes {
+		return nodeNames(b.nodes)
+	}
+	names, _ := core.ExpandHosts(r.Nodes) // it has been validated, or is empty
+	return names
+}
+
+// chooseNodes turns a count, a partition or features into a list, and checks that the nodes are free.
+func (b *booking) chooseNodes() error {
+	r, obstacles := &b.r, b.obstacles()
+	pool, err := b.pool()
+	switch narrowed := b.partition != "" || b.features != ""; {
+	case err != nil:
+		return err
+	case b.count > 0:
+		if err := b.chooseCount(pool, obstacles); err != nil {
+			return err
+		}
+	case narrowed && (r.Nodes == "" || r.Nodes == core.AllNodes):
+		r.Nodes = foldHosts(nodeNames(pool))
+	case narrowed && len(assignment{sign: "-"}.changed(b.nodesOf(*r), nodeNames(pool))) > 0:
+		return usagef("not all of the nodes %.80s have that partition and those features", r.Nodes)
+	}
+	if r.Nodes == "" {
+		return usagef("the reservation would have no nodes: give Nodes, NodeCnt or PartitionName")
+	}
+	for _, name := range b.nodesOf(*r) {
+		if obstacles[name] != nil {
+			return obstacles[name]
+		}
+	}
+	return nil
+}
+
+// pool returns the nodes that the reservation may get.
+func (b *booking) pool() ([]*core.Node, error) {
+	nodes := slices.Clone(b.nodes)
+	if b.partition != "" || !b.named {
+		name := cmp.Or(b.partition, b.rules.Default().Name)
+		if _, err := b.findPartition(name); err != nil {
+			return nil, err
+		}
+		nodes = b.inventory.partition(name)
+	}
+	wanted, err := core.ParseConstraint(b.features)
+	if err != nil || len(wanted.Counted) > 0 || len(wanted.Options) > 1 {
+		return nil, usagef("invalid Features=%.80s: use names with & and |", b.features)
+	}
+	return slices.DeleteFunc(nodes, func(n *core.Node) bool {
+		return b.features != "" && !wanted.Options[0].Match(b.rules.Features(n))
+	}), nil
+}
+
+// chooseCount keeps the nodes that the reservation has or names, as far as it can, and adds idle nodes before others.
+func (b *booking) chooseCount(pool []*core.Node, obstacles map[string]error) error {
+	own := b.reserved(b.r)
+	if b.r.Nodes == core.AllNodes {
+		own = nil
+	}
+	slices.SortStableFunc(own, func(x, y *core.Node) int { return cmp.Compare(min(y.Jobs, 1), min(x.Jobs, 1)) })
+	slices.SortStableFunc(pool, func(x, y *core.Node) int { return cmp.Compare(min(x.Jobs, 1), min(y.Jobs, 1)) })
+	if b.named && len(own) >= int(b.count) {
+		pool = nil
+	}
+	var chosen []string
+	taken := map[string]bool{}
+	for _, n := range append(own, pool...) {
+		if _, out := n.Outage(); !taken[n.Name] && obstacles[n.Name] == nil && (!out || b.r.Maintenance) {
+			chosen, taken[n.Name] = append(chosen, n.Name), true
+		}
+	}
+	if len(chosen) < int(b.count) {
+		return refusal(nodesBusy, "only %d of %d nodes are free then; choose a later start, another PartitionName or Flags=IGNORE_JOBS",
+			len(chosen), b.count)
+	}
+	b.r.Nodes = foldHosts(chosen[:b.count])
+	return nil
+}
+
+// obstacles says why nodes cannot be reserved for the period.
+func (b *booking) obstacles() map[string]error {
+	why := map[string]error{}
+	for _, j := range b.jobs {
+		end, limited := j.ExpectedEnd()
+		if !limited {
+			end = j.StartedAt.Add(unlimitedDuration)
+		}
+		if b.r.IgnoreJobs || !j.State.Allocated() || !end.After(b.r.Start) || j.Spec.On().Reservation == b.r.Name {
+			continue
+		}
+		for _, p := range j.Placements {
+			why[p.Node] = refusal(nodesBusy, "job %s may still run on %s then; choose a later start or add Flags=IGNORE_JOBS",
+				j.DisplayID(), p.Node)
+		}
+	}
+	if !b.r.Start.Before(b.before.Start) {
+		for _, name := range b.nodesOf(b.before) {
+			delete(why, name)
+		}
+	}
+	for _, other := range b.spec.Reservations {
+		if b.r.Maintenance || other.Maintenance || !b.r.Overlaps(&other) {
+			continue
+		}
+		for _, name := range b.nodesOf(other) {
+			why[name] = refusal("Requested reservation overlaps with another reservation", "%s has node %s then", other.Name, name)
+		}
+	}
+	return why
+}
