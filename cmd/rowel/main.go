@@ -30,6 +30,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sinfo"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sprio"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sreport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/speccmd"
@@ -128,6 +129,7 @@ func newApp(now command.Clock) *cli.App {
 		sprio.Command(),
 		sshare.Command(),
 		sacctmgr.Command(now),
+		sreport.Command(now),
 		sdiag.Command(now),
 		runcmd.Broadcast(),
 		runcmd.Sattach(),

@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sinfo"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sprio"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sreport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
 	"github.com/rowelhq/rowel/core"
@@ -65,6 +66,7 @@ func (s Set) entries() []entry {
 		{"sprio", "", sprio.Command},
 		{"sshare", "", sshare.Command},
 		{"sacctmgr", "", s.timed(sacctmgr.Command)},
+		{"sreport", "", s.timed(sreport.Command)},
 		{"sdiag", "", s.timed(sdiag.Command)},
 		{"sbcast", "", runcmd.Broadcast},
 		{"sattach", "", runcmd.Sattach},
