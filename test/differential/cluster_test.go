@@ -75,6 +75,13 @@ func prepare(t *testing.T, s *scenario) string {
 
 func runCluster(t *testing.T, dir, system string, s *scenario, variables ...string) (result transcript) {
 	t.Helper()
+	runScript(t, dir, system, s, variables...)
+	must(t, readJSON(dir+"/transcript.json", &result))
+	return result
+}
+
+func runScript(t *testing.T, dir, system string, s *scenario, variables ...string) {
+	t.Helper()
 	self, err := os.Executable()
 	must(t, err)
 	testdata, err := filepath.Abs("testdata")
@@ -93,8 +100,6 @@ func runCluster(t *testing.T, dir, system string, s *scenario, variables ...stri
 		ends, _ := exec.Command("tail", append([]string{"-n", "8", os.DevNull}, logs...)...).CombinedOutput()
 		t.Fatalf("%s: %v\n%s\n%s\n%v", system, err, out, ends, s)
 	}
-	must(t, readJSON(dir+"/transcript.json", &result))
-	return result
 }
 
 func readFile(t *testing.T, path string) string {

@@ -1,0 +1,46 @@
+package differential
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
+)
+
+// TestAdministration runs sacctmgr and scontrol as the transcripts in testdata/admin do. Their results are Slurm's:
+// with -seeds the test confirms that, and with -record it writes them.
+func TestAdministration(t *testing.T) {
+	testenv.Slow(t)
+	for _, name := range []string{"accounts", "limits", "scontrol"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			path, err := filepath.Abs("testdata/admin/" + name + ".txt")
+			must(t, err)
+			if *seeds != "" {
+				administer(t, "slurm", path, "TMPDIR=/run")
+			}
+			administer(t, "rowel", path, "ROWEL="+testenv.Binary(t))
+		})
+	}
+}
+
+func administer(t *testing.T, system, path, variable string) {
+	dir := prepare(t, &scenario{})
+	defer os.RemoveAll(dir)
+	must(t, os.Remove(dir+"/site.conf"))
+	must(t, os.CopyFS(dir, os.DirFS("testdata/admin/site")))
+	testguest.LinkCodeCache(t, dir+"/ctl/cache")
+	runScript(t, dir, system, &scenario{}, variable, "SCRIPT="+path, "PLAYER="+filepath.Dir(path)+"/../administer.sh")
+	got := readFile(t, dir+"/transcript.txt")
+	if *record && system == "slurm" {
+		writeFile(t, path, got)
+	}
+	if diff := cmp.Diff(strings.Split(readFile(t, path), "\n"), strings.Split(got, "\n")); diff != "" {
+		t.Errorf("-recorded +%s:\n%s\n%s", system, diff, readFile(t, dir+"/messages.log"))
+	}
+}
