@@ -2,10 +2,7 @@ package slurmimport
 
 import (
 	"cmp"
-	"maps"
 	"slices"
-
-	"github.com/rowelhq/rowel/core"
 )
 
 const needsDump = `give the file of "sacctmgr dump" with --accounts`
@@ -58,7 +55,7 @@ func (im *importer) listedAccounts(p *partition, s *setting, allow bool) []strin
 		a := im.accounts[name]
 		if a == nil {
 			im.note(Changed, s, "account %q is left out: it is not in the dump", name)
-		} else if a.hasAccounts() {
+		} else if a.hasAccounts {
 			im.note(Changed, s, "also applies to the accounts below %s, as in Slurm 23.02 and later", name)
 		}
 		return a == nil
@@ -114,34 +111,4 @@ func (im *importer) knownUsers(names []string) []string {
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
 		return !isName(name) || len(im.users) > 0 && im.users[name] == nil
 	})
-}
-
-// confineUsers keeps users whose associations all name a partition out of the other partitions.
-func (im *importer) confineUsers(all []*partition) {
-	for _, name := range slices.Sorted(maps.Keys(im.users)) {
-		u := im.users[name]
-		for _, p := range all {
-			admitted := 0
-			for _, accounts := range u.byAccount() {
-				if slices.ContainsFunc(accounts, func(a *association) bool { return a.covers(p.Name) }) {
-					admitted++
-				}
-			}
-			if admitted == 0 && !slices.Contains(p.Deny.Users, name) {
-				p.Deny.Users = append(p.Deny.Users, name)
-			} else if admitted > 0 {
-				im.noteWiderAccess(u, &p.Partition)
-			}
-		}
-	}
-}
-
-// noteWiderAccess reports the accounts that a user could not use in a partition, and now can.
-func (im *importer) noteWiderAccess(u *user, p *core.Partition) {
-	for _, own := range u.byAccount() {
-		if !slices.ContainsFunc(own, func(a *association) bool { return a.covers(p.Name) }) {
-			im.note(Restriction, own[0].partition, "not enforced: %s can use account %s in the partitions of their "+
-				"other accounts too", own[0].name, own[0].parent.name)
-		}
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
@@ -16,26 +15,26 @@ const rootAccount = "root"
 
 // association is an account, or a user in an account.
 type association struct {
-	name     string
-	at       *setting
-	isUser   bool
-	parent   *association
-	children []*association
+	name        string
+	at          *setting
+	parent      *association
+	hasAccounts bool
 
-	partition       *setting // of a user; nil: all
-	shares          uint32
-	group, max      limits
-	budget          limits // of an account, in minutes
-	qos, defaultQOS *setting
-	coordinators    []string
+	partition    *setting // of a user; nil: all
+	shares       uint32
+	parentShares bool
+	limits       core.Limits
+	qos          []string // as written, with signs
+	allowedQOS   []string // with those inherited
+	defaultQOS   string
 }
 
-func (a *association) hasAccounts() bool {
-	return slices.ContainsFunc(a.children, func(child *association) bool { return !child.isUser })
-}
-
-func (a *association) covers(partition string) bool {
-	return a.partition == nil || strings.EqualFold(a.partition.Value, partition)
+// account is an account of the dump.
+type account struct {
+	association
+	budget                    limits // in minutes
+	coordinators              []string
+	description, organization string
 }
 
 func errorIn(file, text string) error { return fmt.Errorf("%s: %s", file, text) }
@@ -69,22 +68,26 @@ func (im *importer) convertAccounting() {
 		return
 	}
 	im.convertRights()
-	im.convertUsers(im.convertAccounts())
-	im.noteOverrides()
+	im.convertAccounts()
+	im.convertUsers()
+	im.spec.FallbackQOS = im.declareQOS(defaultQOS, nil)
 }
 
 func (im *importer) readAssociations(records []slurmconf.Record) {
-	root := &association{name: rootAccount, group: limits{}, max: limits{}}
+	root := &account{association: association{name: rootAccount, qos: []string{defaultQOS}, allowedQOS: []string{defaultQOS}}}
 	if im.Dump != "" {
 		im.accounts[rootAccount] = root
+	}
+	for _, record := range records { // first, because a line can refer to a later QOS
+		if im.handled[record[0]] = true; record[0].Name() == "qos" {
+			im.readQOS(record[0], settingsOf(record[1:]))
+		}
 	}
 	parent, leftOut := root, map[string]bool{}
 	for _, record := range records {
 		first, line := record[0], settingsOf(record[1:])
-		im.handled[first] = true
 		switch title, name := first.Name(), lower(first); {
 		case title == "qos":
-			im.readQOS(first, line)
 		case title == "cluster":
 			im.readCluster(root, first, line)
 		case title == "parent":
@@ -96,17 +99,18 @@ func (im *importer) readAssociations(records []slurmconf.Record) {
 			leftOut[name] = true
 			im.leaveOut(first, line, "left out because its name or its account's name is invalid: "+nameRule)
 		case title == "user":
-			im.readUser(im.readAssociation(&association{name: first.Value, at: first, isUser: true}, parent, line), line)
+			im.readUser(&association{name: first.Value, at: first, parent: &parent.association}, line)
 		case im.accounts[name] != nil:
 			im.invalid(first, "each account once")
 		default:
-			im.accounts[name] = im.readAssociation(&association{name: name, at: first}, parent, line)
-			im.rest(line, associationRules(), Restriction)
+			im.accounts[name] = &account{association: association{name: name, at: first, parent: &parent.association}}
+			parent.hasAccounts = true
+			im.readAccount(im.accounts[name], line)
 		}
 	}
 }
 
-func (im *importer) readCluster(root *association, first *setting, line settings) {
+func (im *importer) readCluster(root *account, first *setting, line settings) {
 	if root.at != nil {
 		im.invalid(first, "one cluster in a dump")
 	}
@@ -114,34 +118,39 @@ func (im *importer) readCluster(root *association, first *setting, line settings
 		im.note(Changed, first, "imported although slurm.conf names the cluster %s", name)
 	}
 	root.at = first
-	im.readAssociation(root, nil, line)
+	im.readAccount(root, line)
+}
+
+func (im *importer) readAccount(a *account, line settings) {
+	im.readAssociation(&a.association, line)
+	a.budget = im.readBudget(line)
+	a.description, a.organization = im.text(im.take(line, "description")), im.text(im.take(line, "organization"))
 	im.rest(line, associationRules(), Restriction)
 }
 
 // parentShares is how a dump writes Fairshare=parent.
 const parentShares = math.MaxInt32
 
-func (im *importer) readAssociation(a, parent *association, line settings) *association {
-	if a.parent = parent; parent != nil {
-		parent.children = append(parent.children, a)
-	}
+func (im *importer) readAssociation(a *association, line settings) {
 	switch s := im.take(line, "fairshare", "shares", "share"); {
-	case s == nil || parent == nil:
+	case s == nil:
 	case lower(s) == "parent" || im.number(s) == parentShares:
-		im.note(Changed, s, "imported as 1 share: Rowel has no Fairshare=parent")
+		a.parentShares = a.parent != nil
 	case im.number(s) == 0:
 		im.note(Changed, s, "imported as 1 share, the minimum")
 	case im.number(s) > 1:
 		a.shares = im.number(s)
 	}
-	a.qos, a.defaultQOS = im.take(line, "qos", "qoslevel"), im.take(line, "defaultqos", "defqos")
-	a.group, a.max = im.groupLimits(line), im.jobLimits(line)
-	if !a.isUser {
-		a.budget = im.readBudget(line)
+	im.readQOSList(a, im.take(line, "qos", "qoslevel"))
+	if s := im.take(line, "defaultqos", "defqos"); slices.Contains(a.allowedQOS, lower(s)) {
+		a.defaultQOS = lower(s)
+	} else if s != nil && !isUnlimited(s.Value) {
+		im.note(Changed, s, "left out: it is not among the QOS of %s", a.name)
 	}
-	im.count(a.max, limitJobs, im.take(line, "maxjobs"))
-	im.count(a.max, limitSubmitted, im.take(line, "maxsubmitjobs", "maxsubmit"))
-	return a
+	most := im.jobLimits(line)
+	im.count(most, limitJobs, im.take(line, "maxjobs"))
+	im.count(most, limitSubmitted, im.take(line, "maxsubmitjobs", "maxsubmit"))
+	a.limits = core.Limits{Group: im.bounds(im.groupLimits(line)), Max: im.bounds(most)}
 }
 
 func (im *importer) checkEnforcement(s *setting) {
@@ -164,68 +173,16 @@ func (im *importer) checkEnforcement(s *setting) {
 	}
 }
 
-// accountWalk is what an account passes on to its children.
-type accountWalk struct {
-	parent     string
-	qos        []string
-	defaultQOS string
-	max        limits // the maximums that no account above enforces
-}
-
-// convertAccounts adds the accounts to the specification, and returns what each passes on to its users. Slurm's root
-// account becomes the parent of the others only if it has something that applies to all of them together.
-func (im *importer) convertAccounts() map[*association]accountWalk {
-	passed := map[*association]accountWalk{}
-	var walk func(a *association, from accountWalk)
-	walk = func(a *association, from accountWalk) {
-		to := accountWalk{parent: a.name, qos: im.qosList(a.qos, from.qos), max: from.max.with(a.max)}
-		to.defaultQOS = im.chooseQOS(a.defaultQOS, from.defaultQOS, to.qos)
-		account := core.Account{Name: a.name, Parent: from.parent, Shares: a.shares, Coordinators: a.coordinators}
-		if from.parent == "" || !slices.Equal(to.qos, from.qos) {
-			account.QOS = to.qos
+func (im *importer) convertAccounts() {
+	for _, name := range slices.Sorted(maps.Keys(im.accounts)) {
+		a := im.accounts[name]
+		converted := core.Account{
+			Name: name, Shares: a.shares, ParentShares: a.parentShares, Limits: a.limits, QOS: a.qos, DefaultQOS: a.defaultQOS,
+			Coordinators: a.coordinators, Description: a.description, Organization: a.organization,
 		}
-		if (from.parent == "" || to.defaultQOS != from.defaultQOS) && slices.Contains(to.qos, to.defaultQOS) {
-			account.DefaultQOS = to.defaultQOS
+		if a.parent != nil {
+			converted.Parent = a.parent.name
 		}
-		account.Limits.Group = im.bounds(a.group)
-		if a.parent == nil && len(a.group)+len(a.budget)+len(a.coordinators) == 0 {
-			to.parent = ""
-		} else {
-			account.Limits.PerUser, account.Limits.PerJob = im.splitBounds(to.max.takeEnforceable(a))
-		}
-		im.spec.Accounts, passed[a] = append(im.spec.Accounts, account), to
-		for _, child := range a.children {
-			if !child.isUser {
-				walk(child, to)
-			}
-		}
-	}
-	from := accountWalk{}
-	if root := im.accounts[rootAccount]; root.qos == nil {
-		from.qos = []string{im.declareQOS(defaultQOS, root.at)}
-	}
-	walk(im.accounts[rootAccount], from)
-	return passed
-}
-
-// noteOverrides reports QOS limits that lifted the limit of an association in Slurm, where the QOS has precedence.
-func (im *importer) noteOverrides() {
-	lowest := limits{}
-	for _, account := range im.accounts {
-		for _, a := range append([]*association{account}, account.children...) {
-			for key, l := range a.max {
-				if other, ok := lowest[key]; !ok || l.most < other.most {
-					lowest[key] = l
-				}
-			}
-		}
-	}
-	for _, q := range im.qos {
-		own := q.perUser.with(q.perJob)
-		for _, key := range slices.Sorted(maps.Keys(own)) {
-			if other, ok := lowest[key]; ok && own[key].most > other.most {
-				im.note(Changed, own[key].at, "does not lift the lower limit of an account or user: in Rowel both apply")
-			}
-		}
+		im.spec.Accounts = append(im.spec.Accounts, converted)
 	}
 }

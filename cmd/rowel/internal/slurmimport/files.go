@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 const (
@@ -27,6 +28,10 @@ const (
 
 // files returns the files to write, each checked by the parser that will read it.
 func (im *importer) files() ([]File, error) {
+	if _, err := wire.FromClusterSpec(&im.spec); err != nil {
+		return nil, fmt.Errorf("%s exceeds what Rowel accepts: %w; remove unused associations, or move limits from users to "+
+			"their accounts", cmp.Or(im.Dump, im.SlurmConf), err)
+	}
 	spec := config.FormatSpec(&im.spec)
 	if _, err := config.ParseSpec(specFile, spec); err != nil {
 		return nil, fmt.Errorf("%s exceeds what Rowel accepts:\n%w", im.SlurmConf, err)

@@ -57,10 +57,11 @@ type importer struct {
 	nodes       []*node
 	nodeNamed   map[string]*node
 	qos         map[string]*qos
-	accounts    map[string]*association
+	accounts    map[string]*account
 	users       map[string]*user
 	limits      limitsConfig
 	memoryLimit *setting // the first limit of an account or QOS on memory
+	sharedUsage *setting // the first of a user's further associations in one account
 	daemons     daemons
 	topology    []byte // a data feed, if the topology is too large for a plugin's configuration
 
@@ -111,7 +112,7 @@ func Nodes(slurmConf string) ([]Node, error) {
 func readNodes(in Input) (*importer, error) {
 	im := &importer{
 		Input: in, global: settings{}, records: map[string][]slurmconf.Record{}, nodeNamed: map[string]*node{},
-		qos: map[string]*qos{}, accounts: map[string]*association{}, users: map[string]*user{},
+		qos: map[string]*qos{}, accounts: map[string]*account{}, users: map[string]*user{},
 	}
 	records := im.readConf(in.SlurmConf)
 	if err := im.err(); err != nil {

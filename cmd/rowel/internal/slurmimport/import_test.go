@@ -110,7 +110,9 @@ func TestImportedRulesAdmitTheJobsThatSlurmDid(t *testing.T) {
 		{core.JobSpec{User: "ann", Partition: "admin"}, "allowed: root"},
 		{core.JobSpec{User: "ann", Nodes: 5}, "at most 4 nodes"},
 		{core.JobSpec{User: "bob"}, ""},
-		{core.JobSpec{User: "bob", Partition: "gpu"}, "does not allow user bob"},
+		{core.JobSpec{User: "bob", Partition: "gpu"}, "cannot use account physics in partition gpu"},
+		{core.JobSpec{User: "bob", QOS: "short"}, ""},
+		{core.JobSpec{User: "ann", QOS: "short"}, "user ann is not allowed to use QOS short"},
 	} {
 		job := test.job
 		job.Nodes, job.Tasks, job.CPUsPerTask = max(job.Nodes, 1), max(job.Nodes, 1), 1
@@ -200,6 +202,16 @@ func TestConversions(t *testing.T) {
 		{
 			conf: "SelectTypeParameters=CR_Core" + partition, dump: "User - ann:GrpTRES=mem=1G",
 			want: "restriction PartitionName: does not count memory",
+		},
+		{conf: partition, dump: "User - ann:QOS='+owner':DefaultQOS=Owner", want: `qos = ["+owner"] default_qos = "owner"`},
+		{conf: partition, dump: "User - ann:QOS='+a,b':Fairshare=parent", want: `qos = ["a", "b"] parent_shares = true`},
+		{conf: partition, dump: "User - ann:QOS='$'", want: `account "root" { qos = ["-normal"] }`},
+		{conf: partition, dump: "Cluster - c:QOS='+a'\nUser - ann", want: `qos = ["normal", "a"]`},
+		{conf: partition, dump: "User - ann:QOS=a\nQOS - a:Description='Late'", want: `qos "a" { description = "Late" }`},
+		{conf: partition, dump: "User - ann\nUser - ann:MaxJobs=1", want: "restriction User: an earlier line defines the association"},
+		{
+			conf: "PartitionName=GPU Nodes=n1", dump: "User - ann\nUser - ann:Partition='gpu':MaxJobs=2",
+			want: `account "root" { } account "root" { limits { max { jobs = 2 } } partition = "GPU" }`,
 		},
 		{conf: partition, dump: "User - ann\nUser - '${x}'", want: "restriction User: left out because its name"},
 	} {

@@ -30,46 +30,6 @@ type limit struct {
 
 type limits map[string]limit
 
-func isJobCount(key string) bool { return key == limitJobs || key == limitSubmitted }
-
-// with returns a copy in which own replaces the inherited values.
-func (l limits) with(own limits) limits {
-	all := limits{}
-	maps.Copy(all, l)
-	maps.Copy(all, own)
-	return all
-}
-
-// differing returns the limits that others lacks or has with another value.
-func (l limits) differing(others limits) (list []limit) {
-	for _, key := range slices.Sorted(maps.Keys(l)) {
-		if other, ok := others[key]; !ok || other.most != l[key].most {
-			list = append(list, l[key])
-		}
-	}
-	return list
-}
-
-// takeEnforceable removes and returns the maximums that can be set on an account. In Slurm a maximum is a default that
-// a child may raise, and job counts apply to each account separately. In Rowel a limit binds the whole subtree, so
-// such maximums are set further down.
-func (l limits) takeEnforceable(account *association) limits {
-	taken := limits{}
-	for key, own := range l {
-		if !raisedBelow(account, key, own.most) && (!isJobCount(key) || !account.hasAccounts()) {
-			taken[key] = own
-			delete(l, key)
-		}
-	}
-	return taken
-}
-
-func raisedBelow(a *association, key string, most uint64) bool {
-	return slices.ContainsFunc(a.children, func(child *association) bool {
-		return child.max[key].most > most || raisedBelow(child, key, most)
-	})
-}
-
 // groupLimits takes the limits on all jobs of an association or QOS together.
 func (im *importer) groupLimits(line settings) limits {
 	l := limits{}
@@ -145,14 +105,10 @@ func (im *importer) tres(to limits, s *setting) {
 	}
 }
 
-// splitBounds separates the maximums for a user from those for a job.
-func (im *importer) splitBounds(l limits) (perUser, perJob core.Bounds) {
-	perJob = im.bounds(l)
-	perUser.Jobs, perUser.Submitted, perJob.Jobs, perJob.Submitted = perJob.Jobs, perJob.Submitted, nil, nil
-	return perUser, perJob
-}
-
 func (im *importer) bounds(l limits) (b core.Bounds) {
+	if len(l) == 0 {
+		return b
+	}
 	counts := map[string]**uint32{
 		limitJobs: &b.Jobs, limitSubmitted: &b.Submitted, limitCPUs: &b.CPUs, limitNodes: &b.Nodes, limitGPUs: &b.GPUs,
 	}

@@ -70,7 +70,7 @@ func (im *importer) convertPartitions() {
 	}
 	im.chooseDefault(all)
 	im.convertPreemption(all, preemptType, defaults.preemptMode)
-	im.confineUsers(all)
+	im.linkPartitions(all)
 	for _, p := range all {
 		im.spec.Partitions = append(im.spec.Partitions, p.Partition)
 	}

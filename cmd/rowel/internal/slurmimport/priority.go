@@ -31,6 +31,9 @@ func (im *importer) convertPriority() {
 			im.note(Unneeded, s, "has no effect with PriorityType=priority/basic")
 		}
 	}
+	if rules.FairShare > 0 && im.sharedUsage != nil {
+		im.note(Changed, im.sharedUsage, "for this and all other users, fair share adds up the usage of an account in all partitions")
+	}
 	rules.FavorSmall = im.yes(im.take(im.global, "priorityfavorsmall"))
 	for key, period := range map[string]*core.Duration{
 		"prioritymaxage": &rules.MaxAge, "prioritydecayhalflife": &rules.HalfLife,

@@ -1,7 +1,6 @@
 package slurmimport
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -16,7 +15,6 @@ const defaultQOS = "normal"
 
 type qos struct {
 	core.QOS
-	perUser, perJob       limits
 	preempts, preemptMode *setting
 }
 
@@ -33,16 +31,18 @@ func (im *importer) readQOS(first *setting, line settings) {
 	if im.Dump == "" {
 		im.note(Restriction, first, "any user can ask for this QOS, and it is not the default of any: %s", needsDump)
 	}
-	q := &qos{QOS: core.QOS{Name: name, Priority: im.number(im.take(line, "priority"))}, perUser: limits{}}
-	q.perJob, q.preempts, q.preemptMode = im.jobLimits(line), im.take(line, "preempt"), im.take(line, "preemptmode")
-	im.count(q.perUser, limitJobs, im.take(line, "maxjobsperuser", "maxjobspu", "maxjobs"))
-	im.count(q.perUser, limitSubmitted,
+	q := &qos{QOS: core.QOS{Name: name, Priority: im.number(im.take(line, "priority"))}}
+	perUser := limits{}
+	q.Description = im.text(im.take(line, "description", "descr"))
+	q.preempts, q.preemptMode = im.take(line, "preempt"), im.take(line, "preemptmode")
+	im.count(perUser, limitJobs, im.take(line, "maxjobsperuser", "maxjobspu", "maxjobs"))
+	im.count(perUser, limitSubmitted,
 		im.take(line, "maxsubmitjobsperuser", "maxsubmitjobspu", "maxsubmitpu", "maxsubmitjobs", "maxsubmit"))
-	im.count(q.perUser, limitCPUs, im.take(line, "maxcpusperuser", "maxcpuspu"))
-	im.count(q.perUser, limitNodes, im.take(line, "maxnodesperuser", "maxnodespu"))
-	im.tres(q.perUser, im.take(line, "maxtresperuser", "maxtrespu"))
+	im.count(perUser, limitCPUs, im.take(line, "maxcpusperuser", "maxcpuspu"))
+	im.count(perUser, limitNodes, im.take(line, "maxnodesperuser", "maxnodespu"))
+	im.tres(perUser, im.take(line, "maxtresperuser", "maxtrespu"))
 	q.Limits = core.Limits{
-		Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(q.perUser), PerJob: im.bounds(q.perJob),
+		Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(perUser), PerJob: im.bounds(im.jobLimits(line)),
 	}
 	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
 	q.MinRunTime = im.exemptTime(im.take(line, "preemptexempttime"))
@@ -98,45 +98,45 @@ func (im *importer) declareQOS(name string, at *setting) string {
 	return name
 }
 
-// qosList applies a list to the inherited one. Names with a sign add or remove; others replace it.
-func (im *importer) qosList(s *setting, inherited []string) []string {
-	if s == nil {
-		return inherited
+// readQOSList sets the QOS of an association. Names with a sign change the inherited list; others replace it.
+func (im *importer) readQOSList(a *association, s *setting) {
+	if a.parent != nil {
+		a.allowedQOS = a.parent.allowedQOS
 	}
-	var list []string
 	items := split(lower(s))
-	if !slices.ContainsFunc(items, func(item string) bool { return item[0] != '+' && item[0] != '-' }) {
-		list = slices.Clone(inherited)
+	if len(items) == 0 {
+		if a.parent == nil {
+			im.declareQOS(defaultQOS, a.at)
+		}
+		return
+	}
+	inherited := a.allowedQOS
+	relative := !slices.ContainsFunc(items, func(item string) bool { return item[0] != '+' && item[0] != '-' })
+	if a.qos, a.allowedQOS = nil, nil; relative {
+		a.allowedQOS = slices.Clone(inherited)
 	}
 	for _, item := range items {
-		if name := strings.TrimLeft(item, "+-"); item[0] == '-' {
-			list = slices.DeleteFunc(list, func(q string) bool { return q == name })
-		} else if im.declareQOS(name, s) != "" {
-			list = append(list, name)
+		name := im.declareQOS(strings.TrimLeft(item, "+-"), s)
+		if name == "" {
+			continue
+		}
+		a.qos = append(a.qos, item[:1]+name)
+		if a.allowedQOS = slices.DeleteFunc(a.allowedQOS, func(q string) bool { return q == name }); item[0] != '-' {
+			a.allowedQOS = append(a.allowedQOS, name)
 		}
 	}
-	if len(list) == 0 {
-		im.note(Restriction, s, "not enforced: it leaves no QOS, so the parent's list applies")
-		return inherited
+	switch {
+	case relative && a.parent != nil:
+	case len(a.allowedQOS) > 0:
+		a.qos = a.allowedQOS
+	default: // an empty list would inherit
+		if a.qos = nil; a.parent == nil {
+			inherited = slices.Sorted(maps.Keys(im.qos))
+		}
+		for _, name := range inherited {
+			a.qos = append(a.qos, "-"+name)
+		}
 	}
-	slices.Sort(list)
-	return slices.Compact(list)
-}
-
-// chooseQOS returns an account's default QOS. Without a usable one, Slurm takes the only allowed QOS, or else normal.
-func (im *importer) chooseQOS(s *setting, inherited string, allowed []string) string {
-	chosen := cmp.Or(lower(s), inherited)
-	if slices.Contains(allowed, chosen) {
-		return chosen
-	}
-	if s != nil {
-		im.note(Changed, s, "left out: it is not among the account's QOS")
-	}
-	if len(allowed) == 1 {
-		return allowed[0]
-	}
-	// A default that the account may not use makes its jobs name a QOS.
-	return im.declareQOS(defaultQOS, nil)
 }
 
 // linkQOS declares the QOS that others preempt.

@@ -111,7 +111,7 @@ func associationRules() []rule {
 		{Unsupported, "gracetime", "0 -1 00:00:00", "a preempted job has agent.kill_wait to end"},
 		{Unsupported, "wckey* defaultwckey", "", "a job may give any --wckey, and has no default"},
 		{Unsupported, "flags", "", "accounts have no flags"},
-		{Unneeded, "description organization comment classification id", "", "the specification stores no descriptions"},
+		{Unneeded, "description organization comment classification id", "", "only accounts and QOS have descriptions"},
 	}
 }
 

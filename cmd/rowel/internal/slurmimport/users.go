@@ -15,19 +15,12 @@ type user struct {
 	defaultAccount, adminLevel, coordinates *setting
 }
 
-// byAccount groups a user's associations, of which there can be one for each partition.
-func (u *user) byAccount() (groups [][]*association) {
-	for _, a := range u.associations {
-		at := slices.IndexFunc(groups, func(group []*association) bool { return group[0].parent == a.parent })
-		if at < 0 {
-			at, groups = len(groups), append(groups, nil)
-		}
-		groups[at] = append(groups[at], a)
-	}
-	return groups
-}
-
 func (im *importer) readUser(a *association, line settings) {
+	if s := line["partition"]; lower(s) != "" && !isName(s.Value) {
+		im.leaveOut(a.at, line, "left out because its partition's name is invalid: "+nameRule)
+		return
+	}
+	im.readAssociation(a, line)
 	u := im.users[a.name]
 	if u == nil {
 		u = &user{}
@@ -72,74 +65,54 @@ func (im *importer) convertRights() {
 	}
 }
 
-func (im *importer) convertUsers(passed map[*association]accountWalk) {
+func (im *importer) convertUsers() {
 	for _, name := range slices.Sorted(maps.Keys(im.users)) {
-		u, converted := im.users[name], core.User{Name: name}
-		for _, own := range u.byAccount() {
-			m := im.membership(own, passed[own[0].parent])
-			if m.Account == lower(u.defaultAccount) {
-				converted.Accounts = slices.Insert(converted.Accounts, 0, m)
-			} else {
-				converted.Accounts = append(converted.Accounts, m)
-			}
+		u := im.users[name]
+		all, standard := im.memberships(u), lower(u.defaultAccount)
+		if at := slices.IndexFunc(all, func(m core.Membership) bool { return m.Account == standard }); at >= 0 {
+			all = slices.Concat(all[at:at+1], all[:at], all[at+1:])
+		} else if u.defaultAccount != nil {
+			im.note(Changed, u.defaultAccount, "%s has no association with it, so the default is %s", name, all[0].Account)
 		}
-		if first := converted.Accounts[0].Account; u.defaultAccount != nil && first != lower(u.defaultAccount) {
-			im.note(Changed, u.defaultAccount, "%s has no association with it, so the default is %s", name, first)
-		}
-		im.spec.Users = append(im.spec.Users, converted)
+		im.spec.Users = append(im.spec.Users, core.User{Name: name, Accounts: all})
 	}
 }
 
-// membership merges the associations of a user in one account. The one without a partition decides, or else the first.
-func (im *importer) membership(own []*association, from accountWalk) core.Membership {
-	main := own[max(slices.IndexFunc(own, func(a *association) bool { return a.partition == nil }), 0)]
-	for _, a := range own {
-		im.checkUserQOS(a, from)
-		if a == main {
+// memberships returns one membership for each association of a user.
+func (im *importer) memberships(u *user) (all []core.Membership) {
+	seen, first := map[string]bool{}, map[*association]*association{}
+	for _, a := range u.associations {
+		m := core.Membership{
+			Account: a.parent.name, Partition: lower(a.partition), Shares: a.shares, ParentShares: a.parentShares,
+			Limits: a.limits, DefaultQOS: a.defaultQOS,
+		}
+		if len(a.qos) > 0 {
+			m.QOS = &a.qos
+		}
+		if seen[m.Label()] {
+			im.note(Restriction, a.at, "an earlier line defines the association; this one is left out, with its limits")
 			continue
 		}
-		if a.shares != main.shares {
-			im.note(Changed, a.at, "a user has one share value in an account; that of line %d is used", main.at.Line)
+		if other := first[a.parent]; other == nil {
+			first[a.parent] = a
+		} else if im.sharedUsage = cmp.Or(im.sharedUsage, a.at); other.shares != a.shares || other.parentShares != a.parentShares {
+			im.note(Changed, a.at, "fair share uses one share value for a user in an account: that without a partition, or the first")
 		}
-		for _, l := range slices.Concat(a.group.differing(main.group), a.max.differing(main.max)) {
-			im.note(Restriction, l.at, "not enforced: a user has one set of limits in an account; that of line %d is used",
-				main.at.Line)
-		}
+		seen[m.Label()], all = true, append(all, m)
 	}
-	if len(own) > 1 && len(main.group)+len(main.max) > 0 {
-		im.note(Changed, main.at, "its limits apply to the user's jobs of this account in all partitions together")
-	}
-	// The jobs of one user in one account are a group, so MaxJobs and GrpJobs bound the same count.
-	group, perJob := maps.Clone(main.group), limits{}
-	for key, l := range from.max.with(main.max) {
-		if other, both := group[key]; !isJobCount(key) {
-			perJob[key] = l
-		} else if !both || l.most < other.most {
-			group[key] = l
-		}
-	}
-	return core.Membership{
-		Account: main.parent.name, Shares: main.shares,
-		Limits: core.Limits{Group: im.bounds(group), PerJob: im.bounds(perJob)},
-	}
+	return all
 }
 
-// checkUserQOS reports a user's QOS settings unless they equal the account's, which are the only ones in Rowel.
-func (im *importer) checkUserQOS(a *association, account accountWalk) {
-	own := im.qosList(a.qos, account.qos)
-	without := func(list, others []string) string {
-		return strings.Join(slices.DeleteFunc(slices.Clone(list), func(q string) bool {
-			return slices.Contains(others, q)
-		}), ", ")
+// linkPartitions spells the partitions of memberships as slurm.conf does. The database has them in lower case.
+func (im *importer) linkPartitions(all []*partition) {
+	spelled := map[string]string{}
+	for _, p := range all {
+		spelled[strings.ToLower(p.Name)] = p.Name
 	}
-	if gained := without(account.qos, own); gained != "" {
-		im.note(Restriction, a.qos, "not enforced: QOS lists belong to accounts, so %s can also use %s", a.name, gained)
-	}
-	if lost := without(own, account.qos); lost != "" {
-		im.note(Changed, a.qos, "QOS lists belong to accounts, so %s cannot use %s", a.name, lost)
-	}
-	if a.defaultQOS != nil && lower(a.defaultQOS) != account.defaultQOS {
-		im.note(Changed, a.defaultQOS, "the default QOS belongs to the account, and is %s",
-			cmp.Or(account.defaultQOS, "unset"))
+	for _, u := range im.spec.Users {
+		for i := range u.Accounts {
+			m := &u.Accounts[i]
+			m.Partition = cmp.Or(spelled[m.Partition], m.Partition)
+		}
 	}
 }

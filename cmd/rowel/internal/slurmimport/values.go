@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -135,6 +136,18 @@ func (r *report) yes(s *setting) bool {
 		r.invalid(s, "YES or NO")
 	}
 	return inList("yes true up 1", value)
+}
+
+// text returns a description.
+func (r *report) text(s *setting) string {
+	if s == nil {
+		return ""
+	}
+	text := strings.ToValidUTF8(s.Value[:min(len(s.Value), core.MaxCommentBytes)], "")
+	if text = strings.Join(strings.FieldsFunc(text, unicode.IsControl), " "); text != s.Value {
+		r.note(Changed, s, "imported as one line of up to %d bytes of UTF-8", core.MaxCommentBytes)
+	}
+	return text
 }
 
 // hosts expands a host list.
