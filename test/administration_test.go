@@ -2,6 +2,7 @@ package test
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -10,7 +11,7 @@ import (
 
 func TestAdministrationByCommand(t *testing.T) {
 	t.Parallel()
-	if _, stderr, code := dev(t, "--port", "0", "--", "bash", "test/testdata/administration.sh", t.TempDir()); code != 0 {
+	if _, stderr, code := dev(t, "--port", "0", "--", "bash", "test/testdata/administration.sh", t.TempDir(), filepath.Dir(rowel)); code != 0 {
 		t.Errorf("exit %d: %s", code, stderr)
 	}
 }

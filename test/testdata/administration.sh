@@ -2,6 +2,7 @@
 # Administers a new cluster by command. It fails at the first wrong result.
 set -euo pipefail
 cd "$1"
+PATH=$2:$PATH
 rowel slurm-links links >/dev/null
 PATH=$PWD/links:$PATH
 
