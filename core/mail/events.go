@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -35,7 +36,7 @@ const arrayTasks = "ARRAY_TASKS"
 type news struct {
 	event event
 	job   *core.Job
-	array bool
+	array *progress // nil: the news is of the job alone
 
 	message string // of a notice
 }
@@ -90,7 +91,10 @@ func ofJob(was, job *core.Job) []news {
 	case job.Awaits != nil && job.Awaits.Never && (was.Awaits == nil || !was.Awaits.Never) && wants(job, invalidDepend):
 		all = append(all, news{event: invalidDepend, job: job})
 	case job.State.Terminal() && !was.State.Terminal():
-		if how := endOf(job); wants(job, how, ended) || job.State == core.JobTimeout && wants(job, timeLimit) {
+		if job.State == core.JobTimeout && wants(job, timeLimit) {
+			all = append(all, news{event: timeLimit, job: job})
+		}
+		if how := endOf(job); wants(job, how, ended) {
 			all = append(all, news{event: how, job: job})
 		}
 	}
@@ -110,10 +114,10 @@ func ofArray(before, now *state.View, job *core.Job) []news {
 	was, is := progressOf(before, job.ArrayID), progressOf(now, job.ArrayID)
 	var all []news
 	if is.begun != nil && was.begun == nil && wants(job, began) {
-		all = append(all, news{event: began, job: is.begun, array: true})
+		all = append(all, news{event: began, job: is.begun, array: &is})
 	}
 	if is.over && !was.over && wants(job, endOf(is.worst), ended) {
-		all = append(all, news{event: endOf(is.worst), job: is.worst, array: true})
+		all = append(all, news{event: endOf(is.worst), job: is.worst, array: &is})
 	}
 	return all
 }
@@ -123,10 +127,12 @@ type progress struct {
 	begun *core.Job // an element that has started; nil: none has
 	worst *core.Job // one that failed, or else any
 	over  bool
+
+	minExit, maxExit, maxSignal int32
 }
 
 func progressOf(view *state.View, array core.JobID) progress {
-	p := progress{over: true}
+	p := progress{over: true, minExit: math.MaxInt32}
 	for job := range view.ArrayJobs(array) {
 		if p.begun == nil && job.Attempt > 0 {
 			p.begun = job
@@ -134,6 +140,8 @@ func progressOf(view *state.View, array core.JobID) progress {
 		if p.worst == nil || endOf(job) == failed && endOf(p.worst) != failed {
 			p.worst = job
 		}
+		p.minExit, p.maxExit = min(p.minExit, job.ExitCode), max(p.maxExit, job.ExitCode)
+		p.maxSignal = max(p.maxSignal, job.Signal)
 		p.over = p.over && job.State.Terminal()
 	}
 	p.over = p.over && p.worst != nil

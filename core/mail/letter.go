@@ -18,17 +18,21 @@ type letter struct {
 }
 
 // write puts news into words, those of Slurm's mails. Its error says that nobody can get them.
-func write(n news, cluster string, now time.Time) (letter, error) {
+func write(n news, cluster string, strict bool, now time.Time) (letter, error) {
 	job := n.job
 	to, err := job.Spec.Recipients()
 	if err != nil {
 		return letter{}, err
 	}
 	name := job.DisplayID()
-	if n.array {
+	if n.array != nil {
 		name = fmt.Sprintf("%d_*", job.ArrayID)
 	}
-	l := letter{to: to, subject: line("Rowel Job_id=%s Name=%s %s", name, job.Spec.Name, what(n, now))}
+	mailType := string(n.event)
+	if strict {
+		to, mailType = []string{strings.Join(to, ",")}, n.event.words()
+	}
+	l := letter{to: to, subject: subject(n, now)}
 	var b strings.Builder
 	for _, fact := range [][2]string{
 		{"Cluster", cluster},
@@ -53,33 +57,14 @@ func write(n news, cluster string, now time.Time) (letter, error) {
 	l.body = b.String()
 	l.environment = []string{
 		"SLURM_CLUSTER_NAME=" + cluster, "SLURM_JOB_ID=" + job.ID.String(), "SLURM_JOB_NAME=" + job.Spec.Name, "SLURM_JOB_USER=" + job.Spec.User,
-		"SLURM_JOB_PARTITION=" + job.Spec.Partition, "SLURM_JOB_STATE=" + job.State.String(), "SLURM_JOB_MAIL_TYPE=" + string(n.event),
+		"SLURM_JOB_PARTITION=" + job.Spec.Partition, "SLURM_JOB_STATE=" + job.State.String(), "SLURM_JOB_MAIL_TYPE=" + mailType,
+		"SLURM_JOBID=" + job.ID.String(), "SLURM_JOB_ACCOUNT=" + job.Spec.Account, "SLURM_JOB_NODELIST=" + nodesOf(job),
+		"SLURM_JOB_WORK_DIR=" + job.Spec.WorkDir, fmt.Sprint("SLURM_JOB_UID=", job.Spec.UID), fmt.Sprint("SLURM_JOB_GID=", job.Spec.GID),
+	}
+	if job.ArrayID != 0 {
+		l.environment = append(l.environment, "SLURM_ARRAY_JOB_ID="+job.ArrayID.String(), fmt.Sprint("SLURM_ARRAY_TASK_ID=", job.ArrayIndex))
 	}
 	return l, nil
-}
-
-// what says in the words of a subject what happened.
-func what(n news, now time.Time) string {
-	job := n.job
-	ran := job.EndedAt.Sub(job.StartedAt)
-	if job.StartedAt.IsZero() {
-		ran = 0
-	}
-	switch n.event {
-	case began:
-		return "Began, Queued time " + clock(job.StartedAt.Sub(job.SubmittedAt))
-	case ended:
-		return fmt.Sprintf("Ended, Run time %s, %s, ExitCode %d", clock(ran), job.State, job.ExitCode)
-	case failed:
-		return fmt.Sprintf("Failed, Run time %s, %s, ExitCode %d", clock(ran), job.State, job.ExitCode)
-	case notice:
-		return n.message
-	case requeued:
-		return "Requeued"
-	case invalidDepend:
-		return "Invalid dependency"
-	}
-	return fmt.Sprintf("Reached %s%% of time limit, Run time %s", strings.TrimPrefix(string(n.event), string(timeLimit)+"_"), clock(now.Sub(job.StartedAt)))
 }
 
 // line writes one line, whatever is in its parts.

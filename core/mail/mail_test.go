@@ -81,11 +81,11 @@ func (c *cluster) subjects(happens func()) []string {
 	happens()
 	var subjects []string
 	for _, n := range between(before, c.View()) {
-		l, err := write(n, "prod", c.now)
+		l, err := write(n, "prod", false, c.now)
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		subjects = append(subjects, strings.TrimPrefix(l.subject, "Rowel Job_id="))
+		subjects = append(subjects, strings.TrimPrefix(l.subject, "Slurm Job_id="))
 	}
 	return subjects
 }
@@ -109,7 +109,7 @@ func TestMailTellsWhatItWasAskedFor(t *testing.T) {
 		{"failures, without one", run("FAIL", core.JobCompleted), nil},
 		{"failures", run("FAIL", core.JobOutOfMemory), []string{"1 Name=train Failed, Run time 00:01:00, OUT_OF_MEMORY, ExitCode 0"}},
 		{"ends, of a failure", run("END", core.JobFailed), []string{"1 Name=train Failed, Run time 00:01:00, FAILED, ExitCode 0"}},
-		{"the time limit", run("TIME_LIMIT", core.JobTimeout), []string{"1 Name=train Failed, Run time 00:01:00, TIMEOUT, ExitCode 0"}},
+		{"the time limit", run("TIME_LIMIT", core.JobTimeout), []string{"1 Name=train Reached time limit, Run time 00:01:00"}},
 		{"queued again", run("REQUEUE", core.JobNodeFail), []string{"1 Name=train Requeued"}},
 		{"a dependency that cannot be met", func() {
 			first := c.start(c.submit("", plain))
@@ -134,8 +134,16 @@ func TestArrayIsOnePieceOfMailUnlessItsTasksAreAskedFor(t *testing.T) {
 		t.Fatal(err)
 	}
 	for mailOn, want := range map[string][][]string{
-		"ALL":             {{"1_* Name=train Began, Queued time 00:01:00"}, nil, {"1_* Name=train Failed, Run time 00:01:00, FAILED, ExitCode 0"}},
-		"END,ARRAY_TASKS": {{"1_0 Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0"}, {"1_1 Name=train Failed, Run time 00:01:00, FAILED, ExitCode 0"}, {"1_2 Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0"}},
+		"ALL": {
+			{"Slurm Array Summary Job_id=1_* (1) Name=train Began"},
+			nil,
+			{"Slurm Array Summary Job_id=1_* (1) Name=train Failed, FAILED, ExitCode [0-0]"},
+		},
+		"END,ARRAY_TASKS": {
+			{"Slurm Array Task Job_id=1_0 (2) Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0"},
+			{"Slurm Array Task Job_id=1_1 (3) Name=train Failed, Run time 00:01:00, FAILED, ExitCode 0"},
+			{"Slurm Array Task Job_id=1_2 (1) Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0"},
+		},
 	} {
 		t.Run(mailOn, func(t *testing.T) {
 			c := newCluster(t)
@@ -156,7 +164,7 @@ func TestMailTellsOfPartsOfTheTimeLimit(t *testing.T) {
 	for minute := range 100 {
 		from := c.now.Add(time.Duration(minute) * time.Minute)
 		for _, n := range milestonesPassed(c.View(), from, from.Add(time.Minute)) {
-			told = append(told, what(n, from.Add(time.Minute)))
+			told = append(told, strings.TrimPrefix(subject(n, from.Add(time.Minute)), "Slurm Job_id=1 Name=train "))
 		}
 	}
 	if diff := cmp.Diff([]string{"Reached 50% of time limit, Run time 00:50:00", "Reached 90% of time limit, Run time 01:30:00"}, told); diff != "" {
@@ -190,7 +198,7 @@ func TestOfficeGivesLettersToTheProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "-s|Rowel Job_id=2 Name=odd $(touch x) Began, Queued time 00:01:00|ann@example.org|bob|Cluster:   prod\nJob:       2\n"; !strings.HasPrefix(string(got), want) {
+	if want := "-s|Slurm Job_id=2 Name=odd $(touch x) Began, Queued time 00:01:00|ann@example.org|bob|Cluster:   prod\nJob:       2\n"; !strings.HasPrefix(string(got), want) {
 		t.Errorf("the program got\n%s", got)
 	}
 	cancel()
@@ -208,5 +216,14 @@ func TestMailGoesToAddressesOnly(t *testing.T) {
 		if got, err := spec.Recipients(); (err == nil) != good || to == "" && !slices.Equal(got, []string{"ann"}) {
 			t.Errorf("%q: %v, %v", to, got, err)
 		}
+	}
+}
+
+func TestStrictMailHasSlurmsArgumentsAndType(t *testing.T) {
+	c := newCluster(t)
+	id := c.start(c.submit("ALL", func(s *core.JobSpec) { s.Terms.MailTo = "ann,bob" }))
+	l, err := write(news{event: began, job: c.View().Job(id)}, "prod", true, c.now)
+	if err != nil || !slices.Equal(l.to, []string{"ann,bob"}) || !slices.Contains(l.environment, "SLURM_JOB_MAIL_TYPE=Began") {
+		t.Errorf("got %+v, %v", l, err)
 	}
 }

@@ -1,0 +1,60 @@
+package mail
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// subject returns Slurm's subject, from which programs such as slurm-mail read the job and the event. An automation's
+// notice has another, so that they do not take its words for an event.
+func subject(n news, now time.Time) string {
+	job := n.job
+	what := "Name=" + job.Spec.Name + " " + n.event.words()
+	switch {
+	case n.event == notice:
+		return line("Rowel Job_id=%s Name=%s %s", job.DisplayID(), job.Spec.Name, n.message)
+	case n.array != nil || job.ArrayMaster():
+		return line("Slurm Array Summary Job_id=%d_* (%[1]d) %s%s", job.ArrayID, what, outcome(n))
+	case job.ArrayID != 0:
+		return line("Slurm Array Task Job_id=%s (%d) %s%s%s", job.DisplayID(), job.ID, what, elapsed(n, now), outcome(n))
+	}
+	return line("Slurm Job_id=%d %s%s%s", job.ID, what, elapsed(n, now), outcome(n))
+}
+
+// words returns Slurm's words for the event.
+func (e event) words() string {
+	if percent, found := strings.CutPrefix(string(e), string(timeLimit)+"_"); found {
+		return "Reached " + percent + "% of time limit"
+	}
+	return cmp.Or(map[event]string{
+		began: "Began", ended: "Ended", failed: "Failed", requeued: "Requeued", invalidDepend: "Invalid dependency",
+		timeLimit: "Reached time limit",
+	}[e], string(e))
+}
+
+func elapsed(n news, now time.Time) string {
+	switch n.event {
+	case began:
+		return ", Queued time " + clock(n.job.StartedAt.Sub(n.job.SubmittedAt))
+	case requeued, invalidDepend:
+		return ""
+	}
+	return ", Run time " + clock(n.job.Ran(now))
+}
+
+func outcome(n news) string {
+	switch array := n.array; {
+	case n.event != ended && n.event != failed:
+		return ""
+	case array == nil:
+		return fmt.Sprintf(", %s, ExitCode %d", n.job.State, n.job.ExitCode)
+	case array.maxSignal > 0:
+		return fmt.Sprintf(", Mixed, MaxSignal [%d]", array.maxSignal)
+	case array.minExit == 0 && array.maxExit > 0:
+		return fmt.Sprintf(", Mixed, ExitCode [0-%d]", array.maxExit)
+	default:
+		return fmt.Sprintf(", %s, ExitCode [%d-%d]", n.job.State, array.minExit, array.maxExit)
+	}
+}
