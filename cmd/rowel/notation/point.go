@@ -2,6 +2,9 @@ package notation
 
 import (
 	"fmt"
+	"maps"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -51,7 +54,7 @@ var (
 	yearless  = []string{"1/2", "1.2", "0102"}
 	clocks    = []string{"15:04:05", "15:04", "3:04:05PM", "3:04PM"}
 	dayNames  = map[string]int{"TODAY": 0, "TOMORROW": 1}
-	hourNames = map[string]int{"MIDNIGHT": 0, "NOON": 12, "FIKA": 15, "TEATIME": 16}
+	hourNames = map[string]int{"MIDNIGHT": 0, "ELEVENSES": 11, "NOON": 12, "FIKA": 15, "TEATIME": 16}
 )
 
 func parsePoint(text string, now time.Time) (point time.Time, given int, err error) {
@@ -67,8 +70,9 @@ func parsePoint(text string, now time.Time) (point time.Time, given int, err err
 	day, clock := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, now.Location()), time.Duration(0)
 	given = aTimeOfDay
 	known := upper != ""
-	for _, word := range pointWords(upper) {
-		if offset, ok := parseClock(word); ok {
+	words := pointWords(upper)
+	for i, word := range words {
+		if offset, ok := parseClock(word); ok && i == len(words)-1 {
 			clock = offset
 			continue
 		}
@@ -84,14 +88,15 @@ func parsePoint(text string, now time.Time) (point time.Time, given int, err err
 	return time.Date(day.Year(), day.Month(), day.Day(), hours, minutes, seconds, 0, day.Location()), given, nil
 }
 
-// pointWords splits "2006-01-02T15:04", "1/2/06-15:04", "tomorrow 3:04 PM" into a date and
-// a time of day.
+// pointWords splits "2006-01-02T15:04", "1/2/06-15:04", "TOMORROW-NOON" or "3:04 PM TODAY" into a date and a time of day.
 func pointWords(text string) []string {
 	text = strings.NewReplacer(" AM", "AM", " PM", "PM").Replace(text)
-	if at := strings.LastIndexAny(text, "T-"); at > 0 && !strings.Contains(text, " ") && strings.Contains(text[at:], ":") {
-		text = text[:at] + " " + text[at+1:]
+	names := strings.Join(slices.Collect(maps.Keys(hourNames)), "|")
+	at := regexp.MustCompile(`[T-]?(` + names + `|\d+:[\d:.]+(?:[AP]M)?)-?`).FindStringSubmatchIndex(text)
+	if at == nil {
+		return strings.Fields(text)
 	}
-	return strings.Fields(text)
+	return append(strings.Fields(text[:at[0]]+" "+text[at[1]:]), text[at[2]:at[3]])
 }
 
 func parseClock(word string) (time.Duration, bool) {

@@ -67,3 +67,17 @@ func FuzzParsePoint(f *testing.F) {
 		}
 	})
 }
+
+func TestDateAndTimeOfDayCombineInAnyOrder(t *testing.T) {
+	now := time.Date(2026, 7, 1, 9, 0, 0, 0, time.UTC)
+	for _, text := range []string{"tomorrow-noon", "noon-tomorrow", "tomorrowT12:00", "2026-07-02Tnoon", "12:00 PM 7/2", "7/2/26-noon"} {
+		if got, err := ParseNext(text, now); err != nil || !got.Equal(now.Add(27*time.Hour)) {
+			t.Errorf("%s: got %v, %v", text, got, err)
+		}
+	}
+	for _, text := range []string{"-", "afternoon", "2026-07-02T12:00-05:00"} {
+		if got, err := ParseNext(text, now); err == nil {
+			t.Errorf("%s: got %v", text, got)
+		}
+	}
+}
