@@ -71,10 +71,14 @@ type Options struct {
 	KillOnBadExit   bool          // a failed task terminates the others
 	Wait            time.Duration // from the first task's exit to killing the others; 0: unlimited
 	QuitOnInterrupt bool          // SIGINT terminates the tasks instead of being passed on
+	QuietInterrupt  bool          // SIGINT prints no hint that a second one kills the tasks
+	IgnoredSignals  []os.Signal   // neither passed on nor acted on
+	KillOnOOM       bool          // a task that runs out of memory kills the others
 	Quiet           bool          // print errors only
 	Verbose         bool          // also print the layout
 
-	// Granted is called before the tasks start, with the step's variables. It may set the call's Terminal and Resized.
+	// Granted is called before the tasks start, with the step's variables. It may set the call's Terminal, Resized,
+	// Argv and Environment.
 	Granted func(variables []string) error
 }
 

@@ -172,7 +172,7 @@ func (c *Call) awaitGrant(ctx context.Context, manager *managerLink) (*wire.Step
 			}
 			return nil, core.Errorf(core.Unavailable, "%s", why)
 		case signal := <-c.Signals:
-			if ends(signal) {
+			if ends(signal) && !c.ignores(signal) {
 				return nil, c.refusal(fmt.Errorf("cancelled by a signal (%v) while it was pending", signal))
 			}
 		case <-ctx.Done():

@@ -2,7 +2,6 @@ package step
 
 import (
 	"context"
-	"os"
 	"sync"
 	"syscall"
 	"time"
@@ -34,6 +33,8 @@ type run struct {
 	inbox   *inbox
 
 	done chan error // why the step is over; the first value counts
+
+	interruptedAt time.Time // of the last SIGINT; only attend uses it
 
 	mu sync.Mutex // guards ending, and the members' fields that say so
 	ending
@@ -95,7 +96,7 @@ func (r *run) attend(ctx context.Context) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case signal := <-r.call.Signals:
-			r.forward(signal)
+			r.forward(signal, time.Now())
 		case size := <-r.call.Resized:
 			r.members[0].sendInput(&wire.TaskInput{Resized: size})
 		case order := <-orders:
@@ -115,14 +116,6 @@ func (r *run) attend(ctx context.Context) error {
 			// The job is over, so the nodes are ending the tasks. Their last output may still come.
 			time.AfterFunc(partPatience, func() { offer(r.done, error(core.Errorf(core.Unavailable, "%s", why))) })
 		}
-	}
-}
-
-func (r *run) forward(signal os.Signal) {
-	if signal == syscall.SIGINT && r.call.options().QuitOnInterrupt {
-		r.stop(0, "interrupted (--quit-on-interrupt)", nil)
-	} else if number, ok := signal.(syscall.Signal); ok {
-		r.signal(number)
 	}
 }
 

@@ -59,6 +59,8 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	}
 	r.mu.Unlock()
 	switch {
+	case options.KillOnOOM && end.GetOutOfMemory() && !stepOver:
+		r.stop(syscall.SIGKILL, fmt.Sprintf("task %d ran out of memory (--oom-kill-step)", end.GetRank()), nil)
 	case end.GetInMpi():
 		r.stop(0, fmt.Sprintf("task %d exited without finalizing MPI", end.GetRank()), new(max(core.ExitFailure, int(end.GetExitCode()))))
 	case options.KillOnBadExit && end.GetExitCode() != 0 && !stepOver:
@@ -145,9 +147,12 @@ func (r *run) cancel(signal syscall.Signal, cause string) {
 	first := !r.cancelled
 	r.cancelled = true
 	killAt := time.Now()
+	wait := cmp.Or(time.Duration(r.grant.GetContext().GetKillWaitMilliseconds())*time.Millisecond, defaultKillWait)
 	if signal != syscall.SIGKILL {
-		wait := time.Duration(r.grant.GetContext().GetKillWaitMilliseconds()) * time.Millisecond
-		killAt = killAt.Add(cmp.Or(wait, defaultKillWait))
+		killAt = killAt.Add(wait)
+	}
+	if first && r.message == "" && r.grant.GetContext().GetStrict() && !r.call.options().Quiet {
+		r.print("srun: Job step aborted: Waiting up to %.0f seconds for job step to finish.", (wait + killTimeout).Seconds())
 	}
 	if r.killAt.IsZero() || killAt.Before(r.killAt) {
 		r.killAt = killAt

@@ -50,6 +50,9 @@ func (r *run) start(ctx context.Context) (err error) {
 			return err
 		}
 		orders[0].Terminal = c.Terminal
+		for _, order := range orders {
+			order.Argv, order.Environment = c.Argv, c.Environment
+		}
 	}
 	return r.launch(orders)
 }
