@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/lite"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -30,16 +31,19 @@ AcctGatherEnergyType = (null)
 AcctGatherNodeFreq = 0 sec
 AuthAltTypes = (null)
 AuthType = auth/rowel
+BcastExclude = /lib,/usr/lib,/lib64,/usr/lib64
 BurstBufferType = (null)
 CompleteWait = 0 sec
 DisableRootJobs = No
 FederationParameters = (null)
 FirstJobId = 1
 InactiveLimit = 0 sec
+JobAcctGatherFrequency = 5
 JobAcctGatherType = jobacct_gather/linux
 JobFileAppend = 0
 KillOnBadExit = 0
 LaunchParameters = (null)
+LaunchType = launch/slurm
 OverTimeLimit = 0 min
 PriorityFlags = (null)
 PropagateResourceLimits = NONE
@@ -70,8 +74,11 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"ClusterName": v.cluster, "SLURM_VERSION": slurmfmt.Version, "ROWEL_VERSION": status.GetVersion(),
 		"BOOT_TIME":    slurmfmt.Time(status.GetStartedAt().AsTime(), v.now),
 		"MaxArraySize": core.MaxArrayElements, "MaxNodeCount": len(v.nodes), "MaxTasksPerNode": core.MaxTasksPerJob,
-		// Older controllers do not report these two: assume their defaults.
-		"MinJobAge":     fmt.Sprintf("%d sec", cmp.Or(status.GetJobRetentionSeconds(), 3600)),
+		"MinJobAge":         fmt.Sprintf("%.0f sec", slurmjob.MinAge(status, spec.Slurm.Strict).Seconds()),
+		"TopologyPlugin":    either(status.GetPolicy().GetName() == "topology", "topology/tree", "topology/default"),
+		"JobRequeue":        either(*cmp.Or(spec.Jobs.Requeue, &spec.Slurm.Strict), "1", "0"),
+		"PreemptExemptTime": notation.Duration(time.Duration(spec.Jobs.MinRunTime)),
+		// Older controllers do not report it: assume its default.
 		"SlurmdTimeout": fmt.Sprintf("%d sec", cmp.Or(status.GetNodeDownAfterSeconds(), 60)),
 		"GresTypes":     orNull(join(gres)), "AccountingStorageTRES": join(tres), "Licenses": orNull(spec.Licenses),
 		"AccountingStorageEnforce": either(len(spec.Users) > 0, "associations,limits,qos", "none"),
@@ -126,7 +133,7 @@ func showConfig(s *session, args []string) error {
 		return showConfigWithRowel(s)
 	}
 	return s.withInventory(func(from *client.Client, v *inventory) error {
-		status, err := from.Status(s.ctx())
+		status, err := from.Statistics(s.ctx()) // only the leader knows the policy
 		if err != nil {
 			return err
 		}

@@ -87,7 +87,7 @@ func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
 	nodes := make([]node, len(v.nodes))
 	for i, n := range v.nodes {
 		nodes[i] = node{
-			n, loads[n.Name], append([]string{}, v.rules.Features(n)...),
+			n, loads[n.Name], slurmfmt.Features(v.rules.Features(n)),
 			[]string{},
 			v.rules.Weight(n.Name),
 			reservations[n.Name],

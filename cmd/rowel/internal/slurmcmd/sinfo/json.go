@@ -59,5 +59,6 @@ func lineJSON(l *Line) object {
 			"description": first.Why(), "time": slurmfmt.Timestamp(reasonTime(first)).Number, "user": first.DrainedBy,
 		},
 		"reservation": first.reservation, "port": 0, "comment": "", "extra": "",
+		"resource_spec": object{"cpus": "", "memory": 0},
 	}
 }

@@ -100,7 +100,7 @@ func newSite(spec *core.ClusterSpec, nodes []*core.Node, now time.Time) *site {
 	for i, n := range nodes {
 		s.nodes = append(s.nodes, &node{
 			Node: n, rank: i, state: stateOf(n),
-			features: strings.Join(s.rules.Features(n), ","), weight: s.rules.Weight(n.Name),
+			features: strings.Join(slurmfmt.Features(s.rules.Features(n)), ","), weight: s.rules.Weight(n.Name),
 		})
 	}
 	for i, r := range spec.Reservations {

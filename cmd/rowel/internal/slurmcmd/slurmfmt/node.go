@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
@@ -31,4 +32,13 @@ func GresUsed(n *core.Node) string {
 		list = append(list, fmt.Sprintf("%s:%d", strings.TrimSuffix(item.Name+":"+item.Type, ":"), count))
 	}
 	return strings.Join(list, ",")
+}
+
+// Features returns a node's features without the labels that describe its hardware, for which Slurm has other fields.
+func Features(all []string) []string {
+	hardware := []string{core.LabelSockets, core.LabelCores, core.LabelThreads, core.LabelNUMANodes, core.LabelTmp}
+	return slices.DeleteFunc(append([]string{}, all...), func(feature string) bool {
+		name, _, isLabel := strings.Cut(feature, "=")
+		return isLabel && slices.Contains(hardware, name)
+	})
 }

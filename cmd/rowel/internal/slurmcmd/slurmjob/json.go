@@ -124,7 +124,8 @@ func (j *Job) requestJSON() object {
 
 func (j *Job) allocationJSON() object {
 	total := j.TRES()
-	resources, gres, nodes := object{}, []string{}, make([]object, len(j.Placements))
+	var resources any // null without an allocation
+	gres, nodes := []string{}, make([]object, len(j.Placements))
 	for i, p := range j.Placements {
 		nodes[i] = object{
 			"index": i, "name": p.Node, "cpus": object{"count": p.CPUs, "used": 0},

@@ -56,6 +56,7 @@ func filterFlags() []cli.Flag {
 type filter struct {
 	refs   map[core.JobID][]core.JobRef // nil: all jobs
 	single bool                         // an unknown job is an error
+	now    time.Time
 	owners slurmjob.Owners
 	states []core.JobState
 	tests  []func(*core.Job) bool
@@ -63,7 +64,7 @@ type filter struct {
 
 // parseFilter reads the filter flags.
 func parseFilter(c *cli.Context, now time.Time) (*filter, error) {
-	f := &filter{owners: values(c, "user")}
+	f := &filter{now: now, owners: values(c, "user")}
 	if c.Bool("me") {
 		f.owners = append(f.owners, jobflag.UserName())
 	}
@@ -224,7 +225,11 @@ func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*co
 	}
 	request := client.JobFilter{IDs: slices.Sorted(maps.Keys(f.refs)), Users: f.owners.Names(), States: f.states}
 	jobs, err := list(c.Context, request)
-	if core.KindOf(err) == core.NotFound { // the controller fails the whole request for one unknown ID
+	expired := false
+	if f.single && err == nil && len(jobs) == 0 { // Cromwell takes a job for alive until squeue fails
+		expired, err = slurmjob.Expired(c.Context, from, request.IDs[0], f.now)
+	}
+	if expired || core.KindOf(err) == core.NotFound { // the controller fails the whole request for one unknown ID
 		if f.single {
 			return nil, slurmcli.Failf(c, "slurm_load_jobs error: %s", slurmjob.InvalidID)
 		}
