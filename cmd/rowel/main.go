@@ -56,7 +56,7 @@ func run(now command.Clock, words []string, stdin io.Reader, stdout, stderr io.W
 		app = newApp(now)
 	}
 	app.Reader, app.Writer, app.ErrWriter = stdin, stdout, stderr
-	return command.RunWith(app, words[1:], slurmcmd.StrictExitCode)
+	return command.RunWith(app, words[1:], slurmcmd.StrictFailure)
 }
 
 // newApp lists every command. Help shows them by category, in this order.

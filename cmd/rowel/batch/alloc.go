@@ -42,6 +42,36 @@ func allocOptions() []Option {
 	}
 }
 
+// allocInputs returns salloc's input variables. Most are named after their option.
+func allocInputs() variableOptions {
+	inputs := variableOptions{
+		{"SLURM_CLUSTERS", "clusters"},
+		{"SLURM_HINT", "hint"},
+		{"SALLOC_BURST_BUFFER", "bb"},
+		{"SALLOC_CPU_FREQ_REQ", "cpu-freq"},
+		{"SALLOC_DEBUG", "verbose"},
+		{"SALLOC_KILL_CMD", "kill-command"},
+		{"SALLOC_MEM_PER_NODE", "mem"},
+		{"SALLOC_TIMELIMIT", "time"},
+	}
+	for option := range strings.FieldsSeq(`account acctg-freq bell cluster-constraint clusters consolidate-segments
+		constraint container container-id core-spec cpus-per-gpu delay-boot exclusive gpu-bind gpu-freq gpus gpus-per-node
+		gpus-per-socket gpus-per-task gres gres-flags hint immediate mem-bind mem-per-cpu mem-per-gpu network no-bell
+		no-kill overcommit partition power profile qos reservation runtime signal spread-job spread-segments thread-spec
+		threads-per-core tres-bind tres-per-task use-min-nodes wait-all-nodes wckey`) {
+		inputs = append(inputs, [2]string{"SALLOC" + strings.TrimPrefix(sbatchVariable(option), "SBATCH"), option})
+	}
+	return inputs
+}
+
+// ApplyAllocVariables applies salloc's input variables. The command line follows and overrides them.
+func (r *Request) ApplyAllocVariables(environment []string) error {
+	if err := r.applyVariables(OnAlloc, allocInputs(), withoutOuterJob(variableMap(environment))); err != nil {
+		return err
+	}
+	return r.ApplyHintVariables("SALLOC", environment)
+}
+
 // signalNumber reads a signal's number, or its name with or without SIG. It returns 0 for anything else.
 func signalNumber(text string) unix.Signal {
 	if number, err := strconv.ParseUint(text, 10, 8); err == nil && number <= 64 {

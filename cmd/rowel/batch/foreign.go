@@ -2,6 +2,7 @@ package batch
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -13,6 +14,9 @@ func foreignOptions() []Option {
 	const (
 		noBurstSpace = "Rowel has no burst buffers; copy the files in the script"
 		noContainers = "name an image with --container-image"
+		segments     = "the topology policy places segments; use --segment or --switches"
+		synchronous  = "srun stays with its step; start it in the background with &"
+		asCaller     = "srun and salloc run with their caller's user and environment; use sbatch, or sudo -i"
 	)
 	var options []Option
 	for _, o := range []struct{ name, lacks string }{
@@ -30,7 +34,22 @@ func foreignOptions() []Option {
 	} {
 		options = append(options, Option{Name: o.name, Variable: sbatchVariable(o.name), Lacks: o.lacks})
 	}
-	return append(options, ignoredHints()...)
+	return slices.Concat(options, []Option{
+		{Name: "runtime", Lacks: noContainers},
+		{Name: "consolidate-segments", Lacks: segments},
+		{Name: "spread-segments", Lacks: segments},
+		{Name: "mem-update", Lacks: "a running job keeps its memory; seff shows how much to request next time"},
+		{Name: "resources", Lacks: "Rowel has no hierarchical resources; use --licenses or --gres"},
+		{Name: "x11", Lacks: "Rowel does not forward X11; use ssh -X to a node of your job"},
+		{Name: "async", Where: OnRun, Lacks: synchronous},
+		{Name: "parsable", Where: OnRun, Lacks: synchronous},
+		{Name: "interactive", Where: OnRun, Lacks: "use --overlap --pty"},
+		{Name: "no-allocate", Short: "Z", Where: OnRun, Lacks: "tasks run only in a job; use --nodelist, or --jobid with --overlap"},
+		{Name: "wait-for-children", Where: OnRun, Lacks: "let the task wait for its child processes, as the shell's wait does"},
+		{Name: "uid", Where: OnRun | OnAlloc, Lacks: asCaller},
+		{Name: "gid", Where: OnRun | OnAlloc, Lacks: asCaller},
+		{Name: "get-user-env", Where: OnRun | OnAlloc, Lacks: asCaller},
+	}, ignoredHints())
 }
 
 func sbatchVariable(option string) string {
@@ -57,7 +76,9 @@ func ignoredHints() (options []Option) {
 		{"network", "", "Rowel does not configure the interconnect", 0},
 		{"power", "", frequency, 0},
 		{"profile", "", profiling, 0},
+		{"slurmd-debug", "", "errors of the nodes are always printed; the agent's log has more", OnRun},
 		{"thread-spec", "", reserved, 0},
+		{"treewidth", "T", "srun contacts all nodes directly and at once", OnRun},
 	} {
 		hint := Option{
 			Name: o.name, Short: o.short, Value: "VALUE", Where: o.where, Usage: "ignored with a warning: " + o.why,

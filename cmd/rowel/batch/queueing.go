@@ -1,9 +1,11 @@
 package batch
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -59,7 +61,10 @@ func queueOptions() []Option {
 		{
 			Name: "no-kill", Short: "k", Value: "off", Bare: "on", Variable: "SBATCH_NO_KILL",
 			Usage: "keep the job running if a node other than its first fails (default: off)",
-			set:   func(r *Request, v string) error { return setChoice(&r.terms.NoKill, v, "off", "on") },
+			set: func(r *Request, v string) error {
+				word := map[string]string{"": "on", "set": "on", "no": "off", "off": "off"}[strings.ToLower(v)]
+				return setChoice(&r.terms.NoKill, cmp.Or(word, v), "off", "on")
+			},
 		},
 		{
 			Name: "requeue", Where: OnSubmit | InScript, Variable: "SBATCH_REQUEUE",

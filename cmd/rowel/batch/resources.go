@@ -82,7 +82,7 @@ func resourceOptions() []Option {
 			set:   func(r *Request, v string) error { return r.setPerTask(v) },
 		},
 		{
-			Name: "ntasks-per-gpu", Value: "N", Usage: "tasks per GPU, instead of --ntasks",
+			Name: "ntasks-per-gpu", Alias: "ntasks-per-tres", Value: "N", Usage: "tasks per GPU, instead of --ntasks",
 			set: func(r *Request, v string) error { return setCount(&r.tasksPerGPU, v, core.MaxTasksPerJob) },
 		},
 		{

@@ -34,7 +34,7 @@ func runOptions() []Option {
 		{
 			Name: "open-mode", Value: "append|truncate", Variable: "SBATCH_OPEN_MODE",
 			Usage: "append to or truncate existing output files (default: truncate)",
-			set:   func(r *Request, v string) error { return setChoice(&r.terms.Append, v, "truncate", "append") },
+			set:   (*Request).setOpenMode,
 		},
 		{
 			Name: "export", Value: "LIST", Variable: "SBATCH_EXPORT",
@@ -66,6 +66,15 @@ func runOptions() []Option {
 			set: func(_ *Request, v string) error { var line string; return setText(&line, v) }, // the command makes a script of it
 		},
 	}
+}
+
+// setOpenMode also takes abbreviations, in any case.
+func (r *Request) setOpenMode(text string) error {
+	modes := []string{"truncate", "append"}
+	if found := Complete(strings.ToLower(text), modes); len(found) == 1 {
+		text = modes[found[0]]
+	}
+	return setChoice(&r.terms.Append, text, modes[0], modes[1])
 }
 
 // Input is what the tasks of a run read.
@@ -156,7 +165,7 @@ func newsOptions() []Option {
 			set: func(r *Request, _ string) error { r.Parsable = true; return nil },
 		},
 		{
-			Name: "test-only", Where: OnSubmit | InScript,
+			Name: "test-only", Where: OnSubmit | OnRun | InScript,
 			Usage: "print the expected start time without submitting the job",
 			set:   func(r *Request, _ string) error { r.TestOnly = true; return nil },
 		},

@@ -22,11 +22,15 @@ type Step struct {
 	Environment    []string
 	Directory      string
 	Prolog, Epilog string // programs to run where srun runs; empty: none
+	Broadcast      Broadcast
 	Notes          []string
 }
 
 // stepOnly lists the options, besides those of stepOptions, that have an effect only if tasks run as a step.
-var stepOnly = []string{"cpu-bind", "cpu_bind", "mem-bind", "gpu-bind", "tres-bind", "hint", "threads-per-core", "label", "pty"}
+var stepOnly = []string{
+	"cpu-bind", "cpu_bind", "mem-bind", "gpu-bind", "tres-bind", "hint", "threads-per-core", "label", "pty",
+	"bcast", "compress", "send-libs", "bcast-exclude",
+}
 
 // forSteps lists the other options that apply to a step in an existing job.
 var forSteps = []string{
@@ -145,6 +149,10 @@ func (r *Request) newStep(argv []string, by Submitter) (s *Step, err error) {
 		Input: s.Input.File, Output: r.spec.Output, Error: r.spec.Error, Variables: r.stepVariables(by.Environment),
 		Immediate: settings.immediate, KillOnBadExit: settings.killOnBadExit, Wait: settings.wait,
 		QuitOnInterrupt: settings.quitOnInterrupt, Quiet: r.Quiet, Verbose: settings.verbose,
+		QuietInterrupt: settings.quietInterrupt, IgnoredSignals: settings.ignoredSignals, KillOnOOM: settings.killOnOOM,
+	}
+	if s.Broadcast = settings.broadcast; s.Broadcast.Destination != "" && settings.multiProg {
+		return nil, fmt.Errorf("--bcast and --multi-prog are mutually exclusive: copy the programs with sbcast")
 	}
 	if settings.multiProg {
 		if s.Options.Tasks.Programs, err = parseFile(argv[0], step.ParsePrograms); err != nil {

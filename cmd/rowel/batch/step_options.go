@@ -2,8 +2,12 @@ package batch
 
 import (
 	"fmt"
+	"os"
 	"strconv"
+	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/step"
 )
@@ -15,8 +19,11 @@ type stepSettings struct {
 	distribution                    distribution
 	mpi                             string
 	multiProg                       bool
+	broadcast                       Broadcast
 
 	killOnBadExit, quitOnInterrupt bool
+	killOnOOM, quietInterrupt      bool
+	ignoredSignals                 []os.Signal
 	wait, immediate                time.Duration
 
 	unbuffered, verbose, preserveEnv bool
@@ -101,7 +108,23 @@ func stepOptions() []Option {
 			Name: "quit-on-interrupt", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.quitOnInterrupt }),
 			Usage: "terminate the tasks on SIGINT (Ctrl-C) instead of passing it on",
 		},
-		{Name: "disable-status", Short: "X", Where: OnRun, set: nothing, Usage: "pass SIGINT (Ctrl-C) on to the tasks at once (default)"},
+		{
+			Name: "disable-status", Short: "X", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.quietInterrupt }),
+			Usage: "pass SIGINT (Ctrl-C) on to the tasks without a message",
+		},
+		{
+			Name: "ignore-signals", Value: "SIGNALS", Where: OnRun, set: (*Request).setIgnoredSignals,
+			Usage: "comma-separated signals that srun neither acts on nor passes on, once the job runs",
+		},
+		{
+			Name: "oom-kill-step", Value: "0|1", Bare: "1",
+			Usage: "kill all tasks of a step when one runs out of memory (default: 0; without a value: 1)",
+			set: func(r *Request, v string) error {
+				r.contained["SLURM_OOM_KILL_STEP"], r.contained["ROWEL_OOM_KILL_STEP"] = v, v
+				return setChoice(&r.steps.killOnOOM, v, "0", "1")
+			},
+		},
+		{Name: "stepmgr", set: nothing, Usage: "manage the job's steps on its first node (default)"},
 		{
 			Name: "unbuffered", Short: "u", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.unbuffered }),
 			Usage: "pass output on without waiting for the end of a line",
@@ -126,9 +149,8 @@ func stepOptions() []Option {
 			Name: "epilog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.epilog }),
 			Usage: "program to run on this machine after the step, with the step's command as arguments",
 		},
-		{Name: "bcast", Where: OnRun, Lacks: "copy the program with sbcast first"},
-		{Name: "het-group", Where: OnRun, Lacks: heterogeneous},
-		{Name: "resv-ports", Where: OnRun, Lacks: "ports are not reserved; MPI needs none with --mpi=pmix or pmi2"},
+		{Name: "het-group", Alias: "pack-group", Where: OnRun, Lacks: heterogeneous},
+		{Name: "resv-ports", Lacks: "ports are not reserved; MPI needs none with --mpi=pmix or pmi2"},
 		{Name: "accel-bind", Where: OnRun, Lacks: "use --gpu-bind=closest"},
 	}
 }
@@ -148,6 +170,19 @@ func (r *Request) setRelative(text string) error {
 		return fmt.Errorf("invalid value %.80q: give the position of a node in the job, from 0", text)
 	}
 	r.steps.relative = new(uint32(n))
+	return nil
+}
+
+func (r *Request) setIgnoredSignals(text string) error {
+	r.steps.ignoredSignals = nil
+	for name := range strings.SplitSeq(text, ",") {
+		switch signal := signalNumber(name); signal {
+		case unix.SIGINT, unix.SIGTERM, unix.SIGHUP, unix.SIGQUIT, unix.SIGUSR1, unix.SIGUSR2, unix.SIGALRM, unix.SIGCONT, unix.SIGPIPE:
+			r.steps.ignoredSignals = append(r.steps.ignoredSignals, signal)
+		default:
+			return fmt.Errorf("invalid signal %.80q: use INT, TERM, HUP, QUIT, USR1, USR2, ALRM, CONT or PIPE", name)
+		}
+	}
 	return nil
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// variableOptions lists srun's input variables with their options. A later entry overrides an earlier one.
+// variableOptions lists input variables with their options. A later entry overrides an earlier one.
 type variableOptions [][2]string
 
 // stepInputs apply to every srun.
@@ -50,6 +50,16 @@ var stepInputs = variableOptions{
 	{"SLURM_TASK_PROLOG", "task-prolog"},
 	{"SLURM_TASK_EPILOG", "task-epilog"},
 	{"SLURM_DEBUG", "verbose"},
+	{"SRUN_INPUT", "input"},
+	{"SRUN_OUTPUT", "output"},
+	{"SRUN_ERROR", "error"},
+	{"SLURM_BCAST", "bcast"},
+	{"SLURM_BCAST_EXCLUDE", "bcast-exclude"},
+	{"SLURM_COMPRESS", "compress"},
+	{"SLURM_SEND_LIBS", "send-libs"},
+	{"SLURM_DISABLE_STATUS", "disable-status"},
+	{"SLURM_OOMKILLSTEP", "oom-kill-step"},
+	{"SLURM_OOM_KILL_STEP", "oom-kill-step"},
 }
 
 // sizeInputs describe a job. A step inherits them as far as layout allows; a new job takes them as options.
@@ -83,6 +93,9 @@ var jobInputs = variableOptions{
 	{"SLURM_WCKEY", "wckey"},
 	{"SLURM_NO_KILL", "no-kill"},
 	{"SLURM_SPREAD_JOB", "spread-job"},
+	{"SLURM_USE_MIN_NODES", "use-min-nodes"},
+	{"SLURM_TRES_PER_TASK", "tres-per-task"},
+	{"SLURM_CLUSTERS", "clusters"},
 }
 
 // ApplyRunVariables applies srun's input variables. The command line follows and overrides them.
@@ -101,7 +114,7 @@ func (r *Request) ApplyRunVariables(environment []string) error {
 	default:
 		inputs = slices.Concat(sizeInputs, gpuInputs, jobInputs, inputs)
 	}
-	err := r.applyVariables(inputs, values)
+	err := r.applyVariables(OnRun, inputs, values)
 	r.fromVariables = len(r.given)
 	return err
 }
@@ -111,7 +124,7 @@ func unchanged(values map[string]string, name string) bool {
 	return values[name] == values["ROWEL_"+strings.TrimPrefix(name, "SLURM_")]
 }
 
-func (r *Request) applyVariables(inputs variableOptions, values map[string]string) error {
+func (r *Request) applyVariables(at Place, inputs variableOptions, values map[string]string) error {
 	var options []Option
 	for _, input := range inputs {
 		value, set := values[input[0]]
@@ -121,16 +134,18 @@ func (r *Request) applyVariables(inputs variableOptions, values map[string]strin
 		if options == nil {
 			options = sharedOptions()
 		}
-		o := &options[slices.IndexFunc(options, func(o Option) bool { return o.Name == input[1] && o.At(OnRun) })]
+		o := &options[slices.IndexFunc(options, func(o Option) bool { return o.Name == input[1] && o.At(at) })]
 		switch {
+		case o.Lacks != "" && value == "":
+			continue
+		case o.Lacks != "":
+			return fmt.Errorf("%s: %w", input[0], o.Refusal())
 		case o.Value == "" && (value == "0" || value == "no"):
 			continue
 		case o.Value != "" && value == "" && o.Bare == "":
 			continue
 		case value == "":
 			value = o.Bare
-		case o.Name == "open-mode" && len(value) == 1:
-			value = map[string]string{"a": "append", "t": "truncate"}[value]
 		}
 		if err := r.Apply([]Setting{{o, value}}); err != nil {
 			return fmt.Errorf("%s: %w", input[0], err)
@@ -157,7 +172,7 @@ func inheritedShape(environment []string) (*wire.StepShape, error) {
 	}
 	job := &Request{}
 	inputs := append(slices.Clone(sizeInputs), [2]string{"SLURM_CPUS_PER_TASK", "cpus-per-task"})
-	if err := job.applyVariables(inputs, values); err != nil {
+	if err := job.applyVariables(OnRun, inputs, values); err != nil {
 		return nil, err
 	}
 	return job.shape(), nil

@@ -24,5 +24,5 @@ func main() {
 	}
 	app := command.NewApp(buildinfo.Version(version), remote.GlobalFlags(), commands)
 	app.Reader, app.Writer, app.ErrWriter = os.Stdin, os.Stdout, os.Stderr
-	os.Exit(command.RunWith(app, words, slurmcmd.StrictExitCode))
+	os.Exit(command.RunWith(app, words, slurmcmd.StrictFailure))
 }

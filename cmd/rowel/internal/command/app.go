@@ -2,28 +2,35 @@ package command
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"os/signal"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
-
-	"github.com/rowelhq/rowel/core"
 )
 
 // Run parses and runs the words after the program name, prints any error and returns the exit code.
 func Run(app *cli.App, words []string) int { return reportError(app.ErrWriter, Execute(app, words)) }
 
-// RunWith is Run, but the exit code of a printed error, as opposed to that of a job, passes through translate.
-func RunWith(app *cli.App, words []string, translate func(words []string, code int) int) int {
-	err := Execute(app, words)
-	code := reportError(app.ErrWriter, err)
-	if exit, ok := errors.AsType[*ExitError](err); err == nil || ok && (exit.Err == nil || exit.Code != core.ExitUsage) {
-		return code
+// Failure is a command's error that is about to be printed.
+type Failure struct {
+	Err  error
+	Text string // complete lines
+	Code int
+}
+
+// RunWith is Run, but translate can change the text and exit code of a printed error.
+func RunWith(app *cli.App, words []string, translate func(words []string, f *Failure)) int {
+	var text strings.Builder
+	f := Failure{Err: Execute(app, words)}
+	f.Code = reportError(&text, f.Err)
+	if f.Text = text.String(); f.Text != "" {
+		translate(words, &f)
+		fmt.Fprint(app.ErrWriter, f.Text)
 	}
-	return translate(words, code)
+	return f.Code
 }
 
 // Execute is Run, but returns the error instead of printing it.

@@ -41,13 +41,13 @@ unreachable. With --no-shell, it lasts until it is cancelled or reaches its time
 			"1 the job ended before it got its nodes; standard error has the reason", command.ExitUsage,
 			"65 the cluster rejected the request", command.ExitUnavailable),
 		Flags:  remote.Flags(command.OptionFlags(batch.OnAlloc)...),
-		Action: func(c *cli.Context) error { return alloc(c, now()) },
+		Action: func(c *cli.Context) error { return withExitVariables(alloc(c, now())) },
 	}
 }
 
 func alloc(c *cli.Context, now time.Time) error {
 	r := batch.New(now)
-	if err := r.ApplyHintVariables("SALLOC", os.Environ()); err != nil {
+	if err := r.ApplyAllocVariables(os.Environ()); err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
 	if err := r.Apply(command.OptionSettings(c, batch.OnAlloc)); err != nil {
@@ -92,7 +92,7 @@ func allocDetached(c *cli.Context, r *batch.Request) error {
 		if err != nil {
 			return err
 		}
-		job, _, err := awaitRunning(ctx, c, client, ref, r.Immediate())
+		job, _, err := awaitRunning(ctx, newProgress(c, client, r), client, ref, r.Immediate())
 		if err == nil {
 			announce(c, r, job)
 		}

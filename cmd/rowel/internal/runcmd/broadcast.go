@@ -1,9 +1,8 @@
 package runcmd
 
 import (
-	"context"
+	"cmp"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -14,9 +13,16 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/filecopy"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
+
+// streamed is why the options that tune Slurm's transfer have no effect.
+const streamed = "the file is streamed to each node directly"
 
 // Broadcast returns the command "rowel sbcast".
 func Broadcast() *cli.Command {
@@ -28,7 +34,8 @@ func Broadcast() *cli.Command {
 		Description: command.Manual(`Copies SOURCE to DEST on each node of the job, with the permissions of SOURCE. If DEST is a directory, the copy
 is put in it. Each node verifies a checksum before the file appears under its name. The copy runs as a step named
 sbcast; without --force, another step first checks that DEST exists on no node.
-SBCAST_FORCE, SBCAST_PRESERVE, SBCAST_COMPRESS and SBCAST_TIMEOUT set the defaults of their options.`,
+SBCAST_FORCE, SBCAST_PRESERVE, SBCAST_COMPRESS, SBCAST_SEND_LIBS, SBCAST_EXCLUDE and SBCAST_TIMEOUT set the
+defaults of their options.`,
 			`rowel sbcast model.bin /tmp/model.bin
 			rowel sbcast -f -p -j 7 solver /scratch/`,
 			command.ExitDone, "1 the copy failed on at least one node", command.ExitUsage,
@@ -38,8 +45,19 @@ SBCAST_FORCE, SBCAST_PRESERVE, SBCAST_COMPRESS and SBCAST_TIMEOUT set the defaul
 			&cli.BoolFlag{Name: "preserve", Aliases: []string{"p"}, Usage: "keep the modification and access times"},
 			&cli.StringFlag{
 				Name: "jobid", Aliases: []string{"j"},
-				Usage: "`JOB` ID of a running job (default: the current job)",
+				Usage: "`JOB[.STEP]` copy to the nodes of this running job or step (default: the current job)",
 			},
+			&cli.StringFlag{Name: "nodelist", Aliases: []string{"w"}, Usage: "`NODES` copy only to these of its nodes (default: all)"},
+			command.OptionalValue(&cli.StringFlag{
+				Name: "send-libs", Usage: "`yes|no` also copy the program's shared libraries, into DEST_libs (default: no)",
+			}),
+			&cli.StringFlag{
+				Name:  "exclude",
+				Usage: "`DIRS` comma-separated directories that --send-libs omits, or NONE (default: /lib,/usr/lib,/lib64,/usr/lib64)",
+			},
+			&cli.StringFlag{Name: "fanout", Aliases: []string{"F", "treewidth"}, Usage: "`N` ignored with a warning: " + streamed},
+			&cli.StringFlag{Name: "size", Aliases: []string{"s"}, Usage: "`SIZE` ignored with a warning: " + streamed},
+			&cli.BoolFlag{Name: "no-allocation", Aliases: []string{"Z"}, Usage: "refused: files are copied only within a job"},
 			command.OptionalValue(&cli.StringFlag{
 				Name: "compress", Aliases: []string{"C"}, Usage: "`TYPE` compress in transit, unless TYPE is none (default: none)",
 			}),
@@ -63,12 +81,17 @@ func ReceiveFile() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "check", Usage: "only fail if the destination exists"},
 			&cli.BoolFlag{Name: "verbose", Usage: "report the copy"},
+			&cli.StringFlag{Name: "library", Usage: "`NAME` store the file as this library of the destination (default: not set)"},
 		},
 		ArgsUsage: "DEST NAME",
 		Before:    command.Args(2, 2),
 		Action: func(c *cli.Context) error {
 			node := os.Getenv("ROWEL_NODENAME")
 			path, err := filecopy.Target(c.Args().Get(0), c.Args().Get(1))
+			if err == nil && c.IsSet("library") {
+				err = os.MkdirAll(path+librarySuffix, 0o700)
+				path = filepath.Join(path+librarySuffix, c.String("library"))
+			}
 			if err == nil && c.Bool("check") {
 				if _, missing := os.Lstat(path); missing == nil {
 					err = fmt.Errorf("%s: file exists: use --force to replace it", path)
@@ -91,33 +114,49 @@ func broadcastSetting(c *cli.Context, name string) (value string, given bool) {
 	if c.IsSet(name) {
 		return c.String(name), true
 	}
-	return os.LookupEnv("SBCAST_" + strings.ToUpper(name))
+	return os.LookupEnv("SBCAST_" + strings.ReplaceAll(strings.ToUpper(name), "-", "_"))
 }
 
-func broadcastOptions(c *cli.Context) (o filecopy.Options, timeout time.Duration, err error) {
-	_, o.KeepTimes = broadcastSetting(c, "preserve")
-	switch kind, given := broadcastSetting(c, "compress"); kind {
-	case "", "lz4", "zlib", "zstd":
-		o.Compress = given
-	case "none":
-	default:
-		return o, 0, fmt.Errorf("--compress: invalid type %.80q: use lz4, zlib, zstd or none", kind)
-	}
-	if text, given := broadcastSetting(c, "timeout"); given {
-		seconds, err := strconv.ParseUint(text, 10, 31)
-		if err != nil {
-			return o, 0, fmt.Errorf("--timeout: invalid value %.80q: give a number of seconds", text)
+// parseTransfer reads sbcast's options, except those that select the nodes.
+func parseTransfer(c *cli.Context) (*transfer, error) {
+	t := &transfer{verbose: c.Bool("verbose")}
+	_, t.keepTimes = broadcastSetting(c, "preserve")
+	_, t.force = broadcastSetting(c, "force")
+	for _, option := range []struct {
+		name string
+		set  func(string) error
+	}{{"compress", t.SetCompress}, {"send-libs", t.SetLibraries}, {"exclude", t.SetExclude}, {"timeout", t.setTimeout}} {
+		if text, given := broadcastSetting(c, option.name); given {
+			if err := option.set(text); err != nil {
+				return nil, fmt.Errorf("--%s: %w", option.name, err)
+			}
 		}
-		timeout = time.Duration(seconds) * time.Second
 	}
-	if c.String("jobid") == "" && !insideJob() {
-		return o, 0, fmt.Errorf("no job: run it inside a job, or give --jobid")
+	for _, name := range []string{"fanout", "size"} {
+		if c.IsSet(name) {
+			command.Warn(c.App.ErrWriter, "warning: --"+name+" is ignored: "+streamed)
+		}
 	}
-	return o, timeout, checkUTF8(c, c.Args().Slice())
+	switch {
+	case c.Bool("no-allocation"):
+		return nil, fmt.Errorf("--no-allocation is not supported: run sbcast in a job, such as under salloc --nodelist")
+	case c.String("jobid") == "" && !insideJob():
+		return nil, fmt.Errorf("no job: run it inside a job, or give --jobid")
+	}
+	return t, checkUTF8(c, c.Args().Slice())
+}
+
+func (t *transfer) setTimeout(text string) error {
+	seconds, err := strconv.ParseUint(text, 10, 31)
+	if err != nil {
+		return fmt.Errorf("invalid value %.80q: give a number of seconds", text)
+	}
+	t.timeout = time.Duration(seconds) * time.Second
+	return nil
 }
 
 func broadcast(c *cli.Context) error {
-	options, timeout, err := broadcastOptions(c)
+	t, err := parseTransfer(c)
 	if err != nil {
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
@@ -126,51 +165,49 @@ func broadcast(c *cli.Context) error {
 		return core.Errorf(core.Invalid, "%s: %w", command.Name(c), err)
 	}
 	defer source.Close()
-	destination := c.Args().Get(1)
-	if !filepath.IsAbs(destination) {
-		directory, err := os.Getwd()
-		if err != nil {
-			return core.Errorf(core.Invalid, "find the current directory: %w", err)
-		}
-		destination = directory + "/" + destination // not cleaned: a final slash asks for a directory
-	}
-
-	ctx, cancel := context.WithCancelCause(c.Context)
-	defer cancel(nil)
-	c.Context = ctx
-	progress := func() {}
-	if timeout > 0 {
-		stalled := time.AfterFunc(timeout, func() { cancel(fmt.Errorf("sbcast: timeout: no progress for %v", timeout)) })
-		defer stalled.Stop()
-		progress = func() { stalled.Reset(timeout) }
-	}
-	run := func(mode string, stdin io.Reader) error {
-		argv := []string{"/proc/self/exe", "receive-file", mode, "--", destination, filepath.Base(source.Name())}
-		err := runUtilityStep(c, c.String("jobid"), "sbcast", argv, stdin)
-		if err != nil && ctx.Err() != nil {
-			return &command.ExitError{Code: core.ExitFailure, Err: context.Cause(ctx)}
-		}
+	sender, err := Submitter()
+	if err != nil {
 		return err
 	}
-	// The check is a step of its own: on a shared file system, one node would take another's copy for an older file.
-	if _, force := broadcastSetting(c, "force"); !force {
-		if err := run("--check", strings.NewReader("")); err != nil {
-			return err
-		}
+	if t.Destination = c.Args().Get(1); !filepath.IsAbs(t.Destination) {
+		t.Destination = sender.Directory + "/" + t.Destination // not cleaned: a final slash asks for a directory
 	}
-	stream, sender := io.Pipe()
-	defer stream.Close()
-	go func() { sender.CloseWithError(filecopy.Send(progressWriter{sender, progress}, source, options)) }()
-	return run("--verbose="+strconv.FormatBool(c.Bool("verbose")), stream)
+	if t.nodes, err = broadcastNodes(c); err != nil {
+		return err
+	}
+	job, _, _ := strings.Cut(c.String("jobid"), ".")
+	if t.job, err = findAllocation(c, job, &sender); err != nil {
+		return err
+	}
+	t.environment = append(sender.Environment, sender.Limits...)
+	return t.run(c.Context, c, source)
 }
 
-// progressWriter calls progress after each write.
-type progressWriter struct {
-	io.Writer
-	progress func()
-}
-
-func (w progressWriter) Write(p []byte) (int, error) {
-	defer w.progress()
-	return w.Writer.Write(p)
+// broadcastNodes returns the nodes of --nodelist, or else those of the step in --jobid, or else none.
+func broadcastNodes(c *cli.Context) (nodes []string, err error) {
+	list, id := c.String("nodelist"), c.String("jobid")
+	if strings.Contains(id, ".") && !strings.HasSuffix(id, ".extern") { // Slurm's extern step is on all nodes
+		refs, err := jobflag.ParseStepRefs([]string{id})
+		if err != nil {
+			return nil, err
+		}
+		var steps []view.Record
+		err = remote.Do(c, func(client *api.Client) (err error) {
+			steps, err = slurmcli.NamedSteps(c, client, refs, false)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		} else if len(steps) != 1 {
+			return nil, core.Errorf(core.NotFound, "sbcast: Invalid job id specified: %s is not one running step; squeue -s lists them", id)
+		}
+		list = cmp.Or(list, steps[0].Step.Nodes)
+	}
+	if list == "" {
+		return nil, nil
+	}
+	if nodes, err = core.ExpandHosts(list); err != nil {
+		return nil, command.UsageErrorf("%s: --nodelist: %w", command.Name(c), err)
+	}
+	return nodes, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -33,7 +34,8 @@ func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx 
 	return remote.Do(c, func(client *api.Client) error {
 		ctx, cancel := context.WithCancelCause(c.Context)
 		defer cancel(nil)
-		job, hold, amended, err := awaitNodes(ctx, c, client, r, submission)
+		p := newProgress(c, client, r)
+		job, hold, amended, err := awaitNodes(ctx, p, client, r, submission)
 		if err != nil {
 			return err
 		}
@@ -41,7 +43,7 @@ func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx 
 		defer unwatch()
 		go func() {
 			if ended, err := client.Wait(watching, core.JobRef{ID: job.ID}); err == nil {
-				command.Warn(c.App.ErrWriter, cmp.Or(endMessage(ended[0]), errJobFinished.Error()))
+				p.reportEnd(ended[0])
 				cancel(errJobFinished)
 			}
 		}()
@@ -54,6 +56,7 @@ func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx 
 			return command.ExitWith(max(code, core.ExitFailure))
 		}
 		unwatch()
+		p.report(stageRelinquished, job.ID)
 		if !hold.End(code, 5*time.Second) {
 			err = errors.Join(err, cancelJob(client, job.ID))
 		}
@@ -85,7 +88,8 @@ func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold
 // awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
 // holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job, and so does
 // the end of --immediate. amended is as in awaitRunning.
-func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, r *batch.Request, submission *core.Submission) (_ *core.Job, _ *step.Hold, amended []string, _ error) {
+func awaitNodes(holding context.Context, p progress, client *api.Client, r *batch.Request, submission *core.Submission) (_ *core.Job, _ *step.Hold, amended []string, _ error) {
+	c := p.c
 	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
 	attach(submission)
@@ -97,7 +101,7 @@ func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, r *
 	var refused error                               // node error of the latest attempt
 	var hold *step.Hold
 	for tried := uint32(0); ; {
-		running, amended, err := awaitRunning(ctx, c, client, ref, r.Immediate())
+		running, amended, err := awaitRunning(ctx, p, client, ref, r.Immediate())
 		if err != nil {
 			return nil, nil, nil, err
 		}
@@ -116,14 +120,15 @@ func awaitNodes(holding context.Context, c *cli.Context, client *api.Client, r *
 	}
 }
 
+// reasonTimeout is how long a job without a pending reason may still be about to start.
+const reasonTimeout = 5 * time.Second
+
 // awaitRunning returns a job once it runs, and cancels it if ctx is done or immediate has passed first.
 // amended has the variables that admission rules have set: the job was submitted without any.
-func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref core.JobRef, immediate time.Duration) (_ *core.Job, amended []string, _ error) {
-	began := time.Now()
-	a := &Attachment{Stderr: c.App.ErrWriter, ReasonInterval: time.Second}
+func awaitRunning(ctx context.Context, p progress, client *api.Client, ref core.JobRef, immediate time.Duration) (_ *core.Job, amended []string, _ error) {
+	began, queued := time.Now(), false
 	explaining, explained := context.WithCancel(ctx)
 	defer explained()
-	go a.reportPendingReason(explaining, client, ref)
 	delays := backoff.ExponentialBackOff{
 		InitialInterval: time.Millisecond, MaxInterval: 300 * time.Millisecond, Multiplier: 1.5,
 	}
@@ -131,15 +136,28 @@ func awaitRunning(ctx context.Context, c *cli.Context, client *api.Client, ref c
 		jobs, payload, err := client.Job(ctx, ref, false)
 		switch {
 		case ctx.Err() != nil:
+			if queued {
+				p.report(stageInterrupted, ref.ID)
+			}
 			return nil, nil, errors.Join(command.ExitWith(exitInterrupted), cancelJob(client, ref.ID))
 		case err != nil:
 			return nil, nil, err
 		case jobs[0].State.Terminal():
-			return nil, nil, exitWithJobs(jobs, c.App.ErrWriter)
+			return nil, nil, p.failPending(jobs[0])
 		case jobs[0].State == core.JobRunning:
+			if queued && immediate == 0 {
+				p.report(stageAllocated, ref.ID)
+			}
 			return jobs[0], cmp.Or(payload, &core.Payload{}).Environment, nil
 		case immediate > 0 && time.Since(began) >= immediate:
 			return nil, nil, errors.Join(core.Errorf(core.Conflict, "Unable to allocate resources: %w", step.ErrBusy), cancelJob(client, ref.ID))
+		case !queued && (jobs[0].Reason != core.ReasonNone || time.Since(began) >= reasonTimeout):
+			if queued = true; !p.strict() {
+				a := &Attachment{Stderr: p.c.App.ErrWriter, ReasonInterval: time.Second}
+				go a.reportPendingReason(explaining, client, ref)
+			} else if immediate == 0 {
+				p.report(stageQueued, ref.ID)
+			}
 		}
 		select {
 		case <-ctx.Done():
@@ -179,7 +197,7 @@ func submitHold(c *cli.Context, client *api.Client, r *batch.Request, submission
 	job.Payload.Environment = nil // only the steps need it
 	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{job})
 	if err != nil {
-		return core.JobRef{}, err
+		return core.JobRef{}, slurmcli.SubmissionError{Err: err}
 	}
 	command.WarnAll(c.App.ErrWriter, submitted.Notes)
 	return core.JobRef{ID: submitted.Jobs[0]}, nil

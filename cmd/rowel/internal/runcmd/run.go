@@ -36,7 +36,8 @@ func Run(now command.Clock) *cli.Command {
 share of its CPUs, memory and GPUs. Elsewhere it first submits a job of the requested size and waits for it.
 Each task finds its rank in SLURM_PROCID, and the tasks of an MPI program form one world. Their output appears here,
 they read standard input unless --input says otherwise, and signals reach them all. The exit code is the highest of theirs.
-For a new job of one task, Ctrl-C cancels the job, and a second Ctrl-C detaches from it.`,
+A second Ctrl-C within a second kills the tasks of a step. For a new job of one task that runs without a step, Ctrl-C
+cancels the job, and a second Ctrl-C detaches from it.`,
 			`rowel run -c4 --mem=2G -- make -j4 test
 			rowel run --pty bash`,
 			"N the command's exit code; 128+signal if a signal killed it",
@@ -53,6 +54,9 @@ func runJob(c *cli.Context, now time.Time) error {
 	if c.String("mpi") == batch.ListMPI || !c.IsSet("mpi") && os.Getenv("SLURM_MPI_TYPE") == batch.ListMPI {
 		fmt.Fprintf(c.App.Writer, "MPI plugin types are...\n\t%s\n", strings.Join(step.MPITypes(os.Environ()), "\n\t"))
 		return nil
+	}
+	if c.Bool("test-only") {
+		return forecastRun(c, now)
 	}
 	job := requestedJob(c)
 	isNew := job == "" && !insideJob()
@@ -96,7 +100,7 @@ func applyRunOptions(c *cli.Context, r *batch.Request, environment []string) err
 	return nil
 }
 
-// withExitVariables gives srun's own errors the exit code that SLURM_EXIT_ERROR or SLURM_EXIT_IMMEDIATE asks for.
+// withExitVariables gives a command's own errors the exit code that SLURM_EXIT_ERROR or SLURM_EXIT_IMMEDIATE asks for.
 func withExitVariables(err error) error {
 	name := "SLURM_EXIT_ERROR"
 	if exit, ok := errors.AsType[*command.ExitError](err); err == nil || ok && exit.Err == nil {

@@ -65,7 +65,8 @@ func sattach(c *cli.Context) error {
 	linked, cancel := context.WithCancelCause(c.Context)
 	defer cancel(nil)
 	call := &step.Call{
-		Label: c.Bool("label"), Stdin: c.App.Reader, Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Options: &step.Options{},
+		Label: c.Bool("label"), Stdin: inForeground(c.App.Reader), Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
+		Options: &step.Options{},
 	}
 	if err := a.connect(linked, cancel, c, call); err != nil {
 		return err

@@ -51,7 +51,7 @@ func runInJob(c *cli.Context, now time.Time, job string, argv []string, sender b
 func (a *allocation) runStep(ctx context.Context, c *cli.Context, r *batch.Request, s *batch.Step, argv []string) (int, error) {
 	call := &step.Call{
 		Argv: argv, Environment: s.Environment, Directory: s.Directory, Label: r.Label, Options: s.Options,
-		Stdin: c.App.Reader, Reader: s.Input.Reader, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
+		Stdin: inForeground(c.App.Reader), Reader: s.Input.Reader, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
 	}
 	if s.Input.None {
 		call.Stdin = nil
@@ -63,6 +63,9 @@ func (a *allocation) runStep(ctx context.Context, c *cli.Context, r *batch.Reque
 	s.Options.Granted = func(variables []string) error {
 		hookEnvironment = slices.Concat(s.Environment, variables)
 		err := runStepHook(c, "--prolog", s.Prolog, argv, hookEnvironment)
+		if err == nil && s.Broadcast.Destination != "" {
+			err = a.broadcastProgram(ctx, c, s.Broadcast, call, variables)
+		}
 		if err == nil && r.Terminal {
 			restore = attachTerminal(call)
 		}
@@ -113,24 +116,19 @@ func (a *allocation) run(ctx context.Context, c *cli.Context, call *step.Call) (
 // stopLater is signal.Stop without the wait, which is two thread switches for each signal and would delay the exit.
 func stopLater(signals chan<- os.Signal) { go signal.Stop(signals) }
 
-// runUtilityStep runs one task on each node of a job, beside its other steps. An empty job is this process's.
-func runUtilityStep(c *cli.Context, job, name string, argv []string, stdin io.Reader) error {
-	sender, err := Submitter()
-	if err != nil {
-		return err
-	}
-	a, err := findAllocation(c, job, &sender)
-	if err != nil {
-		return err
-	}
-	environment := slices.DeleteFunc(append(sender.Environment, sender.Limits...), func(variable string) bool {
+// runUtilityStep runs one task on each of the nodes, beside the job's other steps. No nodes stand for all of the job's.
+func (a *allocation) runUtilityStep(
+	ctx context.Context, c *cli.Context, name string, nodes, argv, environment []string, stdin io.Reader,
+) error {
+	shape := &wire.StepShape{TasksPerNode: 1, MinNodes: uint32(len(nodes)), MaxNodes: uint32(len(nodes))}
+	environment = slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
 		return !utf8.ValidString(variable) || strings.HasPrefix(variable, "ROWEL_CONTAINER_")
 	})
-	code, err := a.run(c.Context, c, &step.Call{
-		Argv: argv, Environment: environment, Directory: sender.Directory,
+	code, err := a.run(ctx, c, &step.Call{
+		Argv: argv, Environment: environment, Directory: "/",
 		Stdin: stdin, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
 		Options: &step.Options{
-			Request: &wire.StepRequest{Name: name, Overlap: true, Asked: &wire.StepShape{TasksPerNode: 1}},
+			Request: &wire.StepRequest{Name: name, Overlap: true, Asked: shape, Nodes: nodes},
 			Tasks:   &wire.TaskOptions{Mpi: "none"},
 		},
 	})

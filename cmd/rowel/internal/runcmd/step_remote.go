@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
 )
@@ -55,13 +56,16 @@ func findAllocation(c *cli.Context, job string, sender *batch.Submitter) (a *all
 	}
 	err = remote.Do(c, func(client *api.Client) error {
 		jobs, _, err := client.Job(c.Context, ref, false)
-		if err != nil {
+		if core.KindOf(err) == core.NotFound {
+			return slurmcli.AllocationError{Err: err, Job: job}
+		} else if err != nil {
 			return err
 		}
 		// The number of an array is also that of one of its elements.
 		i := slices.IndexFunc(jobs, func(j *core.Job) bool { return len(jobs) == 1 || j.ID == ref.ID })
 		if i < 0 || jobs[i].State != core.JobRunning {
-			return core.Errorf(core.Conflict, "job %s is not running: steps can only be started in a running job", job)
+			err := core.Errorf(core.Conflict, "job %s is not running: steps can only be started in a running job", job)
+			return slurmcli.AllocationError{Err: err, Job: job, Record: jobs[max(i, 0)]}
 		}
 		variables, err := jobVariables(c.Context, client, jobs[i], nil)
 		sender.Environment = append(batch.WithoutOuterJob(sender.Environment), variables...)

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -57,7 +58,7 @@ warning.`,
 			"65 the script is unreadable or invalid, or the request can never be satisfied", command.ExitUnavailable,
 			"N with --wait: the job's exit code, or an array's highest; 128+signal if a signal killed it"),
 		Flags:  remote.Flags(append(command.OptionFlags(batch.OnSubmit), command.JSONFlag())...),
-		Action: func(c *cli.Context) error { return submit(c, now()) },
+		Action: func(c *cli.Context) error { return withExitVariables(submit(c, now())) },
 	}
 }
 
@@ -75,16 +76,11 @@ func submit(c *cli.Context, now time.Time) error {
 			return err
 		}
 		if r.TestOnly {
-			forecast, notes, err := client.TestSubmission(c.Context, job)
-			if err != nil {
-				return err
-			}
-			command.WarnAll(c.App.ErrWriter, notes)
-			return writeForecast(c, &forecast)
+			return forecast(c, client, job)
 		}
 		submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{*job})
 		if err != nil {
-			return err
+			return slurmcli.SubmissionError{Err: err}
 		}
 		id := submitted.Jobs[0]
 		command.WarnAll(c.App.ErrWriter, submitted.Notes)

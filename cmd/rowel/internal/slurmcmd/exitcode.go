@@ -1,11 +1,13 @@
 package slurmcmd
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -14,14 +16,23 @@ import (
 // exitBadOption is how Slurm's sbatch, srun and salloc exit after an invalid option.
 const exitBadOption = 255
 
-// StrictExitCode returns Slurm's exit code for a failed command that has one of Slurm's names, if the cluster is in strict
-// mode. In every other case, and if no controller answers, it returns code.
-func StrictExitCode(words []string, code int) int {
-	if len(words) == 0 || !slices.Contains(slurmNames, words[0]) || code < core.ExitUsage || code == core.ExitUnavailable ||
-		!isStrict(words) {
-		return code
+// StrictFailure gives Slurm's exit code and wording to a failed command that has one of Slurm's names, if the cluster is
+// in strict mode. It changes nothing if no controller answers.
+func StrictFailure(words []string, f *command.Failure) {
+	if len(words) == 0 || !slices.Contains(slurmNames, words[0]) || f.Code == core.ExitUnavailable {
+		return
 	}
-	if code == core.ExitUsage && slices.Contains([]string{"sbatch", "srun", "salloc"}, words[0]) {
+	code, text := strictExitCode(words[0], f), strictText(words, f)
+	if (code != f.Code || text != f.Text) && isStrict(words) {
+		f.Code, f.Text = code, text
+	}
+}
+
+func strictExitCode(name string, f *command.Failure) int {
+	switch exit, explicit := errors.AsType[*command.ExitError](f.Err); {
+	case f.Code < core.ExitUsage, explicit && (exit.Err == nil || exit.Code != core.ExitUsage): // a job's, or the user's
+		return f.Code
+	case f.Code == core.ExitUsage && slices.Contains([]string{"sbatch", "srun", "salloc"}, name):
 		return exitBadOption
 	}
 	return core.ExitFailure

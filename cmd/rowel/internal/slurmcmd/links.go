@@ -35,7 +35,7 @@ func ExpandProgramName(words []string) []string {
 		switch {
 		case word == "-V", len(word) >= len("--vers") && strings.HasPrefix("--version", word):
 			return []string{"rowel", "version", "--slurm"}
-		case word == "--usage":
+		case word == "--usage", word == "-u" && (words[1] == "sattach" || words[1] == "salloc" || words[1] == "sbatch"):
 			return []string{"rowel", words[1], "--help"}
 		case word == "--", !strings.HasPrefix(word, "-"): // the rest may belong to a job's command
 			return words
