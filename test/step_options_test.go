@@ -121,6 +121,18 @@ var stepCases = []stepCase{
 		"0 1 ended0 ended1 hook 1 echo task task hook 1 echo task",
 	},
 	{"verbose quiet", `srun -v -n1 true 2>&1 | grep -c 'on node n1: task 0'; srun -N3 -n1 true 2>&1 | wc -l; srun -Q -N3 -n1 true 2>&1 | wc -l`, "1 1 0"},
+	{
+		"ignore-signals",
+		`srun --ignore-signals=HUP -n1 bash -c 'trap "exit 4" USR1; touch up; sleep 60 & wait' &
+		await '[ -e up ]'; kill -HUP $!; kill -USR1 $!; wait $!; echo $?`,
+		"4",
+	},
+	{
+		"bcast compress send-libs bcast-exclude",
+		`srun -wn2 -n1 --bcast=a --compress --send-libs echo copied; echo a*
+		srun -n2 --bcast=b --send-libs --bcast-exclude=NONE cat /proc/self/maps | grep -o b_libs/libc.so | uniq`,
+		"copied a b_libs/libc.so",
+	},
 	{"pty", `srun --pty -wn2 sh -c 'test -t 0 && echo terminal'`, "terminal"},
 	{"jobid", `env -i PATH=$PATH ROWEL_ADDR=$ROWEL_ADDR srun --jobid=$SLURM_JOB_ID --overlap -n3 printenv SLURMD_NODENAME | sort`, "n1 n2 n3"},
 
@@ -189,10 +201,10 @@ func TestStepOptionsHaveTheirEffect(t *testing.T) {
 	}
 }
 
-// testedElsewhere are the options whose effect on tasks the tests of CPU binding and containers show.
+// testedElsewhere are the options whose effect on tasks the tests of CPU binding, memory and containers show.
 var testedElsewhere = []string{
 	"cpu-bind", "cpu_bind", "mem-bind", "gpu-bind", "tres-bind", "hint", "threads-per-core", "ntasks-per-core",
-	"ntasks-per-socket", "extra-node-info",
+	"ntasks-per-socket", "extra-node-info", "oom-kill-step",
 }
 
 // TestNoStepOptionIsIgnored fails for an option that no case covers, unless srun says that it is not for steps.
@@ -268,5 +280,10 @@ func TestTaskOnAnotherNodeIsReportedAsOutOfMemory(t *testing.T) {
 	script := rowel + ` run -wn2 -n1 sh -c 'ulimit -v 1000000; exec tail /dev/zero' 2>&1`
 	if got, stderr := runScript(t, c, "/nonexistent", script, "-N2", "--mem=200"); got != "srun: error: n2: task 0: Out Of Memory" {
 		t.Errorf("got %q\n%s", got, stderr)
+	}
+	script = rowel + ` run sh -c '[ $SLURM_PROCID = 0 ] && exec sleep 600; ulimit -v 1000000; exec tail /dev/zero' 2>&1`
+	got, stderr := runScript(t, c, "/nonexistent", script, "-N2", "--mem=200", "--oom-kill-step")
+	if !strings.Contains(got, "n1: task 0: Killed") {
+		t.Errorf("with --oom-kill-step: got %q\n%s", got, stderr)
 	}
 }

@@ -105,6 +105,7 @@ func resourceOptions() []Option {
 			Usage: "accepted for compatibility: a job always starts after all its nodes are ready",
 			set:   func(_ *Request, v string) error { var all bool; return setChoice(&all, v, "0", "1") },
 		},
+		{Name: "stepmgr", set: nothing, Usage: "manage the job's steps on its first node (default)"},
 		{
 			Name: "use-min-nodes", Variable: "SBATCH_USE_MIN_NODES",
 			Usage: "use the fewest nodes that --nodes allows, even in strict mode",

@@ -124,7 +124,6 @@ func stepOptions() []Option {
 				return setChoice(&r.steps.killOnOOM, v, "0", "1")
 			},
 		},
-		{Name: "stepmgr", set: nothing, Usage: "manage the job's steps on its first node (default)"},
 		{
 			Name: "unbuffered", Short: "u", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.unbuffered }),
 			Usage: "pass output on without waiting for the end of a line",
