@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -115,4 +116,24 @@ func TestSqueueDocuments(t *testing.T) {
 		t.Errorf("YAML:\n%s", got)
 	}
 	f.run(t, "squeue", "--json=v0.0.38").fails(t, 64, "unsupported data parser")
+}
+
+func TestSqueueForgetsAJobAfterMinJobAge(t *testing.T) {
+	for _, test := range []struct {
+		strict    bool
+		retention uint64
+		age       time.Duration
+		forgotten bool
+	}{{true, 3600, 6, true}, {true, 3600, 4, false}, {true, 600, 6, false}, {false, 3600, 6, false}} {
+		f := withNodeStates(t, test.strict)
+		job := runningJob()
+		now := job.StartedAt.Add(time.Hour + 5*time.Second)
+		job.State, job.EndedAt = core.JobCancelled, now.Add(-test.age*time.Minute)
+		f.jobs, f.status.JobRetentionSeconds = []*core.Job{job}, test.retention
+		if result := f.run(t, "squeue", "-j7"); test.forgotten {
+			result.fails(t, 1, "Invalid job id specified")
+		} else {
+			result.ok(t)
+		}
+	}
 }

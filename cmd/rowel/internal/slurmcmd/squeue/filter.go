@@ -226,7 +226,7 @@ func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*co
 	request := client.JobFilter{IDs: slices.Sorted(maps.Keys(f.refs)), Users: f.owners.Names(), States: f.states}
 	jobs, err := list(c.Context, request)
 	expired := false
-	if f.single && err == nil && len(jobs) == 0 { // Cromwell takes a job for alive until squeue fails
+	if f.single && err == nil && !slices.ContainsFunc(jobs, f.passes) { // Cromwell takes a job for alive until squeue fails
 		expired, err = slurmjob.Expired(c.Context, from, request.IDs[0], f.now)
 	}
 	if expired || core.KindOf(err) == core.NotFound { // the controller fails the whole request for one unknown ID
