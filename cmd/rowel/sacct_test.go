@@ -228,7 +228,6 @@ Memory Efficiency: 25.00% of 4.00 GB (2.00 GB/node)
 func TestSdiagHasTheLinesThatExportersParse(t *testing.T) {
 	f := populated(t)
 	f.run(t, "sdiag").fails(t, core.ExitFailure, "upgrade it")
-	f.run(t, "sdiag", "-r").fails(t, core.ExitUsage, "--reset is not supported")
 	f.status.Statistics = &wire.ControllerStatistics{
 		Threads: 9, HistoryLag: 4, JobsEnded: map[string]uint64{"COMPLETED": 5, "FAILED": 1, "NODE_FAIL": 2},
 		Cycles: 2880, LastCycleMicroseconds: 70, TotalCycleMicroseconds: 288_000,

@@ -53,7 +53,7 @@ func TestScontrolChanges(t *testing.T) {
 	}
 	f.scontrol(t, "delete NodeName=n1").fails(t, 1, "node n1 has jobs")
 	for request, want := range map[string]string{
-		"notify 7": "notify is not supported", "show colour": "invalid entity", "write x 7": "write batch_script JOB",
+		"notify 7": "too few arguments", "show colour": "invalid entity", "write x 7": "write batch_script JOB",
 		"update JobId=7 Shared=1": `not supported: "shared"`, "update State=DRAIN": "no valid entity",
 		"hold":                          "too few arguments",
 		"update NodeName=n1 State=DOWN": "State=DOWN is not supported", "update x": "write KEY=VALUE",

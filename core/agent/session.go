@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -129,6 +130,9 @@ func (a *Agent) hello() *wire.AgentHello {
 		Steps:   a.relay.support(),
 
 		TimeLimits: a.timeLimitSupport(),
+		Settings: &wire.AgentSettings{
+			KillWaitSeconds: uint32(a.killWait.Seconds()), Uid: uint32(os.Geteuid()), Cgroups: a.groups,
+		},
 
 		StepQueries: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "", Commands: a.commandNames(),
 	}

@@ -32,7 +32,7 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 		ctx, cancel := context.WithTimeout(ctx, stepQueryTimeout)
 		defer cancel()
 		got, err := j.querySteps(ctx, query)
-		running, answer.Error = got.GetSteps(), got.GetError()
+		running, answer.Error, answer.Applied = got.GetSteps(), got.GetError(), got.GetApplied()
 		if err != nil && (query.GetSignal() != nil || ctx.Err() != nil) { // otherwise the job is starting or ending
 			answer.Error = err.Error()
 		}

@@ -38,5 +38,5 @@ func (s attachedJobService) Attend(
 	case !s.sightOf(ctx).owns(job):
 		return core.Errorf(core.Denied, "permission denied: job %s belongs to another user", job.DisplayID())
 	}
-	return s.config.Attend(ctx, job.ID, func() error { return stream.Send(&wire.AttendResponse{}) })
+	return s.config.Attend(ctx, job.ID, func(notice string) error { return stream.Send(&wire.AttendResponse{Notice: notice}) })
 }

@@ -61,6 +61,10 @@ var rights = map[string]right{
 	wireconnect.StepServiceEndedProcedure:  {does: "copy the history of job steps", takes: core.RoleViewer, scope: shown},
 	wireconnect.StepServiceSignalProcedure: {does: "signal or cancel job steps", takes: core.RoleUser, scope: owned},
 
+	wireconnect.LiveJobServiceNotifyProcedure:           {does: "send messages to jobs", takes: core.RoleUser, scope: owned},
+	wireconnect.LiveJobServiceSetStepTimeLimitProcedure: {does: "change the time limit of job steps", takes: core.RoleUser, scope: owned},
+	wireconnect.StatisticsServiceResetProcedure:         {does: "reset the statistics of sdiag", takes: core.RoleOperator, aside: true},
+
 	wireconnect.NodeServiceListProcedure:        {does: "list nodes", takes: core.RoleViewer},
 	wireconnect.NodeServiceGetProcedure:         {does: "show a node", takes: core.RoleViewer},
 	wireconnect.NodeServiceDrainProcedure:       {does: "drain nodes", takes: core.RoleOperator},

@@ -98,7 +98,9 @@ type Config struct {
 	// OpenStepLinks answers StepLinkService.Open for the user with the given ID; nil: steps use only the relay.
 	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
 	// Attend serves AttachedJobService.Attend; nil: no job needs it.
-	Attend func(ctx context.Context, job core.JobID, beat func() error) error
+	Attend func(ctx context.Context, job core.JobID, beat func(notice string) error) error
+	// LiveJobs serves LiveJobService; nil: no job can be reached.
+	LiveJobs LiveJobs
 	// TokenClock dates tokens, and SigningClock certificates; nil: the system's clock does.
 	TokenClock, SigningClock *wallclock.Clock
 	// Shadow says how the policy does that is tried beside the one that decides.
@@ -118,6 +120,10 @@ type Config struct {
 	Status func() *wire.StatusResponse
 	// Statistics returns this controller's counters; nil: it has none.
 	Statistics func() *wire.ControllerStatistics
+	// ResetStatistics restarts them from zero; nil: it has none.
+	ResetStatistics func()
+	// AgentSettings returns those of most connected agents; it may be nil.
+	AgentSettings func() *wire.AgentSettings
 	// Admit returns why no job can be taken in at the moment, or nil.
 	Admit func() error
 	// InFlightBytes returns the limit on the total size of concurrent submissions; nil: there is none.
@@ -200,6 +206,8 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewDataServiceHandler(newDataService(s), options...))
 	mux.Handle(wireconnect.NewStepLinkServiceHandler(stepLinkService{s}, options...))
 	mux.Handle(wireconnect.NewAttachedJobServiceHandler(attachedJobService{s}, options...))
+	mux.Handle(wireconnect.NewLiveJobServiceHandler(liveJobService{s}, options...))
+	mux.Handle(wireconnect.NewStatisticsServiceHandler(statisticsService{s}, options...))
 	mux.Handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
 	mux.Handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
 	mux.Handle(wireconnect.NewCertificateServiceHandler(certificateService{s}, options...))

@@ -22,7 +22,26 @@ func (s clusterService) leaderStatus(ctx context.Context, request *statusRequest
 			if s.config.Statistics != nil {
 				status.Statistics = s.config.Statistics()
 			}
+			if s.config.AgentSettings != nil {
+				status.AgentSettings = s.config.AgentSettings()
+			}
 			return status, nil
+		})
+}
+
+// statisticsService answers rowel.v1.StatisticsService.
+type statisticsService struct{ *Server }
+
+// Reset restarts the leader's statistics from zero.
+func (s statisticsService) Reset(
+	ctx context.Context, request *connect.Request[wire.ResetStatisticsRequest],
+) (*connect.Response[wire.ResetStatisticsResponse], error) {
+	return onLeader(ctx, s.Server, request, wireconnect.StatisticsServiceClient.Reset,
+		func(context.Context, identity, *wire.ResetStatisticsRequest) (*wire.ResetStatisticsResponse, error) {
+			if s.config.ResetStatistics != nil {
+				s.config.ResetStatistics()
+			}
+			return &wire.ResetStatisticsResponse{}, nil
 		})
 }
 

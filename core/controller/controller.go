@@ -266,6 +266,10 @@ func (c *Controller) openRooms(context.Context) error {
 		Refuse:         c.refuse,
 		Answered:       c.timings.answered,
 		Logger:         c.log.Named("api"),
+
+		LiveJobs:        c.dispatch,
+		AgentSettings:   c.dispatch.AgentSettings,
+		ResetStatistics: c.resetStatistics,
 	})
 	c.mail = mail.New(mail.Config{Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster}, view, c.log.Named("mail"))
 	c.openAutomations()

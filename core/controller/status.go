@@ -44,6 +44,7 @@ func (c *Controller) status() *wire.StatusResponse {
 		Leader:        leadership.LeaderName,
 		StartedAt:     timestamppb.New(c.startedAt),
 
+		MaxQueuedJobs:        uint64(c.config.Jobs.MaxQueued),
 		JobRetentionSeconds:  uint64(c.config.Jobs.Retention.Seconds()),
 		NodeDownAfterSeconds: uint64(c.config.Health.DownAfter.Seconds()),
 		Members:              c.portray(raft.Servers),

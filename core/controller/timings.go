@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // timings are the metrics that nobody can read off anything later: how long things took,
@@ -23,6 +24,8 @@ type timings struct {
 	requests   *prometheus.CounterVec   // by method and code
 	request    *prometheus.HistogramVec // by method
 	submitted  atomic.Uint64            // jobs and arrays
+
+	baseline atomic.Pointer[wire.ControllerStatistics] // the totals at the last sdiag --reset; nil: there was none
 }
 
 // Buckets in seconds: from what memory takes to where a stall is one.

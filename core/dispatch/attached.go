@@ -34,28 +34,29 @@ type clients struct {
 	absent          map[core.JobID]time.Duration // for every unfinished attached job; counted in ticks, so not in a stall
 	index, restored uint64                       // of the last view
 
-	mu    sync.Mutex
-	calls map[core.JobID]int  // of Attend, in progress; guarded by mu, like left
-	left  map[core.JobID]bool // a call has ended since the last tick
+	mu      sync.Mutex
+	calls   map[core.JobID]int         // of Attend, in progress; guarded by mu, like all below
+	notices map[core.JobID]chan string // for those calls
+	left    map[core.JobID]bool        // a call has ended since the last tick
 }
 
 func newClients(t *tenure) *clients {
-	return &clients{tenure: t, calls: map[core.JobID]int{}, left: map[core.JobID]bool{}}
+	return &clients{tenure: t, calls: map[core.JobID]int{}, left: map[core.JobID]bool{}, notices: map[core.JobID]chan string{}}
 }
 
-// Attend keeps an attached job until ctx is done or beat fails. It calls beat at once and then regularly. It returns nil
-// once the job has finished, or if it is not attached.
-func (d *Dispatch) Attend(ctx context.Context, id core.JobID, beat func() error) error {
+// Attend keeps an attached job until ctx is done or beat fails. It calls beat at once and then regularly, and
+// with each message of Notify. It returns nil once the job has finished, or if it is not attached.
+func (d *Dispatch) Attend(ctx context.Context, id core.JobID, beat func(notice string) error) error {
 	t := d.current()
 	if t == nil {
 		return errNotLeading()
 	}
-	t.clients.count(id, +1)
+	notices := t.clients.count(id, +1)
 	defer t.clients.count(id, -1)
 	ticker := time.NewTicker(attendInterval)
 	defer ticker.Stop()
-	for needsClient(t.view().Job(id)) {
-		if err := beat(); err != nil {
+	for notice := ""; needsClient(t.view().Job(id)); {
+		if err := beat(notice); err != nil {
 			return err
 		}
 		select {
@@ -63,7 +64,9 @@ func (d *Dispatch) Attend(ctx context.Context, id core.JobID, beat func() error)
 			return ctx.Err()
 		case <-t.done:
 			return errNotLeading()
+		case notice = <-notices:
 		case <-ticker.C:
+			notice = ""
 		}
 	}
 	return nil
@@ -73,13 +76,18 @@ func needsClient(job *core.Job) bool {
 	return job != nil && job.Spec.From().Attached && !job.State.Terminal()
 }
 
-func (c *clients) count(id core.JobID, change int) {
+// count notes the start or end of a call, and returns the job's notices.
+func (c *clients) count(id core.JobID, change int) <-chan string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.calls[id] += change; c.calls[id] == 0 {
 		delete(c.calls, id)
+		delete(c.notices, id)
 		c.left[id] = true
+	} else if c.notices[id] == nil {
+		c.notices[id] = make(chan string, maxNotices)
 	}
+	return c.notices[id]
 }
 
 func (c *clients) run(ctx context.Context) {

@@ -17,7 +17,7 @@ func attached(s *core.Submission) { s.Spec.Origin = &core.Origin{Attached: true}
 // attend plays a client until it is killed or the leadership ends.
 func (r *room) attend(id core.JobID) (kill func()) {
 	ctx, kill := context.WithCancel(r.t.Context())
-	go func() { _ = r.Attend(ctx, id, func() error { return nil }) }()
+	go func() { _ = r.Attend(ctx, id, func(string) error { return nil }) }()
 	return kill
 }
 

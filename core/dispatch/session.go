@@ -48,9 +48,11 @@ type session struct {
 
 	removed bool // the node was missing at the last tick; only serve's goroutine
 
-	hasEpilog      bool // set before admit
-	evenOnly       bool // the agent is too old for unequal shares; set before admit
-	setsTimeLimits bool // the agent obeys SetTimeLimit; set before the router gets the session
+	hasEpilog bool // set before admit
+
+	settings       *wire.AgentSettings // likewise; nil: an older agent
+	evenOnly       bool                // the agent is too old for unequal shares; set before admit
+	setsTimeLimits bool                // the agent obeys SetTimeLimit; set before the router gets the session
 }
 
 func newSession(t *tenure, address string, stream Stream) *session {

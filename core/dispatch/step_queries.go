@@ -29,8 +29,9 @@ type stepQueries struct {
 }
 
 type stepQuery struct {
-	job    *core.Job
-	answer chan stepAnswer // has room for the answer
+	job     *core.Job
+	changes bool            // the answer must say that it was applied
+	answer  chan stepAnswer // has room for the answer
 }
 
 type stepAnswer struct {
@@ -68,6 +69,9 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 	answer := stepAnswer{steps: s.toSteps(query.job, m.GetSteps())}
 	if text := m.GetError(); text != "" {
 		answer.err = core.Errorf(core.Conflict, "%s", cut(text, core.MaxCommentBytes))
+	} else if query.changes && !m.GetApplied() {
+		answer.err = core.Errorf(core.Conflict,
+			"job %s cannot take the request: it is starting or ending, runs in pods, or was started by an older agent", query.job.DisplayID())
 	}
 	query.answer <- answer
 }
@@ -86,7 +90,7 @@ func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuer
 	if err := t.awaitTold(ctx, node); err != nil {
 		return nil, core.Errorf(core.Unavailable, "node %s of job %s was not asked: %w", node, job.DisplayID(), err)
 	}
-	query := stepQuery{job: job, answer: make(chan stepAnswer, 1)}
+	query := stepQuery{job: job, changes: m.GetNotice() != "" || m.GetTimeLimit() != nil, answer: make(chan stepAnswer, 1)}
 	request, ok := s.queries.open(query)
 	if !ok {
 		return nil, core.Errorf(core.Unavailable, "too many step queries wait for node %s: try again", node)
@@ -154,5 +158,15 @@ func (d *Dispatch) SignalStep(ctx context.Context, job *core.Job, step core.Step
 	}
 	order := &wire.StepSignal{Step: uint32(step), Signal: signal, User: user}
 	_, err := t.querySteps(ctx, job, &wire.StepQuery{Signal: order})
+	return err
+}
+
+// SetStepTimeLimit replaces the time limit of a running step. It waits for the agent's answer.
+func (d *Dispatch) SetStepTimeLimit(ctx context.Context, job *core.Job, limit *wire.StepTimeLimit) error {
+	t := d.current()
+	if t == nil {
+		return errNotLeading()
+	}
+	_, err := t.querySteps(ctx, job, &wire.StepQuery{TimeLimit: limit})
 	return err
 }

@@ -83,6 +83,13 @@ func (s *Scheduler) Stats() Stats {
 	return s.stats
 }
 
+// ResetMaxCycleTime forgets the longest cycle.
+func (s *Scheduler) ResetMaxCycleTime() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.stats.MaxCycleTime = 0
+}
+
 // record adds a cycle to the account.
 func (s *Scheduler) record(o Outcome, err error) {
 	s.mu.Lock()

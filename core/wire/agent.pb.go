@@ -354,9 +354,10 @@ func (*AgentMessage_Outcome) isAgentMessage_Kind() {}
 type AgentHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                                    // all jobs whose end has not been acknowledged
-	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                                    // not set: the node has never registered, or its agent is older than this field
-	TimeLimits    *TimeLimitSupport      `protobuf:"bytes,40,opt,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"`           // not set: the node cannot change the time limit of a running job
+	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                          // all jobs whose end has not been acknowledged
+	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                          // not set: the node has never registered, or its agent is older than this field
+	TimeLimits    *TimeLimitSupport      `protobuf:"bytes,40,opt,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"` // not set: the node cannot change the time limit of a running job
+	Settings      *AgentSettings         `protobuf:"bytes,200,opt,name=settings,proto3" json:"settings,omitempty"`
 	StepQueries   bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"`       // the agent answers StepQuery
 	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                       // not set: neither managed steps nor direct links
 	UnequalShares bool                   `protobuf:"varint,50,opt,name=unequal_shares,json=unequalShares,proto3" json:"unequal_shares,omitempty"` // the agent reads Placement.tasks
@@ -420,6 +421,13 @@ func (x *AgentHello) GetCluster() *ClusterBinding {
 func (x *AgentHello) GetTimeLimits() *TimeLimitSupport {
 	if x != nil {
 		return x.TimeLimits
+	}
+	return nil
+}
+
+func (x *AgentHello) GetSettings() *AgentSettings {
+	if x != nil {
+		return x.Settings
 	}
 	return nil
 }
@@ -2141,14 +2149,15 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"stepAnswer\x124\n" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\x84\x03\n" +
+	"\x04kind\"\xba\x03\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
 	"\arunning\x18\x02 \x03(\v2\x14.rowel.v1.RunningJobR\arunning\x122\n" +
 	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12;\n" +
 	"\vtime_limits\x18( \x01(\v2\x1a.rowel.v1.TimeLimitSupportR\n" +
-	"timeLimits\x12!\n" +
+	"timeLimits\x124\n" +
+	"\bsettings\x18\xc8\x01 \x01(\v2\x17.rowel.v1.AgentSettingsR\bsettings\x12!\n" +
 	"\fstep_queries\x18\x1e \x01(\bR\vstepQueries\x12+\n" +
 	"\x05steps\x18\n" +
 	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\x12%\n" +
@@ -2353,18 +2362,19 @@ var (
 		(*CommandOutcome)(nil),        // 29: rowel.v1.CommandOutcome
 		(*timestamppb.Timestamp)(nil), // 30: google.protobuf.Timestamp
 		(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
-		(*StepSupport)(nil),           // 32: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 33: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 34: google.protobuf.Duration
-		(*JobReport)(nil),             // 35: rowel.v1.JobReport
-		(*StepReport)(nil),            // 36: rowel.v1.StepReport
-		(*StepJob)(nil),               // 37: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 38: rowel.v1.StepQuery
-		(*CommandCall)(nil),           // 39: rowel.v1.CommandCall
-		(*Activation)(nil),            // 40: rowel.v1.Activation
-		(*Job)(nil),                   // 41: rowel.v1.Job
-		(*Payload)(nil),               // 42: rowel.v1.Payload
-		(*StepRange)(nil),             // 43: rowel.v1.StepRange
+		(*AgentSettings)(nil),         // 32: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 33: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 34: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 35: google.protobuf.Duration
+		(*JobReport)(nil),             // 36: rowel.v1.JobReport
+		(*StepReport)(nil),            // 37: rowel.v1.StepReport
+		(*StepJob)(nil),               // 38: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 39: rowel.v1.StepQuery
+		(*CommandCall)(nil),           // 40: rowel.v1.CommandCall
+		(*Activation)(nil),            // 41: rowel.v1.Activation
+		(*Job)(nil),                   // 42: rowel.v1.Job
+		(*Payload)(nil),               // 43: rowel.v1.Payload
+		(*StepRange)(nil),             // 44: rowel.v1.StepRange
 	}
 )
 
@@ -2381,55 +2391,56 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	6,  // 9: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 10: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
 	20, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	32, // 12: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	30, // 13: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	33, // 14: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	8,  // 15: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
-	34, // 16: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
-	9,  // 17: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	35, // 18: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	36, // 19: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	35, // 20: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 21: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	12, // 22: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	16, // 23: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	18, // 24: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	23, // 25: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	24, // 26: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	25, // 27: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	21, // 28: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	22, // 29: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	27, // 30: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	37, // 31: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	13, // 32: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	15, // 33: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	38, // 34: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	19, // 35: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	39, // 36: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	5,  // 37: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	13, // 38: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	14, // 39: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	14, // 40: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	40, // 41: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	30, // 42: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	30, // 43: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	41, // 44: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	42, // 45: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	17, // 46: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 47: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 48: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 49: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 50: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	43, // 51: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	41, // 52: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 53: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 54: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	11, // 55: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	55, // [55:56] is the sub-list for method output_type
-	54, // [54:55] is the sub-list for method input_type
-	54, // [54:54] is the sub-list for extension type_name
-	54, // [54:54] is the sub-list for extension extendee
-	0,  // [0:54] is the sub-list for field type_name
+	32, // 12: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	33, // 13: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	30, // 14: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	34, // 15: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	8,  // 16: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
+	35, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	9,  // 18: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
+	36, // 19: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	37, // 20: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	36, // 21: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 22: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	12, // 23: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	16, // 24: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	18, // 25: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	23, // 26: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	24, // 27: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	25, // 28: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	21, // 29: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	22, // 30: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	27, // 31: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	38, // 32: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	13, // 33: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	15, // 34: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	39, // 35: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	19, // 36: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	40, // 37: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	5,  // 38: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	13, // 39: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	14, // 40: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	14, // 41: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	41, // 42: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	30, // 43: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	30, // 44: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	42, // 45: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	43, // 46: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	17, // 47: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 48: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 49: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 50: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 51: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	44, // 52: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	42, // 53: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 54: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 55: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	11, // 56: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	56, // [56:57] is the sub-list for method output_type
+	55, // [55:56] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

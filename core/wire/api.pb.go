@@ -3790,6 +3790,8 @@ type StatusResponse struct {
 	User                 string                 `protobuf:"bytes,20,opt,name=user,proto3" json:"user,omitempty"` // the authenticated caller
 	UserRole             string                 `protobuf:"bytes,21,opt,name=user_role,json=userRole,proto3" json:"user_role,omitempty"`
 	Statistics           *ControllerStatistics  `protobuf:"bytes,30,opt,name=statistics,proto3" json:"statistics,omitempty"`                                                      // only if requested
+	MaxQueuedJobs        uint64                 `protobuf:"varint,200,opt,name=max_queued_jobs,json=maxQueuedJobs,proto3" json:"max_queued_jobs,omitempty"`                       // its jobs.max_queued; 0: unlimited
+	AgentSettings        *AgentSettings         `protobuf:"bytes,201,opt,name=agent_settings,json=agentSettings,proto3" json:"agent_settings,omitempty"`                          // those of most connected agents; only with statistics
 	JobRetentionSeconds  uint64                 `protobuf:"varint,50,opt,name=job_retention_seconds,json=jobRetentionSeconds,proto3" json:"job_retention_seconds,omitempty"`      // its jobs.retention
 	NodeDownAfterSeconds uint64                 `protobuf:"varint,51,opt,name=node_down_after_seconds,json=nodeDownAfterSeconds,proto3" json:"node_down_after_seconds,omitempty"` // its health.down_after
 	Certificates         *CertificateSummary    `protobuf:"bytes,40,opt,name=certificates,proto3" json:"certificates,omitempty"`                                                  // of agents; not set: no TLS
@@ -3981,6 +3983,20 @@ func (x *StatusResponse) GetStatistics() *ControllerStatistics {
 	return nil
 }
 
+func (x *StatusResponse) GetMaxQueuedJobs() uint64 {
+	if x != nil {
+		return x.MaxQueuedJobs
+	}
+	return 0
+}
+
+func (x *StatusResponse) GetAgentSettings() *AgentSettings {
+	if x != nil {
+		return x.AgentSettings
+	}
+	return nil
+}
+
 func (x *StatusResponse) GetJobRetentionSeconds() uint64 {
 	if x != nil {
 		return x.JobRetentionSeconds
@@ -4002,7 +4018,79 @@ func (x *StatusResponse) GetCertificates() *CertificateSummary {
 	return nil
 }
 
-// ControllerStatistics holds one controller's counters since its process started.
+type ResetStatisticsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetStatisticsRequest) Reset() {
+	*x = ResetStatisticsRequest{}
+	mi := &file_core_wire_api_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetStatisticsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetStatisticsRequest) ProtoMessage() {}
+
+func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetStatisticsRequest.ProtoReflect.Descriptor instead.
+func (*ResetStatisticsRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+}
+
+type ResetStatisticsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetStatisticsResponse) Reset() {
+	*x = ResetStatisticsResponse{}
+	mi := &file_core_wire_api_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetStatisticsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetStatisticsResponse) ProtoMessage() {}
+
+func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetStatisticsResponse.ProtoReflect.Descriptor instead.
+func (*ResetStatisticsResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+}
+
+// ControllerStatistics holds one controller's counters since its process started, or since they were reset.
 type ControllerStatistics struct {
 	state                  protoimpl.MessageState `protogen:"open.v1"`
 	Threads                uint32                 `protobuf:"varint,1,opt,name=threads,proto3" json:"threads,omitempty"`                                                                                                // of the operating system
@@ -4016,14 +4104,15 @@ type ControllerStatistics struct {
 	TotalCycleMicroseconds uint64                 `protobuf:"varint,9,opt,name=total_cycle_microseconds,json=totalCycleMicroseconds,proto3" json:"total_cycle_microseconds,omitempty"`
 	LastCycleJobs          uint64                 `protobuf:"varint,10,opt,name=last_cycle_jobs,json=lastCycleJobs,proto3" json:"last_cycle_jobs,omitempty"` // pending jobs in the scheduling input
 	TotalCycleJobs         uint64                 `protobuf:"varint,11,opt,name=total_cycle_jobs,json=totalCycleJobs,proto3" json:"total_cycle_jobs,omitempty"`
-	Calls                  []*CallStatistics      `protobuf:"bytes,12,rep,name=calls,proto3" json:"calls,omitempty"` // by method, without streams
+	Calls                  []*CallStatistics      `protobuf:"bytes,12,rep,name=calls,proto3" json:"calls,omitempty"`                     // by method, without streams
+	ResetAt                *timestamppb.Timestamp `protobuf:"bytes,200,opt,name=reset_at,json=resetAt,proto3" json:"reset_at,omitempty"` // not set: never
 	unknownFields          protoimpl.UnknownFields
 	sizeCache              protoimpl.SizeCache
 }
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4035,7 +4124,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4048,7 +4137,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -4135,6 +4224,13 @@ func (x *ControllerStatistics) GetCalls() []*CallStatistics {
 	return nil
 }
 
+func (x *ControllerStatistics) GetResetAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ResetAt
+	}
+	return nil
+}
+
 type CallStatistics struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Method            string                 `protobuf:"bytes,1,opt,name=method,proto3" json:"method,omitempty"` // such as JobService/Submit
@@ -4146,7 +4242,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4158,7 +4254,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4171,7 +4267,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -4205,7 +4301,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4217,7 +4313,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4230,7 +4326,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -4256,7 +4352,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4364,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4377,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -4306,7 +4402,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4414,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4427,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -4402,7 +4498,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4414,7 +4510,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4427,7 +4523,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -4798,7 +4894,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\rStatusRequest\x12\x1e\n" +
 	"\n" +
 	"statistics\x18\x01 \x01(\bR\n" +
-	"statistics\"\xac\b\n" +
+	"statistics\"\x96\t\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -4827,7 +4923,9 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\tuser_role\x18\x15 \x01(\tR\buserRole\x12>\n" +
 	"\n" +
 	"statistics\x18\x1e \x01(\v2\x1e.rowel.v1.ControllerStatisticsR\n" +
-	"statistics\x122\n" +
+	"statistics\x12'\n" +
+	"\x0fmax_queued_jobs\x18\xc8\x01 \x01(\x04R\rmaxQueuedJobs\x12?\n" +
+	"\x0eagent_settings\x18\xc9\x01 \x01(\v2\x17.rowel.v1.AgentSettingsR\ragentSettings\x122\n" +
 	"\x15job_retention_seconds\x182 \x01(\x04R\x13jobRetentionSeconds\x125\n" +
 	"\x17node_down_after_seconds\x183 \x01(\x04R\x14nodeDownAfterSeconds\x12@\n" +
 	"\fcertificates\x18( \x01(\v2\x1c.rowel.v1.CertificateSummaryR\fcertificates\x1a7\n" +
@@ -4837,7 +4935,9 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
 	"NodesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xe9\x04\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x18\n" +
+	"\x16ResetStatisticsRequest\"\x19\n" +
+	"\x17ResetStatisticsResponse\"\xa1\x05\n" +
 	"\x14ControllerStatistics\x12\x18\n" +
 	"\athreads\x18\x01 \x01(\rR\athreads\x12\x1f\n" +
 	"\vhistory_lag\x18\x02 \x01(\x04R\n" +
@@ -4853,7 +4953,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x0flast_cycle_jobs\x18\n" +
 	" \x01(\x04R\rlastCycleJobs\x12(\n" +
 	"\x10total_cycle_jobs\x18\v \x01(\x04R\x0etotalCycleJobs\x12.\n" +
-	"\x05calls\x18\f \x03(\v2\x18.rowel.v1.CallStatisticsR\x05calls\x1a<\n" +
+	"\x05calls\x18\f \x03(\v2\x18.rowel.v1.CallStatisticsR\x05calls\x126\n" +
+	"\breset_at\x18\xc8\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aresetAt\x1a<\n" +
 	"\x0eJobsEndedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"m\n" +
@@ -4924,7 +5025,9 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x06Reboot\x12\x1c.rowel.v1.RebootNodesRequest\x1a\x1d.rowel.v1.RebootNodesResponse2\x8c\x01\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.rowel.v1.StatusRequest\x1a\x18.rowel.v1.StatusResponse\x12=\n" +
-	"\x06Events\x12\x17.rowel.v1.EventsRequest\x1a\x18.rowel.v1.EventsResponse0\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x06Events\x12\x17.rowel.v1.EventsRequest\x1a\x18.rowel.v1.EventsResponse0\x012a\n" +
+	"\x11StatisticsService\x12L\n" +
+	"\x05Reset\x12 .rowel.v1.ResetStatisticsRequest\x1a!.rowel.v1.ResetStatisticsResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_api_proto_rawDescOnce sync.Once
@@ -4939,254 +5042,261 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 	file_core_wire_api_proto_goTypes  = []any{
-		(*SubmitRequest)(nil),         // 0: rowel.v1.SubmitRequest
-		(*GivenOptions)(nil),          // 1: rowel.v1.GivenOptions
-		(*SubmitResponse)(nil),        // 2: rowel.v1.SubmitResponse
-		(*SubmitEachRequest)(nil),     // 3: rowel.v1.SubmitEachRequest
-		(*SubmitEachResponse)(nil),    // 4: rowel.v1.SubmitEachResponse
-		(*SubmitOutcome)(nil),         // 5: rowel.v1.SubmitOutcome
-		(*ListJobsRequest)(nil),       // 6: rowel.v1.ListJobsRequest
-		(*ListJobsResponse)(nil),      // 7: rowel.v1.ListJobsResponse
-		(*JobRows)(nil),               // 8: rowel.v1.JobRows
-		(*GetJobRequest)(nil),         // 9: rowel.v1.GetJobRequest
-		(*GetJobResponse)(nil),        // 10: rowel.v1.GetJobResponse
-		(*CancelRequest)(nil),         // 11: rowel.v1.CancelRequest
-		(*CancelResponse)(nil),        // 12: rowel.v1.CancelResponse
-		(*HoldRequest)(nil),           // 13: rowel.v1.HoldRequest
-		(*ReleaseRequest)(nil),        // 14: rowel.v1.ReleaseRequest
-		(*RequeueRequest)(nil),        // 15: rowel.v1.RequeueRequest
-		(*UpdateRequest)(nil),         // 16: rowel.v1.UpdateRequest
-		(*SuspendJobsRequest)(nil),    // 17: rowel.v1.SuspendJobsRequest
-		(*ResumeJobsRequest)(nil),     // 18: rowel.v1.ResumeJobsRequest
-		(*SignalJobsRequest)(nil),     // 19: rowel.v1.SignalJobsRequest
-		(*ControlResponse)(nil),       // 20: rowel.v1.ControlResponse
-		(*CancelOutcome)(nil),         // 21: rowel.v1.CancelOutcome
-		(*WaitRequest)(nil),           // 22: rowel.v1.WaitRequest
-		(*WaitResponse)(nil),          // 23: rowel.v1.WaitResponse
-		(*LogsRequest)(nil),           // 24: rowel.v1.LogsRequest
-		(*LogsResponse)(nil),          // 25: rowel.v1.LogsResponse
-		(*PostStepsRequest)(nil),      // 26: rowel.v1.PostStepsRequest
-		(*PostStepsResponse)(nil),     // 27: rowel.v1.PostStepsResponse
-		(*FollowStepsRequest)(nil),    // 28: rowel.v1.FollowStepsRequest
-		(*HistoryRequest)(nil),        // 29: rowel.v1.HistoryRequest
-		(*HistoryResponse)(nil),       // 30: rowel.v1.HistoryResponse
-		(*EndedRequest)(nil),          // 31: rowel.v1.EndedRequest
-		(*EndedResponse)(nil),         // 32: rowel.v1.EndedResponse
-		(*ReportRequest)(nil),         // 33: rowel.v1.ReportRequest
-		(*ReportResponse)(nil),        // 34: rowel.v1.ReportResponse
-		(*AssociationUsage)(nil),      // 35: rowel.v1.AssociationUsage
-		(*ReportSum)(nil),             // 36: rowel.v1.ReportSum
-		(*ExplainRequest)(nil),        // 37: rowel.v1.ExplainRequest
-		(*ExplainResponse)(nil),       // 38: rowel.v1.ExplainResponse
-		(*RuleCount)(nil),             // 39: rowel.v1.RuleCount
-		(*ExpectedRequest)(nil),       // 40: rowel.v1.ExpectedRequest
-		(*ExpectedResponse)(nil),      // 41: rowel.v1.ExpectedResponse
-		(*ExpectedStart)(nil),         // 42: rowel.v1.ExpectedStart
-		(*PrioritiesRequest)(nil),     // 43: rowel.v1.PrioritiesRequest
-		(*PrioritiesResponse)(nil),    // 44: rowel.v1.PrioritiesResponse
-		(*JobPriority)(nil),           // 45: rowel.v1.JobPriority
-		(*Factors)(nil),               // 46: rowel.v1.Factors
-		(*ListNodesRequest)(nil),      // 47: rowel.v1.ListNodesRequest
-		(*ListNodesResponse)(nil),     // 48: rowel.v1.ListNodesResponse
-		(*NodeLoad)(nil),              // 49: rowel.v1.NodeLoad
-		(*GetNodeRequest)(nil),        // 50: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),       // 51: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),          // 52: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),         // 53: rowel.v1.DrainResponse
-		(*RebootNodesRequest)(nil),    // 54: rowel.v1.RebootNodesRequest
-		(*RebootNodesResponse)(nil),   // 55: rowel.v1.RebootNodesResponse
-		(*ResumeRequest)(nil),         // 56: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),        // 57: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),    // 58: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),   // 59: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),         // 60: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),        // 61: rowel.v1.StatusResponse
-		(*ControllerStatistics)(nil),  // 62: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),        // 63: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),         // 64: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),        // 65: rowel.v1.EventsResponse
-		(*Event)(nil),                 // 66: rowel.v1.Event
-		(*PolicyStatus)(nil),          // 67: rowel.v1.PolicyStatus
-		nil,                           // 68: rowel.v1.AssociationUsage.SecondsEntry
-		nil,                           // 69: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                           // 70: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                           // 71: rowel.v1.StatusResponse.JobsEntry
-		nil,                           // 72: rowel.v1.StatusResponse.NodesEntry
-		nil,                           // 73: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),            // 74: rowel.v1.Submission
-		JobState(0),                   // 75: rowel.v1.JobState
-		(*Job)(nil),                   // 76: rowel.v1.Job
-		(*JobRef)(nil),                // 77: rowel.v1.JobRef
-		(*Payload)(nil),               // 78: rowel.v1.Payload
-		(*JobFilter)(nil),             // 79: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 80: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 81: rowel.v1.JobChanges
-		SignalScope(0),                // 82: rowel.v1.SignalScope
-		OutputStream(0),               // 83: rowel.v1.OutputStream
-		(*StepMessage)(nil),           // 84: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil), // 85: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 86: google.protobuf.Duration
-		(*Resources)(nil),             // 87: rowel.v1.Resources
-		(*Node)(nil),                  // 88: rowel.v1.Node
-		(*CertificateStatus)(nil),     // 89: rowel.v1.CertificateStatus
-		(*Outage)(nil),                // 90: rowel.v1.Outage
-		(*CheckReport)(nil),           // 91: rowel.v1.CheckReport
-		(*MemberStatus)(nil),          // 92: rowel.v1.MemberStatus
-		(*CertificateSummary)(nil),    // 93: rowel.v1.CertificateSummary
+		(*SubmitRequest)(nil),           // 0: rowel.v1.SubmitRequest
+		(*GivenOptions)(nil),            // 1: rowel.v1.GivenOptions
+		(*SubmitResponse)(nil),          // 2: rowel.v1.SubmitResponse
+		(*SubmitEachRequest)(nil),       // 3: rowel.v1.SubmitEachRequest
+		(*SubmitEachResponse)(nil),      // 4: rowel.v1.SubmitEachResponse
+		(*SubmitOutcome)(nil),           // 5: rowel.v1.SubmitOutcome
+		(*ListJobsRequest)(nil),         // 6: rowel.v1.ListJobsRequest
+		(*ListJobsResponse)(nil),        // 7: rowel.v1.ListJobsResponse
+		(*JobRows)(nil),                 // 8: rowel.v1.JobRows
+		(*GetJobRequest)(nil),           // 9: rowel.v1.GetJobRequest
+		(*GetJobResponse)(nil),          // 10: rowel.v1.GetJobResponse
+		(*CancelRequest)(nil),           // 11: rowel.v1.CancelRequest
+		(*CancelResponse)(nil),          // 12: rowel.v1.CancelResponse
+		(*HoldRequest)(nil),             // 13: rowel.v1.HoldRequest
+		(*ReleaseRequest)(nil),          // 14: rowel.v1.ReleaseRequest
+		(*RequeueRequest)(nil),          // 15: rowel.v1.RequeueRequest
+		(*UpdateRequest)(nil),           // 16: rowel.v1.UpdateRequest
+		(*SuspendJobsRequest)(nil),      // 17: rowel.v1.SuspendJobsRequest
+		(*ResumeJobsRequest)(nil),       // 18: rowel.v1.ResumeJobsRequest
+		(*SignalJobsRequest)(nil),       // 19: rowel.v1.SignalJobsRequest
+		(*ControlResponse)(nil),         // 20: rowel.v1.ControlResponse
+		(*CancelOutcome)(nil),           // 21: rowel.v1.CancelOutcome
+		(*WaitRequest)(nil),             // 22: rowel.v1.WaitRequest
+		(*WaitResponse)(nil),            // 23: rowel.v1.WaitResponse
+		(*LogsRequest)(nil),             // 24: rowel.v1.LogsRequest
+		(*LogsResponse)(nil),            // 25: rowel.v1.LogsResponse
+		(*PostStepsRequest)(nil),        // 26: rowel.v1.PostStepsRequest
+		(*PostStepsResponse)(nil),       // 27: rowel.v1.PostStepsResponse
+		(*FollowStepsRequest)(nil),      // 28: rowel.v1.FollowStepsRequest
+		(*HistoryRequest)(nil),          // 29: rowel.v1.HistoryRequest
+		(*HistoryResponse)(nil),         // 30: rowel.v1.HistoryResponse
+		(*EndedRequest)(nil),            // 31: rowel.v1.EndedRequest
+		(*EndedResponse)(nil),           // 32: rowel.v1.EndedResponse
+		(*ReportRequest)(nil),           // 33: rowel.v1.ReportRequest
+		(*ReportResponse)(nil),          // 34: rowel.v1.ReportResponse
+		(*AssociationUsage)(nil),        // 35: rowel.v1.AssociationUsage
+		(*ReportSum)(nil),               // 36: rowel.v1.ReportSum
+		(*ExplainRequest)(nil),          // 37: rowel.v1.ExplainRequest
+		(*ExplainResponse)(nil),         // 38: rowel.v1.ExplainResponse
+		(*RuleCount)(nil),               // 39: rowel.v1.RuleCount
+		(*ExpectedRequest)(nil),         // 40: rowel.v1.ExpectedRequest
+		(*ExpectedResponse)(nil),        // 41: rowel.v1.ExpectedResponse
+		(*ExpectedStart)(nil),           // 42: rowel.v1.ExpectedStart
+		(*PrioritiesRequest)(nil),       // 43: rowel.v1.PrioritiesRequest
+		(*PrioritiesResponse)(nil),      // 44: rowel.v1.PrioritiesResponse
+		(*JobPriority)(nil),             // 45: rowel.v1.JobPriority
+		(*Factors)(nil),                 // 46: rowel.v1.Factors
+		(*ListNodesRequest)(nil),        // 47: rowel.v1.ListNodesRequest
+		(*ListNodesResponse)(nil),       // 48: rowel.v1.ListNodesResponse
+		(*NodeLoad)(nil),                // 49: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),          // 50: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),         // 51: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),            // 52: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),           // 53: rowel.v1.DrainResponse
+		(*RebootNodesRequest)(nil),      // 54: rowel.v1.RebootNodesRequest
+		(*RebootNodesResponse)(nil),     // 55: rowel.v1.RebootNodesResponse
+		(*ResumeRequest)(nil),           // 56: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),          // 57: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),      // 58: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),     // 59: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),           // 60: rowel.v1.StatusRequest
+		(*StatusResponse)(nil),          // 61: rowel.v1.StatusResponse
+		(*ResetStatisticsRequest)(nil),  // 62: rowel.v1.ResetStatisticsRequest
+		(*ResetStatisticsResponse)(nil), // 63: rowel.v1.ResetStatisticsResponse
+		(*ControllerStatistics)(nil),    // 64: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),          // 65: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),           // 66: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),          // 67: rowel.v1.EventsResponse
+		(*Event)(nil),                   // 68: rowel.v1.Event
+		(*PolicyStatus)(nil),            // 69: rowel.v1.PolicyStatus
+		nil,                             // 70: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                             // 71: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                             // 72: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                             // 73: rowel.v1.StatusResponse.JobsEntry
+		nil,                             // 74: rowel.v1.StatusResponse.NodesEntry
+		nil,                             // 75: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),              // 76: rowel.v1.Submission
+		JobState(0),                     // 77: rowel.v1.JobState
+		(*Job)(nil),                     // 78: rowel.v1.Job
+		(*JobRef)(nil),                  // 79: rowel.v1.JobRef
+		(*Payload)(nil),                 // 80: rowel.v1.Payload
+		(*JobFilter)(nil),               // 81: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 82: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 83: rowel.v1.JobChanges
+		SignalScope(0),                  // 84: rowel.v1.SignalScope
+		OutputStream(0),                 // 85: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 86: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 87: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 88: google.protobuf.Duration
+		(*Resources)(nil),               // 89: rowel.v1.Resources
+		(*Node)(nil),                    // 90: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 91: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 92: rowel.v1.Outage
+		(*CheckReport)(nil),             // 93: rowel.v1.CheckReport
+		(*MemberStatus)(nil),            // 94: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 95: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 96: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	74,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	76,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	38,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	75,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	76,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	77,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	78,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 8: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	77,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	76,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	78,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	77,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	79,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	79,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	78,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	80,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	79,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	81,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 14: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	80,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	81,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	80,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	82,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	82,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 24: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	77,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	76,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	77,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	83,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	83,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	84,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	75,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	85,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	85,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	76,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	76,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	85,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	85,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	85,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	85,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	79,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	78,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	79,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	85,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	85,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	86,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	77,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	87,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	87,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	78,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	78,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	87,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	87,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	87,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	87,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	36,  // 40: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	36,  // 41: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	36,  // 42: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	36,  // 43: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	76,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	86,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	78,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	88,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
 	35,  // 46: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
-	68,  // 47: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	77,  // 48: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	76,  // 49: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	87,  // 50: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	70,  // 47: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	79,  // 48: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	78,  // 49: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	89,  // 50: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
 	39,  // 51: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
 	42,  // 52: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
 	42,  // 53: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	85,  // 54: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	87,  // 54: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
 	45,  // 55: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
 	46,  // 56: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	76,  // 57: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	78,  // 57: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
 	46,  // 58: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	88,  // 59: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	69,  // 60: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	89,  // 61: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	70,  // 62: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	90,  // 63: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	88,  // 64: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	76,  // 65: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	85,  // 66: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	86,  // 67: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	91,  // 68: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	89,  // 69: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	92,  // 70: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	71,  // 71: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	72,  // 72: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	67,  // 73: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	85,  // 74: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	62,  // 75: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	93,  // 76: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	73,  // 77: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	63,  // 78: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	85,  // 79: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	66,  // 80: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	85,  // 81: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	49,  // 82: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 83: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 84: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 85: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 86: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 87: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 88: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 89: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 90: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 91: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 92: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 93: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 94: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 95: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 96: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 97: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 98: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 99: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	31,  // 100: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	33,  // 101: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	37,  // 102: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	40,  // 103: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	43,  // 104: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	47,  // 105: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	50,  // 106: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	52,  // 107: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	56,  // 108: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	58,  // 109: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	54,  // 110: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	60,  // 111: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	64,  // 112: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	2,   // 113: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 114: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 115: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 116: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 117: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 118: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 119: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 120: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 121: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 122: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 123: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 124: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 125: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 126: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 127: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	84,  // 128: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	30,  // 129: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	32,  // 130: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	34,  // 131: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	38,  // 132: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	41,  // 133: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	44,  // 134: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	48,  // 135: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	51,  // 136: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	53,  // 137: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	57,  // 138: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	59,  // 139: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	55,  // 140: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	61,  // 141: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	65,  // 142: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	113, // [113:143] is the sub-list for method output_type
-	83,  // [83:113] is the sub-list for method input_type
-	83,  // [83:83] is the sub-list for extension type_name
-	83,  // [83:83] is the sub-list for extension extendee
-	0,   // [0:83] is the sub-list for field type_name
+	90,  // 59: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	71,  // 60: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	91,  // 61: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	72,  // 62: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	92,  // 63: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	90,  // 64: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	78,  // 65: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	87,  // 66: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	88,  // 67: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	93,  // 68: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	91,  // 69: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	94,  // 70: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	73,  // 71: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	74,  // 72: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	69,  // 73: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	87,  // 74: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	64,  // 75: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	95,  // 76: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	96,  // 77: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	75,  // 78: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	65,  // 79: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	87,  // 80: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	87,  // 81: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	68,  // 82: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	87,  // 83: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	49,  // 84: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 85: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 86: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 87: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 88: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 89: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 90: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 91: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 92: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 93: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 94: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 95: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 96: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 97: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 98: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 99: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 100: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 101: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	31,  // 102: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	33,  // 103: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	37,  // 104: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	40,  // 105: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	43,  // 106: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	47,  // 107: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	50,  // 108: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	52,  // 109: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	56,  // 110: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	58,  // 111: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	54,  // 112: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	60,  // 113: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	66,  // 114: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	62,  // 115: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 116: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 117: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 118: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 119: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 120: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 121: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 122: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 123: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 124: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 125: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 126: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 127: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 128: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 129: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 130: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	86,  // 131: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	30,  // 132: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	32,  // 133: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	34,  // 134: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	38,  // 135: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	41,  // 136: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	44,  // 137: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	48,  // 138: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	51,  // 139: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	53,  // 140: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	57,  // 141: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	59,  // 142: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	55,  // 143: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	61,  // 144: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	67,  // 145: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	63,  // 146: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	116, // [116:147] is the sub-list for method output_type
+	85,  // [85:116] is the sub-list for method input_type
+	85,  // [85:85] is the sub-list for extension type_name
+	85,  // [85:85] is the sub-list for extension extendee
+	0,   // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -5206,9 +5316,9 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   74,
+			NumMessages:   76,
 			NumExtensions: 0,
-			NumServices:   5,
+			NumServices:   6,
 		},
 		GoTypes:           file_core_wire_api_proto_goTypes,
 		DependencyIndexes: file_core_wire_api_proto_depIdxs,

@@ -237,6 +237,7 @@ type StepBody struct {
 	//	*StepBody_Result
 	//	*StepBody_Exchange
 	//	*StepBody_Attach
+	//	*StepBody_Notice
 	Kind          isStepBody_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -396,6 +397,15 @@ func (x *StepBody) GetAttach() *StepAttach {
 	return nil
 }
 
+func (x *StepBody) GetNotice() string {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_Notice); ok {
+			return x.Notice
+		}
+	}
+	return ""
+}
+
 type isStepBody_Kind interface {
 	isStepBody_Kind()
 }
@@ -452,6 +462,10 @@ type StepBody_Attach struct {
 	Attach *StepAttach `protobuf:"bytes,13,opt,name=attach,proto3,oneof"` // first from sattach to the manager
 }
 
+type StepBody_Notice struct {
+	Notice string `protobuf:"bytes,200,opt,name=notice,proto3,oneof"` // from the leader to the first host, and from that to the caller that holds the job
+}
+
 func (*StepBody_Start) isStepBody_Kind() {}
 
 func (*StepBody_Input) isStepBody_Kind() {}
@@ -477,6 +491,8 @@ func (*StepBody_Result) isStepBody_Kind() {}
 func (*StepBody_Exchange) isStepBody_Kind() {}
 
 func (*StepBody_Attach) isStepBody_Kind() {}
+
+func (*StepBody_Notice) isStepBody_Kind() {}
 
 // The tasks of a step on one node.
 type StartTasks struct {
@@ -1479,7 +1495,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	" \x01(\v2\x12.rowel.v1.StepBodyR\x04body\x12\x18\n" +
 	"\amanager\x18\v \x01(\bR\amanager\x12\x1a\n" +
 	"\breceived\x18\f \x01(\x04R\breceived\x12\x14\n" +
-	"\x05final\x18\r \x01(\bR\x05final\"\xfb\x04\n" +
+	"\x05final\x18\r \x01(\bR\x05final\"\x96\x05\n" +
 	"\bStepBody\x12,\n" +
 	"\x05start\x18\x01 \x01(\v2\x14.rowel.v1.StartTasksH\x00R\x05start\x12+\n" +
 	"\x05input\x18\x02 \x01(\v2\x13.rowel.v1.TaskInputH\x00R\x05input\x12.\n" +
@@ -1494,7 +1510,8 @@ const file_core_wire_step_proto_rawDesc = "" +
 	" \x01(\v2\x16.rowel.v1.StepProgressH\x00R\bprogress\x12.\n" +
 	"\x06result\x18\v \x01(\v2\x14.rowel.v1.StepResultH\x00R\x06result\x124\n" +
 	"\bexchange\x18\f \x01(\v2\x16.rowel.v1.StepExchangeH\x00R\bexchange\x12.\n" +
-	"\x06attach\x18\r \x01(\v2\x14.rowel.v1.StepAttachH\x00R\x06attachB\x06\n" +
+	"\x06attach\x18\r \x01(\v2\x14.rowel.v1.StepAttachH\x00R\x06attach\x12\x19\n" +
+	"\x06notice\x18\xc8\x01 \x01(\tH\x00R\x06noticeB\x06\n" +
 	"\x04kind\"\xf6\x02\n" +
 	"\n" +
 	"StartTasks\x12\x12\n" +
@@ -1699,6 +1716,7 @@ func file_core_wire_step_proto_init() {
 		(*StepBody_Result)(nil),
 		(*StepBody_Exchange)(nil),
 		(*StepBody_Attach)(nil),
+		(*StepBody_Notice)(nil),
 	}
 	file_core_wire_step_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}

@@ -125,6 +125,7 @@ func (x *AttendRequest) GetJob() uint64 {
 
 type AttendResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Notice        string                 `protobuf:"bytes,200,opt,name=notice,proto3" json:"notice,omitempty"` // of LiveJobService.Notify; mostly empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -157,6 +158,13 @@ func (x *AttendResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use AttendResponse.ProtoReflect.Descriptor instead.
 func (*AttendResponse) Descriptor() ([]byte, []int) {
 	return file_core_wire_step_link_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *AttendResponse) GetNotice() string {
+	if x != nil {
+		return x.Notice
+	}
+	return ""
 }
 
 type OpenStepLinksRequest struct {
@@ -569,8 +577,9 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\n" +
 	"\x19core/wire/step_link.proto\x12\browel.v1\x1a\x15core/wire/types.proto\"!\n" +
 	"\rAttendRequest\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\x04R\x03job\"\x10\n" +
-	"\x0eAttendResponse\"T\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\")\n" +
+	"\x0eAttendResponse\x12\x17\n" +
+	"\x06notice\x18\xc8\x01 \x01(\tR\x06notice\"T\n" +
 	"\x14OpenStepLinksRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +

@@ -314,8 +314,10 @@ type StepQuery struct {
 	Job           uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Signal        *StepSignal            `protobuf:"bytes,4,opt,name=signal,proto3" json:"signal,omitempty"`
-	Finished      bool                   `protobuf:"varint,20,opt,name=finished,proto3" json:"finished,omitempty"` // the agent adds the finished steps that are not acknowledged
-	Batch         bool                   `protobuf:"varint,21,opt,name=batch,proto3" json:"batch,omitempty"`       // the agent adds the usage of the batch script, as step 4294967291
+	Finished      bool                   `protobuf:"varint,20,opt,name=finished,proto3" json:"finished,omitempty"`                    // the agent adds the finished steps that are not acknowledged
+	Batch         bool                   `protobuf:"varint,21,opt,name=batch,proto3" json:"batch,omitempty"`                          // the agent adds the usage of the batch script, as step 4294967291
+	Notice        string                 `protobuf:"bytes,200,opt,name=notice,proto3" json:"notice,omitempty"`                        // instead of the above: a line for the error file of the batch script
+	TimeLimit     *StepTimeLimit         `protobuf:"bytes,201,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"` // instead of the above
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -392,6 +394,72 @@ func (x *StepQuery) GetBatch() bool {
 	return false
 }
 
+func (x *StepQuery) GetNotice() string {
+	if x != nil {
+		return x.Notice
+	}
+	return ""
+}
+
+func (x *StepQuery) GetTimeLimit() *StepTimeLimit {
+	if x != nil {
+		return x.TimeLimit
+	}
+	return nil
+}
+
+type StepTimeLimit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          uint32                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
+	Seconds       uint32                 `protobuf:"varint,2,opt,name=seconds,proto3" json:"seconds,omitempty"` // 0: only the job's limit applies
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepTimeLimit) Reset() {
+	*x = StepTimeLimit{}
+	mi := &file_core_wire_step_record_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepTimeLimit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepTimeLimit) ProtoMessage() {}
+
+func (x *StepTimeLimit) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepTimeLimit.ProtoReflect.Descriptor instead.
+func (*StepTimeLimit) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *StepTimeLimit) GetStep() uint32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *StepTimeLimit) GetSeconds() uint32 {
+	if x != nil {
+		return x.Seconds
+	}
+	return 0
+}
+
 type StepSignal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Step          uint32                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
@@ -403,7 +471,7 @@ type StepSignal struct {
 
 func (x *StepSignal) Reset() {
 	*x = StepSignal{}
-	mi := &file_core_wire_step_record_proto_msgTypes[3]
+	mi := &file_core_wire_step_record_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -415,7 +483,7 @@ func (x *StepSignal) String() string {
 func (*StepSignal) ProtoMessage() {}
 
 func (x *StepSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[3]
+	mi := &file_core_wire_step_record_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -428,7 +496,7 @@ func (x *StepSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepSignal.ProtoReflect.Descriptor instead.
 func (*StepSignal) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StepSignal) GetStep() uint32 {
@@ -457,13 +525,14 @@ type StepAnswer struct {
 	Request       uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
 	Steps         []*StepRecord          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
 	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	Applied       bool                   `protobuf:"varint,200,opt,name=applied,proto3" json:"applied,omitempty"` // the query's notice or time limit; an older agent or shim ignores them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StepAnswer) Reset() {
 	*x = StepAnswer{}
-	mi := &file_core_wire_step_record_proto_msgTypes[4]
+	mi := &file_core_wire_step_record_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -475,7 +544,7 @@ func (x *StepAnswer) String() string {
 func (*StepAnswer) ProtoMessage() {}
 
 func (x *StepAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[4]
+	mi := &file_core_wire_step_record_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -488,7 +557,7 @@ func (x *StepAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepAnswer.ProtoReflect.Descriptor instead.
 func (*StepAnswer) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StepAnswer) GetRequest() uint64 {
@@ -512,6 +581,13 @@ func (x *StepAnswer) GetError() string {
 	return ""
 }
 
+func (x *StepAnswer) GetApplied() bool {
+	if x != nil {
+		return x.Applied
+	}
+	return false
+}
+
 // Finished steps from an agent's spool. The agent repeats them until their range is acknowledged.
 type StepReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -523,7 +599,7 @@ type StepReport struct {
 
 func (x *StepReport) Reset() {
 	*x = StepReport{}
-	mi := &file_core_wire_step_record_proto_msgTypes[5]
+	mi := &file_core_wire_step_record_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -535,7 +611,7 @@ func (x *StepReport) String() string {
 func (*StepReport) ProtoMessage() {}
 
 func (x *StepReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[5]
+	mi := &file_core_wire_step_record_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -548,7 +624,7 @@ func (x *StepReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepReport.ProtoReflect.Descriptor instead.
 func (*StepReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StepReport) GetRange() *StepRange {
@@ -578,7 +654,7 @@ type StepRange struct {
 
 func (x *StepRange) Reset() {
 	*x = StepRange{}
-	mi := &file_core_wire_step_record_proto_msgTypes[6]
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -590,7 +666,7 @@ func (x *StepRange) String() string {
 func (*StepRange) ProtoMessage() {}
 
 func (x *StepRange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[6]
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -603,7 +679,7 @@ func (x *StepRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepRange.ProtoReflect.Descriptor instead.
 func (*StepRange) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StepRange) GetJob() uint64 {
@@ -645,7 +721,7 @@ type StepBatch struct {
 
 func (x *StepBatch) Reset() {
 	*x = StepBatch{}
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -657,7 +733,7 @@ func (x *StepBatch) String() string {
 func (*StepBatch) ProtoMessage() {}
 
 func (x *StepBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -670,7 +746,7 @@ func (x *StepBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepBatch.ProtoReflect.Descriptor instead.
 func (*StepBatch) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StepBatch) GetIndex() uint64 {
@@ -726,24 +802,31 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\fmax_rss_node\x18\x05 \x01(\tR\n" +
 	"maxRssNode\x12\x1b\n" +
 	"\ttotal_rss\x18\x06 \x01(\x04R\btotalRss\x12\x14\n" +
-	"\x05tasks\x18\a \x01(\rR\x05tasks\"\xb1\x01\n" +
+	"\x05tasks\x18\a \x01(\rR\x05tasks\"\x83\x02\n" +
 	"\tStepQuery\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x03 \x01(\rR\aattempt\x12,\n" +
 	"\x06signal\x18\x04 \x01(\v2\x14.rowel.v1.StepSignalR\x06signal\x12\x1a\n" +
 	"\bfinished\x18\x14 \x01(\bR\bfinished\x12\x14\n" +
-	"\x05batch\x18\x15 \x01(\bR\x05batch\"L\n" +
+	"\x05batch\x18\x15 \x01(\bR\x05batch\x12\x17\n" +
+	"\x06notice\x18\xc8\x01 \x01(\tR\x06notice\x127\n" +
+	"\n" +
+	"time_limit\x18\xc9\x01 \x01(\v2\x17.rowel.v1.StepTimeLimitR\ttimeLimit\"=\n" +
+	"\rStepTimeLimit\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\rR\x04step\x12\x18\n" +
+	"\aseconds\x18\x02 \x01(\rR\aseconds\"L\n" +
 	"\n" +
 	"StepSignal\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\x05R\x06signal\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\"h\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"\x83\x01\n" +
 	"\n" +
 	"StepAnswer\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12*\n" +
 	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"c\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\x12\x19\n" +
+	"\aapplied\x18\xc8\x01 \x01(\bR\aapplied\"c\n" +
 	"\n" +
 	"StepReport\x12)\n" +
 	"\x05range\x18\x01 \x01(\v2\x13.rowel.v1.StepRangeR\x05range\x12*\n" +
@@ -770,37 +853,39 @@ func file_core_wire_step_record_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 	file_core_wire_step_record_proto_goTypes  = []any{
 		(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
 		(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
 		(*StepQuery)(nil),             // 2: rowel.v1.StepQuery
-		(*StepSignal)(nil),            // 3: rowel.v1.StepSignal
-		(*StepAnswer)(nil),            // 4: rowel.v1.StepAnswer
-		(*StepReport)(nil),            // 5: rowel.v1.StepReport
-		(*StepRange)(nil),             // 6: rowel.v1.StepRange
-		(*StepBatch)(nil),             // 7: rowel.v1.StepBatch
-		JobState(0),                   // 8: rowel.v1.JobState
-		(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
+		(*StepTimeLimit)(nil),         // 3: rowel.v1.StepTimeLimit
+		(*StepSignal)(nil),            // 4: rowel.v1.StepSignal
+		(*StepAnswer)(nil),            // 5: rowel.v1.StepAnswer
+		(*StepReport)(nil),            // 6: rowel.v1.StepReport
+		(*StepRange)(nil),             // 7: rowel.v1.StepRange
+		(*StepBatch)(nil),             // 8: rowel.v1.StepBatch
+		JobState(0),                   // 9: rowel.v1.JobState
+		(*timestamppb.Timestamp)(nil), // 10: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_step_record_proto_depIdxs = []int32{
-	8,  // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
-	9,  // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
-	9,  // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
+	9,  // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
+	10, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
+	10, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
 	1,  // 3: rowel.v1.StepRecord.usage:type_name -> rowel.v1.StepUsage
-	9,  // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
-	3,  // 5: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
-	0,  // 6: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
-	6,  // 7: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
-	0,  // 8: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
-	0,  // 9: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	10, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
+	4,  // 5: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
+	3,  // 6: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
+	0,  // 7: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
+	7,  // 8: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
+	0,  // 9: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
+	0,  // 10: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_record_proto_init() }
@@ -815,7 +900,7 @@ func file_core_wire_step_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_record_proto_rawDesc), len(file_core_wire_step_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

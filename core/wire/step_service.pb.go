@@ -24,6 +24,110 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type NotifyJobRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           *JobRef                `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`         // an array stands for its running elements
+	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"` // 1 to 4,096 bytes; control characters become spaces
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NotifyJobRequest) Reset() {
+	*x = NotifyJobRequest{}
+	mi := &file_core_wire_step_service_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NotifyJobRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NotifyJobRequest) ProtoMessage() {}
+
+func (x *NotifyJobRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_service_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NotifyJobRequest.ProtoReflect.Descriptor instead.
+func (*NotifyJobRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_service_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *NotifyJobRequest) GetRef() *JobRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+func (x *NotifyJobRequest) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+type SetStepTimeLimitRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           *JobRef                `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"` // an array stands for its running elements
+	Limit         *StepTimeLimit         `protobuf:"bytes,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetStepTimeLimitRequest) Reset() {
+	*x = SetStepTimeLimitRequest{}
+	mi := &file_core_wire_step_service_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetStepTimeLimitRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetStepTimeLimitRequest) ProtoMessage() {}
+
+func (x *SetStepTimeLimitRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_service_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetStepTimeLimitRequest.ProtoReflect.Descriptor instead.
+func (*SetStepTimeLimitRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_service_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *SetStepTimeLimitRequest) GetRef() *JobRef {
+	if x != nil {
+		return x.Ref
+	}
+	return nil
+}
+
+func (x *SetStepTimeLimitRequest) GetLimit() *StepTimeLimit {
+	if x != nil {
+		return x.Limit
+	}
+	return nil
+}
+
 type ListStepsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []uint64               `protobuf:"varint,1,rep,packed,name=jobs,proto3" json:"jobs,omitempty"` // at most 10,000 job IDs; an array's ID does not include its elements
@@ -38,7 +142,7 @@ type ListStepsRequest struct {
 
 func (x *ListStepsRequest) Reset() {
 	*x = ListStepsRequest{}
-	mi := &file_core_wire_step_service_proto_msgTypes[0]
+	mi := &file_core_wire_step_service_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -50,7 +154,7 @@ func (x *ListStepsRequest) String() string {
 func (*ListStepsRequest) ProtoMessage() {}
 
 func (x *ListStepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_service_proto_msgTypes[0]
+	mi := &file_core_wire_step_service_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -63,7 +167,7 @@ func (x *ListStepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStepsRequest.ProtoReflect.Descriptor instead.
 func (*ListStepsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_service_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_step_service_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *ListStepsRequest) GetJobs() []uint64 {
@@ -120,7 +224,7 @@ type ListStepsResponse struct {
 
 func (x *ListStepsResponse) Reset() {
 	*x = ListStepsResponse{}
-	mi := &file_core_wire_step_service_proto_msgTypes[1]
+	mi := &file_core_wire_step_service_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -132,7 +236,7 @@ func (x *ListStepsResponse) String() string {
 func (*ListStepsResponse) ProtoMessage() {}
 
 func (x *ListStepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_service_proto_msgTypes[1]
+	mi := &file_core_wire_step_service_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -145,7 +249,7 @@ func (x *ListStepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStepsResponse.ProtoReflect.Descriptor instead.
 func (*ListStepsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_service_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_step_service_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ListStepsResponse) GetSteps() []*StepRecord {
@@ -187,7 +291,7 @@ type StepPosition struct {
 
 func (x *StepPosition) Reset() {
 	*x = StepPosition{}
-	mi := &file_core_wire_step_service_proto_msgTypes[2]
+	mi := &file_core_wire_step_service_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -199,7 +303,7 @@ func (x *StepPosition) String() string {
 func (*StepPosition) ProtoMessage() {}
 
 func (x *StepPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_service_proto_msgTypes[2]
+	mi := &file_core_wire_step_service_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -212,7 +316,7 @@ func (x *StepPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPosition.ProtoReflect.Descriptor instead.
 func (*StepPosition) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_service_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_step_service_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StepPosition) GetJob() uint64 {
@@ -247,7 +351,7 @@ type SignalStepRequest struct {
 
 func (x *SignalStepRequest) Reset() {
 	*x = SignalStepRequest{}
-	mi := &file_core_wire_step_service_proto_msgTypes[3]
+	mi := &file_core_wire_step_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -259,7 +363,7 @@ func (x *SignalStepRequest) String() string {
 func (*SignalStepRequest) ProtoMessage() {}
 
 func (x *SignalStepRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_service_proto_msgTypes[3]
+	mi := &file_core_wire_step_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -272,7 +376,7 @@ func (x *SignalStepRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalStepRequest.ProtoReflect.Descriptor instead.
 func (*SignalStepRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_service_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SignalStepRequest) GetJobs() *JobSelection {
@@ -306,7 +410,7 @@ type EndedStepsResponse struct {
 
 func (x *EndedStepsResponse) Reset() {
 	*x = EndedStepsResponse{}
-	mi := &file_core_wire_step_service_proto_msgTypes[4]
+	mi := &file_core_wire_step_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -318,7 +422,7 @@ func (x *EndedStepsResponse) String() string {
 func (*EndedStepsResponse) ProtoMessage() {}
 
 func (x *EndedStepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_service_proto_msgTypes[4]
+	mi := &file_core_wire_step_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -331,7 +435,7 @@ func (x *EndedStepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedStepsResponse.ProtoReflect.Descriptor instead.
 func (*EndedStepsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_service_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EndedStepsResponse) GetBatches() []*StepBatch {
@@ -352,7 +456,13 @@ var File_core_wire_step_service_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1ccore/wire/step_service.proto\x12\browel.v1\x1a\x13core/wire/api.proto\x1a\x13core/wire/log.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\xb2\x01\n" +
+	"\x1ccore/wire/step_service.proto\x12\browel.v1\x1a\x13core/wire/api.proto\x1a\x13core/wire/log.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"P\n" +
+	"\x10NotifyJobRequest\x12\"\n" +
+	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\"l\n" +
+	"\x17SetStepTimeLimitRequest\x12\"\n" +
+	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12-\n" +
+	"\x05limit\x18\x02 \x01(\v2\x17.rowel.v1.StepTimeLimitR\x05limit\"\xb2\x01\n" +
 	"\x10ListStepsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\x04R\x04jobs\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\bR\arunning\x12\x14\n" +
@@ -379,7 +489,10 @@ const file_core_wire_step_service_proto_rawDesc = "" +
 	"\vStepService\x12?\n" +
 	"\x04List\x12\x1a.rowel.v1.ListStepsRequest\x1a\x1b.rowel.v1.ListStepsResponse\x12@\n" +
 	"\x06Signal\x12\x1b.rowel.v1.SignalStepRequest\x1a\x19.rowel.v1.ControlResponse\x12=\n" +
-	"\x05Ended\x12\x16.rowel.v1.EndedRequest\x1a\x1c.rowel.v1.EndedStepsResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x05Ended\x12\x16.rowel.v1.EndedRequest\x1a\x1c.rowel.v1.EndedStepsResponse2\xa3\x01\n" +
+	"\x0eLiveJobService\x12?\n" +
+	"\x06Notify\x12\x1a.rowel.v1.NotifyJobRequest\x1a\x19.rowel.v1.ControlResponse\x12P\n" +
+	"\x10SetStepTimeLimit\x12!.rowel.v1.SetStepTimeLimitRequest\x1a\x19.rowel.v1.ControlResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_step_service_proto_rawDescOnce sync.Once
@@ -394,38 +507,49 @@ func file_core_wire_step_service_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_service_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+	file_core_wire_step_service_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 	file_core_wire_step_service_proto_goTypes  = []any{
-		(*ListStepsRequest)(nil),   // 0: rowel.v1.ListStepsRequest
-		(*ListStepsResponse)(nil),  // 1: rowel.v1.ListStepsResponse
-		(*StepPosition)(nil),       // 2: rowel.v1.StepPosition
-		(*SignalStepRequest)(nil),  // 3: rowel.v1.SignalStepRequest
-		(*EndedStepsResponse)(nil), // 4: rowel.v1.EndedStepsResponse
-		(*StepRecord)(nil),         // 5: rowel.v1.StepRecord
-		(*JobSelection)(nil),       // 6: rowel.v1.JobSelection
-		(*StepBatch)(nil),          // 7: rowel.v1.StepBatch
-		(*EndedRequest)(nil),       // 8: rowel.v1.EndedRequest
-		(*ControlResponse)(nil),    // 9: rowel.v1.ControlResponse
+		(*NotifyJobRequest)(nil),        // 0: rowel.v1.NotifyJobRequest
+		(*SetStepTimeLimitRequest)(nil), // 1: rowel.v1.SetStepTimeLimitRequest
+		(*ListStepsRequest)(nil),        // 2: rowel.v1.ListStepsRequest
+		(*ListStepsResponse)(nil),       // 3: rowel.v1.ListStepsResponse
+		(*StepPosition)(nil),            // 4: rowel.v1.StepPosition
+		(*SignalStepRequest)(nil),       // 5: rowel.v1.SignalStepRequest
+		(*EndedStepsResponse)(nil),      // 6: rowel.v1.EndedStepsResponse
+		(*JobRef)(nil),                  // 7: rowel.v1.JobRef
+		(*StepTimeLimit)(nil),           // 8: rowel.v1.StepTimeLimit
+		(*StepRecord)(nil),              // 9: rowel.v1.StepRecord
+		(*JobSelection)(nil),            // 10: rowel.v1.JobSelection
+		(*StepBatch)(nil),               // 11: rowel.v1.StepBatch
+		(*EndedRequest)(nil),            // 12: rowel.v1.EndedRequest
+		(*ControlResponse)(nil),         // 13: rowel.v1.ControlResponse
 	}
 )
 
 var file_core_wire_step_service_proto_depIdxs = []int32{
-	2, // 0: rowel.v1.ListStepsRequest.from:type_name -> rowel.v1.StepPosition
-	5, // 1: rowel.v1.ListStepsResponse.steps:type_name -> rowel.v1.StepRecord
-	2, // 2: rowel.v1.ListStepsResponse.next:type_name -> rowel.v1.StepPosition
-	6, // 3: rowel.v1.SignalStepRequest.jobs:type_name -> rowel.v1.JobSelection
-	7, // 4: rowel.v1.EndedStepsResponse.batches:type_name -> rowel.v1.StepBatch
-	0, // 5: rowel.v1.StepService.List:input_type -> rowel.v1.ListStepsRequest
-	3, // 6: rowel.v1.StepService.Signal:input_type -> rowel.v1.SignalStepRequest
-	8, // 7: rowel.v1.StepService.Ended:input_type -> rowel.v1.EndedRequest
-	1, // 8: rowel.v1.StepService.List:output_type -> rowel.v1.ListStepsResponse
-	9, // 9: rowel.v1.StepService.Signal:output_type -> rowel.v1.ControlResponse
-	4, // 10: rowel.v1.StepService.Ended:output_type -> rowel.v1.EndedStepsResponse
-	8, // [8:11] is the sub-list for method output_type
-	5, // [5:8] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	7,  // 0: rowel.v1.NotifyJobRequest.ref:type_name -> rowel.v1.JobRef
+	7,  // 1: rowel.v1.SetStepTimeLimitRequest.ref:type_name -> rowel.v1.JobRef
+	8,  // 2: rowel.v1.SetStepTimeLimitRequest.limit:type_name -> rowel.v1.StepTimeLimit
+	4,  // 3: rowel.v1.ListStepsRequest.from:type_name -> rowel.v1.StepPosition
+	9,  // 4: rowel.v1.ListStepsResponse.steps:type_name -> rowel.v1.StepRecord
+	4,  // 5: rowel.v1.ListStepsResponse.next:type_name -> rowel.v1.StepPosition
+	10, // 6: rowel.v1.SignalStepRequest.jobs:type_name -> rowel.v1.JobSelection
+	11, // 7: rowel.v1.EndedStepsResponse.batches:type_name -> rowel.v1.StepBatch
+	2,  // 8: rowel.v1.StepService.List:input_type -> rowel.v1.ListStepsRequest
+	5,  // 9: rowel.v1.StepService.Signal:input_type -> rowel.v1.SignalStepRequest
+	12, // 10: rowel.v1.StepService.Ended:input_type -> rowel.v1.EndedRequest
+	0,  // 11: rowel.v1.LiveJobService.Notify:input_type -> rowel.v1.NotifyJobRequest
+	1,  // 12: rowel.v1.LiveJobService.SetStepTimeLimit:input_type -> rowel.v1.SetStepTimeLimitRequest
+	3,  // 13: rowel.v1.StepService.List:output_type -> rowel.v1.ListStepsResponse
+	13, // 14: rowel.v1.StepService.Signal:output_type -> rowel.v1.ControlResponse
+	6,  // 15: rowel.v1.StepService.Ended:output_type -> rowel.v1.EndedStepsResponse
+	13, // 16: rowel.v1.LiveJobService.Notify:output_type -> rowel.v1.ControlResponse
+	13, // 17: rowel.v1.LiveJobService.SetStepTimeLimit:output_type -> rowel.v1.ControlResponse
+	13, // [13:18] is the sub-list for method output_type
+	8,  // [8:13] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_service_proto_init() }
@@ -443,9 +567,9 @@ func file_core_wire_step_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_service_proto_rawDesc), len(file_core_wire_step_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   7,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_core_wire_step_service_proto_goTypes,
 		DependencyIndexes: file_core_wire_step_service_proto_depIdxs,

@@ -3382,6 +3382,67 @@ func (x *Outage) GetCapacity() *Resources {
 	return nil
 }
 
+// The part of an agent's configuration that scontrol show config prints.
+type AgentSettings struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	KillWaitSeconds uint32                 `protobuf:"varint,1,opt,name=kill_wait_seconds,json=killWaitSeconds,proto3" json:"kill_wait_seconds,omitempty"`
+	Uid             uint32                 `protobuf:"varint,2,opt,name=uid,proto3" json:"uid,omitempty"`         // of the agent's process
+	Cgroups         bool                   `protobuf:"varint,3,opt,name=cgroups,proto3" json:"cgroups,omitempty"` // jobs run in cgroups
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *AgentSettings) Reset() {
+	*x = AgentSettings{}
+	mi := &file_core_wire_types_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AgentSettings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AgentSettings) ProtoMessage() {}
+
+func (x *AgentSettings) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AgentSettings.ProtoReflect.Descriptor instead.
+func (*AgentSettings) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *AgentSettings) GetKillWaitSeconds() uint32 {
+	if x != nil {
+		return x.KillWaitSeconds
+	}
+	return 0
+}
+
+func (x *AgentSettings) GetUid() uint32 {
+	if x != nil {
+		return x.Uid
+	}
+	return 0
+}
+
+func (x *AgentSettings) GetCgroups() bool {
+	if x != nil {
+		return x.Cgroups
+	}
+	return false
+}
+
 var File_core_wire_types_proto protoreflect.FileDescriptor
 
 const file_core_wire_types_proto_rawDesc = "" +
@@ -3791,7 +3852,11 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vunreachable\x18\x06 \x01(\bR\vunreachable\x12\x16\n" +
 	"\x06reason\x18\a \x01(\tR\x06reason\x12\x0e\n" +
 	"\x02by\x18\b \x01(\tR\x02by\x12/\n" +
-	"\bcapacity\x18\t \x01(\v2\x13.rowel.v1.ResourcesR\bcapacity*\xfd\x02\n" +
+	"\bcapacity\x18\t \x01(\v2\x13.rowel.v1.ResourcesR\bcapacity\"g\n" +
+	"\rAgentSettings\x12*\n" +
+	"\x11kill_wait_seconds\x18\x01 \x01(\rR\x0fkillWaitSeconds\x12\x10\n" +
+	"\x03uid\x18\x02 \x01(\rR\x03uid\x12\x18\n" +
+	"\acgroups\x18\x03 \x01(\bR\acgroups*\xfd\x02\n" +
 	"\bJobState\x12\x19\n" +
 	"\x15JOB_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11JOB_STATE_PENDING\x10\x01\x12\x15\n" +
@@ -3824,7 +3889,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 34)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 35)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -3858,11 +3923,12 @@ var (
 		(*JobChanges)(nil),            // 29: rowel.v1.JobChanges
 		(*SizeChanges)(nil),           // 30: rowel.v1.SizeChanges
 		(*Outage)(nil),                // 31: rowel.v1.Outage
-		nil,                           // 32: rowel.v1.Node.LabelsEntry
-		nil,                           // 33: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 34: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 35: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 36: google.protobuf.Duration
+		(*AgentSettings)(nil),         // 32: rowel.v1.AgentSettings
+		nil,                           // 33: rowel.v1.Node.LabelsEntry
+		nil,                           // 34: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 35: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 36: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 37: google.protobuf.Duration
 	}
 )
 
@@ -3870,57 +3936,57 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	35, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	35, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	36, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	36, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
 	25, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	35, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	36, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
 	14, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
 	4,  // 14: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
 	0,  // 15: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 16: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	12, // 17: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	35, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	35, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	35, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	36, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	36, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	36, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	9,  // 21: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
 	14, // 22: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	35, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	36, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 24: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	35, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	36, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
 	18, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	32, // 27: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	33, // 27: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
 	1,  // 28: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
 	1,  // 29: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	35, // 30: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	35, // 31: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	36, // 30: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	36, // 31: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
 	19, // 32: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
 	20, // 33: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
 	16, // 34: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	35, // 35: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	36, // 35: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
 	17, // 36: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	35, // 37: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	35, // 38: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	35, // 39: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	36, // 40: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	36, // 41: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	36, // 37: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	36, // 38: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	36, // 39: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	37, // 40: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	37, // 41: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
 	22, // 42: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	33, // 43: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	34, // 43: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
 	23, // 44: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	34, // 45: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	35, // 45: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
 	0,  // 46: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
 	25, // 47: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
 	26, // 48: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
 	8,  // 49: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
 	28, // 50: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
 	30, // 51: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	35, // 52: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	35, // 53: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	36, // 52: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	36, // 53: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
 	1,  // 54: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
 	55, // [55:55] is the sub-list for method output_type
 	55, // [55:55] is the sub-list for method input_type
@@ -3944,7 +4010,7 @@ func file_core_wire_types_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -32,6 +32,21 @@ func (j *job) noticeFile(c command) *os.File {
 	return c.stderr
 }
 
+// query writes the notice of scontrol notify, and passes any other query to the step manager.
+func (j *job) query(q *wire.StepQuery) *wire.StepAnswer {
+	if q.GetNotice() == "" {
+		return j.steps.Query(q)
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	answer := &wire.StepAnswer{Request: q.GetRequest(), Applied: j.notices != nil}
+	if !answer.GetApplied() {
+		answer.Error = "job " + j.info.DisplayID() + " has no open output file: it is starting or ending, or has no --output"
+	}
+	writeNotice(j.notices, "rowel: error: "+q.GetNotice()+"\n")
+	return answer
+}
+
 // noteKill tells the job's user that the job is being terminated; the caller holds mu.
 func (j *job) noteKill() {
 	writeNotice(j.notices, notice.Killed("JOB "+j.attempt.Job.String(), j.node, time.Now(), j.cause))

@@ -217,7 +217,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 	case *wire.ShimRequest_StepQuery:
 		answer := &wire.StepAnswer{Request: kind.StepQuery.GetRequest()}
 		if j := s.job; j != nil && j.steps != nil && j.is(kind.StepQuery.GetJob(), kind.StepQuery.GetAttempt()) {
-			answer = j.steps.Query(kind.StepQuery)
+			answer = j.query(kind.StepQuery)
 		}
 		s.tell(&wire.ShimNews{Kind: &wire.ShimNews_StepAnswer{StepAnswer: answer}})
 	case *wire.ShimRequest_LostNodes:

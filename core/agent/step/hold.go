@@ -18,11 +18,14 @@ type holdState struct {
 	link    *steplink.Link            // to the first node
 	links   map[string]*steplink.Link // to every node, by name
 	refused chan string               // the first reason why a node has no host
+	notices chan string
 }
 
 // NewHold takes hold of a job by the hosts on its nodes, which that starts.
 func NewHold(way Way, job *core.Job, name string) *Hold {
-	h := &Hold{&holdState{links: map[string]*steplink.Link{}, refused: make(chan string, 1)}}
+	h := &Hold{&holdState{
+		links: map[string]*steplink.Link{}, refused: make(chan string, 1), notices: make(chan string, steplink.Window),
+	}}
 	for _, on := range job.Placements {
 		l := steplink.New(way, &wire.StepMessage{Job: uint64(job.ID), Attempt: job.Attempt, Node: on.Node, Caller: name})
 		l.Send(&wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{}}})
@@ -75,9 +78,14 @@ func (h *Hold) Take(m *wire.StepMessage) {
 		}
 		l.Close()
 	default:
-		l.Take(m)
+		if notice := l.Take(m).GetNotice(); notice != "" {
+			offer(h.notices, notice)
+		}
 	}
 }
+
+// Notices returns the messages of scontrol notify. Those that are not read in time are dropped.
+func (h *Hold) Notices() <-chan string { return h.notices }
 
 // End ends the job with an exit code. It reports whether the host has heard of it within the
 // patience; Keep must still run.

@@ -16,9 +16,10 @@ import (
 
 // Host runs the tasks of a job on one node for callers elsewhere.
 type Host struct {
-	way    Way
-	logger hclog.Logger
-	over   chan uint32 // the exit code of a job that only holds its nodes, once
+	way     Way
+	logger  hclog.Logger
+	over    chan uint32         // the exit code of a job that only holds its nodes, once
+	notices chan *wire.StepBody // for the caller that holds the job, which may not have come yet
 
 	mu     sync.Mutex
 	guests map[string]*guest // guarded by mu; by caller. Finished ones stay for a while, so that a repeated start is ignored
@@ -39,7 +40,10 @@ type guest struct {
 
 // NewHost returns a host that answers over a way. Whoever reads that hands it what comes.
 func NewHost(way Way, logger hclog.Logger) *Host {
-	return &Host{way: way, logger: logger, over: make(chan uint32, 1), guests: map[string]*guest{}}
+	return &Host{
+		way: way, logger: logger, over: make(chan uint32, 1), guests: map[string]*guest{},
+		notices: make(chan *wire.StepBody, steplink.Window),
+	}
 }
 
 // Run serves the callers until the one that holds the job ends it or is lost, and returns the job's exit code. When ctx
@@ -100,6 +104,9 @@ func (h *Host) Take(m *wire.StepMessage) {
 	}
 	h.mu.Unlock()
 	switch {
+	case m.GetBody().GetNotice() != "":
+		offer(h.notices, m.GetBody())
+		h.passNotices()
 	case g == nil && m.GetUndelivered() == "":
 		answer := steplink.Reply(m)
 		answer.Undelivered = "the step host on node " + m.GetNode() + " was lost, along with its tasks"
@@ -121,6 +128,7 @@ func (h *Host) obey(g *guest, body *wire.StepBody) {
 	switch kind := body.GetKind().(type) {
 	case *wire.StepBody_Start:
 		g.start(kind.Start)
+		h.passNotices()
 	case *wire.StepBody_Input, *wire.StepBody_Exchange:
 		g.mu.Lock()
 		defer g.mu.Unlock()
@@ -141,8 +149,8 @@ func (h *Host) end(code uint32) {
 	}
 }
 
-// endUnlessHeld ends a job whose client has disconnected from the leader before it took hold of the job here.
-func (h *Host) endUnlessHeld() {
+// holder returns the caller that holds the job, or nil.
+func (h *Host) holder() *guest {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, g := range h.guests {
@@ -150,11 +158,27 @@ func (h *Host) endUnlessHeld() {
 		holds := g.holds
 		g.mu.Unlock()
 		if holds {
-			return
+			return g
 		}
 	}
-	h.logger.Warn("allocation holder never connected, ending the job")
-	h.end(core.ExitFailure)
+	return nil
+}
+
+func (h *Host) passNotices() {
+	if len(h.notices) == 0 {
+		return
+	}
+	for g := h.holder(); g != nil && len(h.notices) > 0; {
+		g.link.Offer(<-h.notices)
+	}
+}
+
+// endUnlessHeld ends a job whose client has disconnected from the leader before it took hold of the job here.
+func (h *Host) endUnlessHeld() {
+	if h.holder() == nil {
+		h.logger.Warn("allocation holder never connected, ending the job")
+		h.end(core.ExitFailure)
+	}
 }
 
 // miss notes that a transport found no caller. It is given up after a while, or at once if it has exited.

@@ -21,9 +21,9 @@ var errAttendSilence = connect.NewError(connect.CodeUnavailable, errors.New("tim
 // the job has finished, and at once if the cluster does not watch the job's client.
 //
 // Meanwhile all calls of the client outlast an outage of any length, because giving up would cost the job. Attend calls
-// outage once for each that exceeds ten seconds.
-func (c *Client) Attend(ctx context.Context, job core.JobID, outage func()) {
-	a := &attendance{client: c, request: &wire.AttendRequest{Job: uint64(job)}, outage: outage}
+// outage once for each that exceeds ten seconds, and notice with each message of [Client.Notify].
+func (c *Client) Attend(ctx context.Context, job core.JobID, outage func(), notice func(string)) {
+	a := &attendance{client: c, request: &wire.AttendRequest{Job: uint64(job)}, outage: outage, notice: notice}
 	defer a.setAttending(false)
 	for {
 		err := call(ctx, c, true, a.follow)
@@ -44,6 +44,7 @@ type attendance struct {
 	client  *Client
 	request *wire.AttendRequest
 	outage  func()
+	notice  func(string)
 
 	attending bool
 	lostAt    time.Time // of the first failure since the last message; zero: none
@@ -76,6 +77,9 @@ func (a *attendance) follow(ctx context.Context, e *endpoint) error {
 			silent.Reset(attendSilence)
 			a.setAttending(true)
 			a.lostAt, a.reported = time.Time{}, false
+			if text := stream.Msg().GetNotice(); text != "" {
+				a.notice(text)
+			}
 		}
 		err = stream.Err()
 	}

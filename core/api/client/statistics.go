@@ -18,6 +18,14 @@ func (c *Client) Statistics(ctx context.Context) (status *wire.StatusResponse, e
 	return status, err
 }
 
+// ResetStatistics restarts the counters of Statistics from zero. It requires the operator role.
+func (c *Client) ResetStatistics(ctx context.Context) error {
+	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Statistics().Reset(ctx, connect.NewRequest(&wire.ResetStatisticsRequest{}))
+		return err
+	})
+}
+
 // NodeLoads returns the CPU load and free memory of the nodes that have sent the leader a heartbeat, by name.
 func (c *Client) NodeLoads(ctx context.Context) (loads map[string]*wire.NodeLoad, err error) {
 	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {

@@ -34,6 +34,8 @@ const (
 	NodePowerServiceName = "rowel.v1.NodePowerService"
 	// ClusterServiceName is the fully-qualified name of the ClusterService service.
 	ClusterServiceName = "rowel.v1.ClusterService"
+	// StatisticsServiceName is the fully-qualified name of the StatisticsService service.
+	StatisticsServiceName = "rowel.v1.StatisticsService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -104,6 +106,8 @@ const (
 	ClusterServiceStatusProcedure = "/rowel.v1.ClusterService/Status"
 	// ClusterServiceEventsProcedure is the fully-qualified name of the ClusterService's Events RPC.
 	ClusterServiceEventsProcedure = "/rowel.v1.ClusterService/Events"
+	// StatisticsServiceResetProcedure is the fully-qualified name of the StatisticsService's Reset RPC.
+	StatisticsServiceResetProcedure = "/rowel.v1.StatisticsService/Reset"
 )
 
 // JobServiceClient is a client for the rowel.v1.JobService service.
@@ -1138,4 +1142,76 @@ func (UnimplementedClusterServiceHandler) Status(context.Context, *connect.Reque
 
 func (UnimplementedClusterServiceHandler) Events(context.Context, *connect.Request[wire.EventsRequest], *connect.ServerStream[wire.EventsResponse]) error {
 	return connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.ClusterService.Events is not implemented"))
+}
+
+// StatisticsServiceClient is a client for the rowel.v1.StatisticsService service.
+type StatisticsServiceClient interface {
+	// Reset restarts the leader's ControllerStatistics from zero. Prometheus metrics are not affected.
+	Reset(context.Context, *connect.Request[wire.ResetStatisticsRequest]) (*connect.Response[wire.ResetStatisticsResponse], error)
+}
+
+// NewStatisticsServiceClient constructs a client for the rowel.v1.StatisticsService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewStatisticsServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) StatisticsServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	statisticsServiceMethods := wire.File_core_wire_api_proto.Services().ByName("StatisticsService").Methods()
+	return &statisticsServiceClient{
+		reset: connect.NewClient[wire.ResetStatisticsRequest, wire.ResetStatisticsResponse](
+			httpClient,
+			baseURL+StatisticsServiceResetProcedure,
+			connect.WithSchema(statisticsServiceMethods.ByName("Reset")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// statisticsServiceClient implements StatisticsServiceClient.
+type statisticsServiceClient struct {
+	reset *connect.Client[wire.ResetStatisticsRequest, wire.ResetStatisticsResponse]
+}
+
+// Reset calls rowel.v1.StatisticsService.Reset.
+func (c *statisticsServiceClient) Reset(ctx context.Context, req *connect.Request[wire.ResetStatisticsRequest]) (*connect.Response[wire.ResetStatisticsResponse], error) {
+	return c.reset.CallUnary(ctx, req)
+}
+
+// StatisticsServiceHandler is an implementation of the rowel.v1.StatisticsService service.
+type StatisticsServiceHandler interface {
+	// Reset restarts the leader's ControllerStatistics from zero. Prometheus metrics are not affected.
+	Reset(context.Context, *connect.Request[wire.ResetStatisticsRequest]) (*connect.Response[wire.ResetStatisticsResponse], error)
+}
+
+// NewStatisticsServiceHandler builds an HTTP handler from the service implementation. It returns
+// the path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewStatisticsServiceHandler(svc StatisticsServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	statisticsServiceMethods := wire.File_core_wire_api_proto.Services().ByName("StatisticsService").Methods()
+	statisticsServiceResetHandler := connect.NewUnaryHandler(
+		StatisticsServiceResetProcedure,
+		svc.Reset,
+		connect.WithSchema(statisticsServiceMethods.ByName("Reset")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.StatisticsService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case StatisticsServiceResetProcedure:
+			statisticsServiceResetHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedStatisticsServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedStatisticsServiceHandler struct{}
+
+func (UnimplementedStatisticsServiceHandler) Reset(context.Context, *connect.Request[wire.ResetStatisticsRequest]) (*connect.Response[wire.ResetStatisticsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.StatisticsService.Reset is not implemented"))
 }

@@ -25,6 +25,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// StepServiceName is the fully-qualified name of the StepService service.
 	StepServiceName = "rowel.v1.StepService"
+	// LiveJobServiceName is the fully-qualified name of the LiveJobService service.
+	LiveJobServiceName = "rowel.v1.LiveJobService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -41,6 +43,11 @@ const (
 	StepServiceSignalProcedure = "/rowel.v1.StepService/Signal"
 	// StepServiceEndedProcedure is the fully-qualified name of the StepService's Ended RPC.
 	StepServiceEndedProcedure = "/rowel.v1.StepService/Ended"
+	// LiveJobServiceNotifyProcedure is the fully-qualified name of the LiveJobService's Notify RPC.
+	LiveJobServiceNotifyProcedure = "/rowel.v1.LiveJobService/Notify"
+	// LiveJobServiceSetStepTimeLimitProcedure is the fully-qualified name of the LiveJobService's
+	// SetStepTimeLimit RPC.
+	LiveJobServiceSetStepTimeLimitProcedure = "/rowel.v1.LiveJobService/SetStepTimeLimit"
 )
 
 // StepServiceClient is a client for the rowel.v1.StepService service.
@@ -169,4 +176,104 @@ func (UnimplementedStepServiceHandler) Signal(context.Context, *connect.Request[
 
 func (UnimplementedStepServiceHandler) Ended(context.Context, *connect.Request[wire.EndedRequest]) (*connect.Response[wire.EndedStepsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.StepService.Ended is not implemented"))
+}
+
+// LiveJobServiceClient is a client for the rowel.v1.LiveJobService service.
+type LiveJobServiceClient interface {
+	// Notify shows a message in a job's srun or salloc, or writes it to the error file of its batch script.
+	Notify(context.Context, *connect.Request[wire.NotifyJobRequest]) (*connect.Response[wire.ControlResponse], error)
+	// SetStepTimeLimit replaces the time limit of a running step.
+	SetStepTimeLimit(context.Context, *connect.Request[wire.SetStepTimeLimitRequest]) (*connect.Response[wire.ControlResponse], error)
+}
+
+// NewLiveJobServiceClient constructs a client for the rowel.v1.LiveJobService service. By default,
+// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
+// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
+// or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewLiveJobServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) LiveJobServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	liveJobServiceMethods := wire.File_core_wire_step_service_proto.Services().ByName("LiveJobService").Methods()
+	return &liveJobServiceClient{
+		notify: connect.NewClient[wire.NotifyJobRequest, wire.ControlResponse](
+			httpClient,
+			baseURL+LiveJobServiceNotifyProcedure,
+			connect.WithSchema(liveJobServiceMethods.ByName("Notify")),
+			connect.WithClientOptions(opts...),
+		),
+		setStepTimeLimit: connect.NewClient[wire.SetStepTimeLimitRequest, wire.ControlResponse](
+			httpClient,
+			baseURL+LiveJobServiceSetStepTimeLimitProcedure,
+			connect.WithSchema(liveJobServiceMethods.ByName("SetStepTimeLimit")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// liveJobServiceClient implements LiveJobServiceClient.
+type liveJobServiceClient struct {
+	notify           *connect.Client[wire.NotifyJobRequest, wire.ControlResponse]
+	setStepTimeLimit *connect.Client[wire.SetStepTimeLimitRequest, wire.ControlResponse]
+}
+
+// Notify calls rowel.v1.LiveJobService.Notify.
+func (c *liveJobServiceClient) Notify(ctx context.Context, req *connect.Request[wire.NotifyJobRequest]) (*connect.Response[wire.ControlResponse], error) {
+	return c.notify.CallUnary(ctx, req)
+}
+
+// SetStepTimeLimit calls rowel.v1.LiveJobService.SetStepTimeLimit.
+func (c *liveJobServiceClient) SetStepTimeLimit(ctx context.Context, req *connect.Request[wire.SetStepTimeLimitRequest]) (*connect.Response[wire.ControlResponse], error) {
+	return c.setStepTimeLimit.CallUnary(ctx, req)
+}
+
+// LiveJobServiceHandler is an implementation of the rowel.v1.LiveJobService service.
+type LiveJobServiceHandler interface {
+	// Notify shows a message in a job's srun or salloc, or writes it to the error file of its batch script.
+	Notify(context.Context, *connect.Request[wire.NotifyJobRequest]) (*connect.Response[wire.ControlResponse], error)
+	// SetStepTimeLimit replaces the time limit of a running step.
+	SetStepTimeLimit(context.Context, *connect.Request[wire.SetStepTimeLimitRequest]) (*connect.Response[wire.ControlResponse], error)
+}
+
+// NewLiveJobServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewLiveJobServiceHandler(svc LiveJobServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	liveJobServiceMethods := wire.File_core_wire_step_service_proto.Services().ByName("LiveJobService").Methods()
+	liveJobServiceNotifyHandler := connect.NewUnaryHandler(
+		LiveJobServiceNotifyProcedure,
+		svc.Notify,
+		connect.WithSchema(liveJobServiceMethods.ByName("Notify")),
+		connect.WithHandlerOptions(opts...),
+	)
+	liveJobServiceSetStepTimeLimitHandler := connect.NewUnaryHandler(
+		LiveJobServiceSetStepTimeLimitProcedure,
+		svc.SetStepTimeLimit,
+		connect.WithSchema(liveJobServiceMethods.ByName("SetStepTimeLimit")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.LiveJobService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case LiveJobServiceNotifyProcedure:
+			liveJobServiceNotifyHandler.ServeHTTP(w, r)
+		case LiveJobServiceSetStepTimeLimitProcedure:
+			liveJobServiceSetStepTimeLimitHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedLiveJobServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedLiveJobServiceHandler struct{}
+
+func (UnimplementedLiveJobServiceHandler) Notify(context.Context, *connect.Request[wire.NotifyJobRequest]) (*connect.Response[wire.ControlResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.LiveJobService.Notify is not implemented"))
+}
+
+func (UnimplementedLiveJobServiceHandler) SetStepTimeLimit(context.Context, *connect.Request[wire.SetStepTimeLimitRequest]) (*connect.Response[wire.ControlResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.LiveJobService.SetStepTimeLimit is not implemented"))
 }

@@ -41,7 +41,7 @@ func Follow(ctx context.Context, client *api.Client, job *core.Submission, a *At
 	ref := core.JobRef{ID: submitted.Jobs[0]}
 	ids <- ref.ID
 	if job.Spec.From().Attached {
-		watching.Go(func() { attend(ctx, client, ref.ID, a.Stderr) })
+		watching.Go(func() { attend(ctx, client, ref.ID, "srun", a.Stderr) })
 	}
 	watching.Go(func() { a.reportPendingReason(ctx, client, ref) })
 

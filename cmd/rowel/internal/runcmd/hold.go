@@ -82,6 +82,7 @@ func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold
 	h := step.NewHold(transport, job, name)
 	held <- h
 	go h.Keep(ctx)
+	go printNotices(ctx, c, h)
 	return h, nil
 }
 
@@ -97,8 +98,8 @@ func awaitNodes(holding context.Context, p progress, client *api.Client, r *batc
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	go attend(ctx, client, ref.ID, c.App.ErrWriter) // until the hold takes over
-	var refused error                               // node error of the latest attempt
+	go attend(ctx, client, ref.ID, slurmName(c), c.App.ErrWriter) // until the hold takes over
+	var refused error                                             // node error of the latest attempt
 	var hold *step.Hold
 	for tried := uint32(0); ; {
 		running, amended, err := awaitRunning(ctx, p, client, ref, r.Immediate())

@@ -16,11 +16,16 @@ import (
 // stopGrace is how long after the kill wait a caller may take to report the end of a stopped step.
 const stopGrace = 15 * time.Second
 
-// Query returns the running steps, after it has signalled or cancelled one if the query says so.
+// Query returns the running steps, after it has signalled, cancelled or changed one if the query says so.
 func (m *Manager) Query(query *wire.StepQuery) *wire.StepAnswer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	answer := &wire.StepAnswer{Request: query.GetRequest()}
+	if limit := query.GetTimeLimit(); limit != nil {
+		answer.Error = m.setTimeLimit(limit)
+		answer.Applied = answer.GetError() == ""
+		return answer
+	}
 	if signal := query.GetSignal(); signal != nil {
 		i := slices.IndexFunc(m.running, func(s *step) bool { return s.record.GetStep() == signal.GetStep() })
 		cancelled := core.JobReport{State: core.JobCancelled, Message: "cancelled by " + signal.GetUser()}
@@ -37,6 +42,17 @@ func (m *Manager) Query(query *wire.StepQuery) *wire.StepAnswer {
 		answer.Steps = append(answer.Steps, proto.CloneOf(s.record))
 	}
 	return answer
+}
+
+// setTimeLimit returns why it cannot change a step's time limit, or "". tend ends a step that has run for longer.
+func (m *Manager) setTimeLimit(limit *wire.StepTimeLimit) string {
+	for _, s := range m.running {
+		if s.record.GetStep() == limit.GetStep() && s.stopped == nil {
+			s.limit, s.record.TimeLimitSeconds = time.Duration(limit.GetSeconds())*time.Second, limit.GetSeconds()
+			return ""
+		}
+	}
+	return fmt.Sprintf("step %s.%d is not running", m.config.Job.DisplayID(), limit.GetStep())
 }
 
 // Signal sends a signal to the tasks of all running steps, and reports whether any step runs or waits.

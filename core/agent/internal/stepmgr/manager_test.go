@@ -202,3 +202,24 @@ func TestEndOfTheJobEndsItsSteps(t *testing.T) {
 		f.wantStates(cancelled)
 	})
 }
+
+func TestChangedTimeLimitCountsFromTheStart(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		c := f.srun("a", &wire.StepRequest{TimeLimitSeconds: 2})
+		set := func(step, seconds uint32) bool {
+			return f.Query(&wire.StepQuery{TimeLimit: &wire.StepTimeLimit{Step: step, Seconds: seconds}}).GetApplied()
+		}
+		if set(1, 60) || !set(0, 60) {
+			t.Fatal("want only the running step changed")
+		}
+		if time.Sleep(5 * time.Second); c.last().GetOrder() != nil {
+			t.Fatal("the old limit still applies")
+		}
+		set(0, 4)
+		if time.Sleep(time.Second); !c.last().GetOrder().GetTerminate() {
+			t.Fatal("the step runs on")
+		}
+		c.exit(cancelled)
+		f.wantStates(wire.JobState_JOB_STATE_TIMEOUT)
+	})
+}

@@ -33,6 +33,8 @@ type LazyConn struct {
 	Spec         func() wireconnect.SpecServiceClient
 	Access       func() wireconnect.AccessServiceClient
 	Certificates func() wireconnect.CertificateServiceClient
+	LiveJobs     func() wireconnect.LiveJobServiceClient
+	Statistics   func() wireconnect.StatisticsServiceClient
 
 	// AttachedJobs opens an HTTP/1.1 connection for each call. Controllers send no pings on it, so it stays open
 	// while this process is stopped.
@@ -68,6 +70,8 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 		Access:    lazily(wireconnect.NewAccessServiceClient, e, options),
 
 		Certificates: lazily(wireconnect.NewCertificateServiceClient, e, options),
+		LiveJobs:     lazily(wireconnect.NewLiveJobServiceClient, e, options),
+		Statistics:   lazily(wireconnect.NewStatisticsServiceClient, e, options),
 
 		AttachedJobs: sync.OnceValue(func() wireconnect.AttachedJobServiceClient {
 			transport := &http.Transport{

@@ -43,6 +43,13 @@ func onlyPending(state core.JobState) string {
 	return unfinished(state)
 }
 
+func onlySuspended(state core.JobState) string {
+	if state == core.JobRunning {
+		return "Job is not suspended"
+	}
+	return onlyStarted(state)
+}
+
 func onlyStarted(state core.JobState) string { return cmp.Or(unfinished(state), notPending(state)) }
 
 // control returns a request that passes a job list to a native command.

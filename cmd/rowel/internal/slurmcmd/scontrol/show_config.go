@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os/exec"
 	"slices"
 	"strconv"
@@ -76,6 +77,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"MaxArraySize": core.MaxArrayElements, "MaxNodeCount": len(v.nodes), "MaxTasksPerNode": core.MaxTasksPerJob,
 		"MinJobAge":         fmt.Sprintf("%.0f sec", slurmjob.MinAge(status, spec.Slurm.Strict).Seconds()),
 		"TopologyPlugin":    either(status.GetPolicy().GetName() == "topology", "topology/tree", "topology/default"),
+		"MaxJobCount":       cmp.Or(status.GetMaxQueuedJobs(), math.MaxInt32), // scripts calculate with it
 		"JobRequeue":        either(*cmp.Or(spec.Jobs.Requeue, &spec.Slurm.Strict), "1", "0"),
 		"PreemptExemptTime": notation.Duration(time.Duration(spec.Jobs.MinRunTime)),
 		// Older controllers do not report it: assume its default.
@@ -93,6 +95,10 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"PriorityWeightAge":     weights.Age, "PriorityWeightFairShare": weights.FairShare, "PriorityWeightQOS": weights.QOS,
 		"PriorityWeightJobSize": weights.JobSize, "PriorityWeightPartition": weights.Partition,
 	}
+	agents := cmp.Or(status.GetAgentSettings(), &wire.AgentSettings{KillWaitSeconds: 30, Cgroups: true}) // the defaults
+	values["KillWait"] = fmt.Sprintf("%d sec", agents.GetKillWaitSeconds())
+	values["SlurmdUser"] = fmt.Sprintf("%s(%d)", slurmfmt.UserName(agents.GetUid()), agents.GetUid())
+	values["ProctrackType"] = either(agents.GetCgroups(), "proctrack/cgroup", "proctrack/linuxproc")
 	for prefix, rule := range map[string]core.MemoryRule{"Def": spec.Jobs.DefaultMemory, "Max": spec.Jobs.MaxMemory} {
 		setting := memorySetting(prefix, rule)
 		values[fmt.Sprint(setting[0])] = setting[1]
@@ -133,7 +139,7 @@ func showConfig(s *session, args []string) error {
 		return showConfigWithRowel(s)
 	}
 	return s.withInventory(func(from *client.Client, v *inventory) error {
-		status, err := from.Statistics(s.ctx()) // only the leader knows the policy
+		status, err := from.Statistics(s.ctx()) // only the leader knows the policy and the agents
 		if err != nil {
 			return err
 		}

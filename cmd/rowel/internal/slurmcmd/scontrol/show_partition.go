@@ -167,6 +167,7 @@ func showLicenses(s *session, args []string) error {
 		}, func(l client.LimitUsage) slurmfmt.Object {
 			return slurmfmt.Object{
 				"LicenseName": l.Name, "Total": l.Most, "Used": l.Used, "Free": free(l), "Reserved": 0, "Remote": false,
+				"LastConsumed": 0, "LastDeficit": 0, "LastUpdate": 0, // of remote licenses
 			}
 		})
 	})

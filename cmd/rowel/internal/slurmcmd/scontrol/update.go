@@ -30,8 +30,8 @@ func update(s *session, args []string) error {
 	if names, found := take(&list, "nodename", "node", "nodes"); found {
 		return updateNodes(s, names, list)
 	}
-	if _, found := take(&list, "stepid", "step"); found {
-		return usagef("steps cannot be updated: change the time limit of the job")
+	if id, found := take(&list, "stepid", "step"); found {
+		return updateSteps(s, id, list)
 	}
 	return usagef("no valid entity in update command: give JobId, JobName, NodeName, PartitionName or ReservationName")
 }

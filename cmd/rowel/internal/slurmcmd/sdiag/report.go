@@ -1,6 +1,7 @@
 package sdiag
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -16,7 +17,8 @@ type line struct {
 
 // report returns the figures under Slurm's labels, which monitoring tools match.
 func report(status *wire.StatusResponse, now time.Time) []line {
-	s, since := status.GetStatistics(), status.GetStartedAt().AsTime()
+	s := status.GetStatistics()
+	since := cmp.Or(s.GetResetAt(), status.GetStartedAt()).AsTime()
 	ended := func(states ...core.JobState) (sum uint64) {
 		for _, state := range states {
 			sum += s.GetJobsEnded()[state.String()]

@@ -27,8 +27,8 @@ func Command(now command.Clock) *cli.Command {
 		Name:     "sdiag",
 		Category: command.CategorySlurm,
 		Usage:    "show the leader's job, scheduler and API counters, as Slurm does",
-		Description: command.Manual(`Prints the leader's counters since its process started. Rowel has one scheduling cycle,
-shown as the main one, so the figures of backfilling and of Slurm's agent threads are 0.`,
+		Description: command.Manual(`Prints the leader's counters since its process started, or since --reset.
+Rowel has one scheduling cycle, shown as the main one, so the figures of backfilling and of Slurm's agent threads are 0.`,
 			"rowel sdiag --sort-by-time", command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat([]cli.Flag{
 			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "print all counters (the default)"},
@@ -36,13 +36,10 @@ shown as the main one, so the figures of backfilling and of Slurm's agent thread
 			&cli.BoolFlag{Name: "sort-by-id", Aliases: []string{"i"}, Usage: "sort API calls by name instead of count"},
 			&cli.BoolFlag{Name: "sort-by-time", Aliases: []string{"t"}, Usage: "sort API calls by total time"},
 			&cli.BoolFlag{Name: "sort-by-time2", Aliases: []string{"T"}, Usage: "sort API calls by mean time"},
-			&cli.BoolFlag{Name: "reset", Aliases: []string{"r"}, Usage: "refused: the counters are also Prometheus metrics"},
+			&cli.BoolFlag{Name: "reset", Aliases: []string{"r"}, Usage: "restart the counters from zero; requires the operator role"},
 		}, slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
 		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error {
-			if c.Bool("reset") {
-				return command.UsageErrorf("%s: --reset is not supported: subtract two readings instead", command.Name(c))
-			}
 			return remote.Do(c, func(from *client.Client) error { return run(c, from, now()) })
 		},
 	}
@@ -51,6 +48,12 @@ shown as the main one, so the figures of backfilling and of Slurm's agent thread
 func run(c *cli.Context, from *client.Client, now time.Time) error {
 	name, err := slurmcli.CheckClusters(c, from)
 	if err != nil {
+		return err
+	}
+	if c.Bool("reset") {
+		if err = from.ResetStatistics(c.Context); err == nil {
+			_, err = fmt.Fprintln(c.App.Writer, "Reset scheduling statistics")
+		}
 		return err
 	}
 	status, err := from.Statistics(c.Context)

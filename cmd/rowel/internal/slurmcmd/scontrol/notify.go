@@ -1,0 +1,40 @@
+package scontrol
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// notify handles "notify JOB MESSAGE...".
+func notify(s *session, args []string) error {
+	if len(args) < 2 {
+		return usagef(`too few arguments for keyword:notify: use "notify JOB MESSAGE"`)
+	}
+	ref, err := oneJob("notify", args[:1])
+	if err != nil {
+		return err
+	}
+	return s.connect(func(from *client.Client, _ string) error {
+		notes, err := from.Notify(s.ctx(), ref, strings.Join(args[1:], " "))
+		command.WarnAll(s.App.ErrWriter, notes)
+		var cause string
+		switch core.KindOf(err) {
+		case core.NotFound:
+			cause = slurmjob.InvalidID
+		case core.Denied:
+			cause = "Invalid user id"
+		case core.Conflict:
+			if cause = "Requested operation is presently disabled"; strings.HasSuffix(err.Error(), "has finished") {
+				cause = "Job/step already completing or completed"
+			}
+		default:
+			return err
+		}
+		return fmt.Errorf("%w\njob notify failure: %s", err, cause)
+	})
+}

@@ -1,0 +1,103 @@
+package api
+
+import (
+	"context"
+	"strings"
+	"unicode"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// maxNoticeBytes bounds the message of Notify.
+const maxNoticeBytes = 4096
+
+// LiveJobs reaches the processes of jobs. *dispatch.Dispatch implements it.
+type LiveJobs interface {
+	Notify(ctx context.Context, job *core.Job, message string) error
+	SetStepTimeLimit(ctx context.Context, job *core.Job, limit *wire.StepTimeLimit) error
+}
+
+// liveJobService answers rowel.v1.LiveJobService.
+type liveJobService struct{ *Server }
+
+// Notify shows a message to a job's user.
+func (s liveJobService) Notify(
+	ctx context.Context, request *connect.Request[wire.NotifyJobRequest],
+) (*connect.Response[wire.ControlResponse], error) {
+	return onLeader(ctx, s.Server, request, wireconnect.LiveJobServiceClient.Notify, s.notify)
+}
+
+// notify succeeds if any element of an array gets the message.
+func (s liveJobService) notify(ctx context.Context, id identity, q *wire.NotifyJobRequest) (*wire.ControlResponse, error) {
+	message := strings.Join(strings.FieldsFunc(q.GetMessage(), unicode.IsControl), " ") // it reaches a terminal
+	return s.forEach(id, wire.ToJobRef(q.GetRef()), func(job *core.Job) error {
+		if message == "" || len(message) > maxNoticeBytes {
+			return core.Errorf(core.Invalid, "invalid message: it has %d bytes, and must have 1 to %d", len(message), maxNoticeBytes)
+		}
+		return s.config.LiveJobs.Notify(ctx, job, message)
+	})
+}
+
+// SetStepTimeLimit replaces the time limit of a running step. The job's own limit still applies, so its user may raise it.
+func (s liveJobService) SetStepTimeLimit(
+	ctx context.Context, request *connect.Request[wire.SetStepTimeLimitRequest],
+) (*connect.Response[wire.ControlResponse], error) {
+	return onLeader(ctx, s.Server, request, wireconnect.LiveJobServiceClient.SetStepTimeLimit, s.setStepTimeLimit)
+}
+
+func (s liveJobService) setStepTimeLimit(
+	ctx context.Context, id identity, q *wire.SetStepTimeLimitRequest,
+) (*wire.ControlResponse, error) {
+	ref := wire.ToJobRef(q.GetRef())
+	return s.forEach(id, ref, func(job *core.Job) error {
+		if q.GetLimit() == nil {
+			return core.Errorf(core.Invalid, "no time limit specified: give the step and its seconds")
+		}
+		if !job.State.Allocated() {
+			return core.Errorf(core.Conflict, "job %s is not running", ref)
+		}
+		return s.config.LiveJobs.SetStepTimeLimit(ctx, job, q.GetLimit())
+	})
+}
+
+// forEach calls act for the unfinished jobs of a reference, if the caller may signal them. It fails if no call succeeds.
+func (s liveJobService) forEach(id identity, ref core.JobRef, act func(*core.Job) error) (*wire.ControlResponse, error) {
+	view, selected := s.config.View(), core.JobSelection{Refs: []core.JobRef{ref}}
+	if id.Role < core.RoleOperator {
+		selected.Owner = &id.UID
+	}
+	jobs, err := view.Running(selected, id.User)
+	if core.KindOf(err) == core.Conflict { // permitted, but none runs
+		jobs, err = view.Resolve(ref)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if s.config.LiveJobs == nil {
+		return nil, core.Errorf(core.Conflict, "job %s cannot be reached: this server has no agents", ref)
+	}
+	release, err := s.limitStepQuery(id)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	answer, err := &wire.ControlResponse{}, core.Errorf(core.Conflict, "job %s has finished", ref)
+	for _, job := range jobs {
+		if job.State.Terminal() {
+			continue
+		}
+		if err = act(job); err != nil {
+			answer.Notes = append(answer.Notes, err.Error())
+		} else {
+			answer.Changed++
+		}
+	}
+	if answer.GetChanged() == 0 {
+		return nil, err
+	}
+	return answer, nil
+}

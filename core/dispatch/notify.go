@@ -1,0 +1,56 @@
+package dispatch
+
+import (
+	"context"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// maxNotices bounds the messages that wait for one attending client.
+const maxNotices = 16
+
+// Notify passes a line of text to a job's srun or salloc, or else to the error file of its running batch script.
+func (d *Dispatch) Notify(ctx context.Context, job *core.Job, message string) error {
+	t := d.current()
+	switch attached := job.Spec.From().Attached; {
+	case t == nil:
+		return errNotLeading()
+	case attached && job.Interactive && job.State.Allocated(): // its client has left the leader for the first node
+		return t.notifyHolder(job, message)
+	case attached:
+		return t.clients.notify(job, message)
+	case job.Interactive || !job.State.Allocated():
+		return core.Errorf(core.Conflict, "job %s has no srun, salloc or running script to show the message", job.DisplayID())
+	}
+	_, err := t.querySteps(ctx, job, &wire.StepQuery{Notice: message})
+	if core.KindOf(err) == core.Unavailable { // a client would repeat the request, and with it perhaps the message
+		return core.Errorf(core.Conflict, "%s", err)
+	}
+	return err
+}
+
+func (t *tenure) notifyHolder(job *core.Job, message string) error {
+	node := firstNode(job)
+	switch s := t.session(node); {
+	case s == nil || !s.welcomed.Load() || s.over():
+		return core.Errorf(core.Unavailable, "node %s of job %s is unreachable: try again", node, job.DisplayID())
+	case s.settings == nil: // they came in the same release as notices
+		return core.Errorf(core.Conflict, "job %s cannot be notified: upgrade the agent of node %s", job.DisplayID(), node)
+	}
+	t.steps.offer(node, transit(&wire.StepMessage{
+		Job: uint64(job.ID), Attempt: job.Attempt, Node: node, Body: &wire.StepBody{Kind: &wire.StepBody_Notice{Notice: message}},
+	}, job.Spec.UID, nil))
+	return nil
+}
+
+func (c *clients) notify(job *core.Job, message string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	select {
+	case c.notices[job.ID] <- message:
+		return nil
+	default:
+		return core.Errorf(core.Unavailable, "the srun or salloc of job %s is unreachable: try again", job.DisplayID())
+	}
+}
