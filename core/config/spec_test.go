@@ -3,6 +3,7 @@ package config
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"reflect"
 	"strings"
@@ -143,5 +144,24 @@ func TestDiffShowsWholeBlocks(t *testing.T) {
 `}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestLargeSpecIsParsedInParts(t *testing.T) {
+	var file strings.Builder
+	for i := range 50 {
+		fmt.Fprintf(&file, "user \"u%d\" {\naccount \"a\" {}\n} #%s\n", i, strings.Repeat("-", maxTokens/45))
+	}
+	file.WriteString("account \"a\" {}\nlicenses = \"x:1\"\n")
+	if spec, err := ParseSpec("s.hcl", []byte(file.String())); err != nil || len(spec.Users) != 50 || spec.Licenses != "x:1" {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]string{
+		file.String() + "colour = 1\n": "s.hcl:153:", file.String() + "a = 1e9999\n": "s.hcl:153:",
+		"licenses = \"y:1\"\n" + file.String(): "already set in line 1",
+	} {
+		if _, err := ParseSpec("s.hcl", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }

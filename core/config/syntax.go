@@ -2,7 +2,6 @@ package config
 
 import (
 	"bytes"
-	"cmp"
 	"unicode"
 
 	"github.com/hashicorp/hcl/v2"
@@ -13,7 +12,9 @@ import (
 
 // The HCL library has no limits: it keeps all tokens in memory, and recurses for every bracket and operator.
 const (
-	maxTokens         = 2_000_000
+	maxTokens         = 2_000_000 // at a time
+	maxTokensInAll    = 4 * maxTokens
+	partBytes         = 256 << 10
 	maxOperators      = 256 // in one expression
 	maxNumberBytes    = 100
 	maxExponentDigits = 3
@@ -22,22 +23,64 @@ const (
 // parseHCL parses a file within the limits. The error is Problems.
 func parseHCL(filename string, src []byte) (*hclsyntax.Body, error) {
 	src = inputfile.TrimBOM(src)
-	problem := cmp.Or(inputfile.CheckLines(src), checkTokenCount(src))
+	if problem := inputfile.CheckLines(src); problem != nil {
+		return nil, textProblem(filename, problem)
+	}
+	var problems Problems
+	var body *hclsyntax.Body
+	start := hcl.InitialPos
+	for _, text := range parts(src) {
+		part, err := parsePart(filename, text, start)
+		if err != nil {
+			return nil, err
+		}
+		start.Line, start.Byte = start.Line+bytes.Count(text, []byte("\n")), start.Byte+len(text)
+		if body == nil {
+			body = part
+			continue
+		}
+		for name, key := range part.Attributes {
+			if first := body.Attributes[name]; first != nil {
+				problems.add(key.NameRange, name, "is already set in line %d: keep one", first.NameRange.Start.Line)
+			}
+			body.Attributes[name] = key
+		}
+		body.Blocks = append(body.Blocks, part.Blocks...)
+	}
+	if at, exceeded := overexpands(body); exceeded {
+		problems.add(at, "", "for expressions too large: they could produce more than %d values; write the values out", maxExpansion)
+	}
+	return body, problems.err()
+}
+
+// parts divides a file that has too many tokens before blocks of users, of which a large site has tens of thousands.
+func parts(src []byte) (list [][]byte) {
+	divides := checkTokenCount(src, maxTokens) != nil && checkTokenCount(src, maxTokensInAll) == nil
+	for divides && len(src) > partBytes {
+		at := bytes.Index(src[partBytes:], []byte("\nuser \""))
+		if at < 0 {
+			break
+		}
+		list, src = append(list, src[:partBytes+at+1]), src[partBytes+at+1:]
+	}
+	return append(list, src)
+}
+
+func parsePart(filename string, src []byte, start hcl.Pos) (*hclsyntax.Body, error) {
+	problem := checkTokenCount(src, maxTokens)
 	if problem == nil {
 		problem = checkTokens(src)
 	}
 	if problem != nil {
+		problem.Line += start.Line - 1
 		return nil, textProblem(filename, problem)
 	}
 	var problems Problems
-	file, diagnostics := hclsyntax.ParseConfig(src, filename, hcl.InitialPos)
-	body := file.Body.(*hclsyntax.Body)
+	file, diagnostics := hclsyntax.ParseConfig(src, filename, start)
 	if diagnostics.HasErrors() {
 		problems.addDiagnostics(filename, "", diagnostics)
-	} else if at, exceeded := overexpands(body); exceeded {
-		problems.add(at, "", "for expressions too large: they could produce more than %d values; write the values out", maxExpansion)
 	}
-	return body, problems.err()
+	return file.Body.(*hclsyntax.Body), problems.err()
 }
 
 func textProblem(filename string, e *inputfile.TextError) error {
@@ -45,7 +88,7 @@ func textProblem(filename string, e *inputfile.TextError) error {
 }
 
 // checkTokenCount estimates the tokens without lexing: each word, symbol and line end is one.
-func checkTokenCount(src []byte) *inputfile.TextError {
+func checkTokenCount(src []byte, most int) *inputfile.TextError {
 	count, inWord := 0, false
 	for i, r := range string(src) {
 		word := r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r)
@@ -56,8 +99,8 @@ func checkTokenCount(src []byte) *inputfile.TextError {
 		switch {
 		case r == 0:
 			return inputfile.ErrorAt(src, i, "NUL byte: this is not a text file")
-		case count > maxTokens:
-			return inputfile.ErrorAt(src, i, "file too large: the limit is %d words and symbols", maxTokens)
+		case count > most:
+			return inputfile.ErrorAt(src, i, "file too large: the limit is %d words and symbols", most)
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ import (
 )
 
 // maxSpecFileBytes leaves room for indentation and comments around the specification of a large site.
-const maxSpecFileBytes = 16 << 20
+const maxSpecFileBytes = 64 << 20
 
 // applyOutput is the JSON output of apply.
 type applyOutput struct {
