@@ -64,5 +64,5 @@ sacctmgr -i modify account paid set GrpTRESMins=gres/gpu=-1
 prints 'paid|cpu=90|' sacctmgr -np show assoc format=account,grptresmins
 prints '"cpu_hours": 1.5' rowel export --json
 
-srun -A lab -t 1 sleep 1.1
-prints "lab|$me|" sreport -np -t seconds cluster AccountUtilizationByUser end=now format=account,login
+# This script is a running job without an account.
+prints "root|$me|" sreport -np cluster AccountUtilizationByUser end=now format=account,login

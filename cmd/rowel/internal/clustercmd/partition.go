@@ -91,7 +91,7 @@ func setPartitionState(c *cli.Context, client *api.Client) error {
 }
 
 func showPartitions(c *cli.Context, client *api.Client) error {
-	spec, _, err := client.Spec(c.Context)
+	spec, _, err := client.PartOfSpec(c.Context, api.SpecFilter{OnlyUsers: true, OnlyAccounts: true})
 	if err != nil {
 		return err
 	}

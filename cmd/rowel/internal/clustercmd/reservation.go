@@ -44,7 +44,7 @@ reservations, use rowel apply or scontrol create.`,
 
 func showReservations(c *cli.Context, now time.Time) error {
 	return remote.Do(c, func(client *api.Client) error {
-		spec, _, err := client.Spec(c.Context)
+		spec, _, err := client.PartOfSpec(c.Context, api.SpecFilter{OnlyUsers: true, OnlyAccounts: true})
 		if err != nil {
 			return err
 		}

@@ -52,8 +52,10 @@ var submissionErrors = errorNames{
 }
 
 var updateErrors = errorNames{
-	{`^node ".*" does not exist`, "Invalid node name specified"},
-	{`^partition ".*" (does not exist|not found)`, "Invalid partition name specified"},
+	{`node ".*" does not exist`, "Invalid node name specified"},
+	{`partition ".*" (does not exist|not found)`, "Invalid partition name specified"},
+	{`^cannot remove partition \S+ unfinished jobs`, "Partition is in use"},
+	{`^cannot remove reservation`, "Requested reservation is in use"},
 	{`^permission denied`, "Invalid user id"},
 }
 
@@ -73,9 +75,11 @@ func strictText(words []string, f *command.Failure) string {
 	name := words[0]
 	if name == "scontrol" {
 		text := withPrefix(f.Text, name, "")
-		isUpdate := slices.ContainsFunc(words[1:], func(word string) bool { return slurmcli.Abbreviates(word, "update") })
-		if cause := updateErrors.of(f.Err); isUpdate && cause != "" {
-			text += "slurm_update error: " + cause + "\n"
+		for _, request := range [][2]string{{"update", "slurm_update"}, {"create", "create"}, {"delete", "delete"}, {"reconfigure", "slurm_reconfigure"}} {
+			named := slices.ContainsFunc(words[1:], func(word string) bool { return slurmcli.Abbreviates(word, request[0]) })
+			if cause := updateErrors.of(f.Err); named && cause != "" {
+				return text + request[1] + " error: " + cause + "\n"
+			}
 		}
 		return text
 	}

@@ -26,7 +26,7 @@ func showAssociations(s *session, args []string) error {
 		}
 		filters[found.names] = append(filters[found.names], command.SplitList(value)...)
 	}
-	return s.withInventory(func(from *client.Client, v *inventory) error {
+	return s.withPartOfSpec(client.SpecFilter{}, func(from *client.Client, v *inventory) error {
 		jobs, err := from.Jobs(s.ctx(), client.JobFilter{})
 		if err != nil {
 			return err

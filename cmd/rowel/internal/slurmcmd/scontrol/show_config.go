@@ -138,7 +138,7 @@ func showConfig(s *session, args []string) error {
 	if s.formatSpec == nil && len(args) == 0 && !slurmcli.WantsDocument(s.Context) {
 		return showConfigWithRowel(s)
 	}
-	return s.withInventory(func(from *client.Client, v *inventory) error {
+	return s.withPartOfSpec(client.SpecFilter{}, func(from *client.Client, v *inventory) error {
 		status, err := from.Statistics(s.ctx()) // only the leader knows the policy and the agents
 		if err != nil {
 			return err

@@ -32,9 +32,14 @@ func (s *session) newInventory(spec *core.ClusterSpec, nodes []*core.Node) *inve
 	return &inventory{spec.Slurm.Name(), spec, cluster.New(spec), nodes, s.now()}
 }
 
+// withInventory leaves out the accounts and users.
 func (s *session) withInventory(use func(*client.Client, *inventory) error) error {
+	return s.withPartOfSpec(client.SpecFilter{OnlyUsers: true, OnlyAccounts: true}, use)
+}
+
+func (s *session) withPartOfSpec(filter client.SpecFilter, use func(*client.Client, *inventory) error) error {
 	return s.connect(func(from *client.Client, _ string) error {
-		spec, _, err := from.Spec(s.ctx())
+		spec, _, err := from.PartOfSpec(s.ctx(), filter)
 		if err != nil {
 			return err
 		}
@@ -63,6 +68,7 @@ func (v *inventory) reserved(r core.Reservation) []*core.Node {
 }
 
 func (v *inventory) active(r core.Reservation) bool {
+	r = r.At(v.now)
 	return !v.now.Before(r.Start) && v.now.Before(r.End)
 }
 
@@ -133,13 +139,13 @@ func showNodes(s *session, args []string) error {
 
 // states returns the node's base state, followed by its flags.
 func (n node) states() []string {
-	bare := core.Node{Down: n.Down, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
+	bare := core.Node{Down: n.Down || n.SetDown, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
 	states := []string{string(bare.State())}
 	for _, flag := range []struct {
 		name string
 		set  bool
 	}{
-		{"DRAIN", n.Drain || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
+		{"DRAIN", n.Drain && !n.SetDown || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
 		{"MAINTENANCE", n.reservation.Maintenance},
 		{"POWERED_DOWN", n.Power.State == core.PoweredDown},
 		{"REBOOT_REQUESTED", n.Power.Reboot.By != "" && n.Power.State == ""},

@@ -50,12 +50,14 @@ var completeNames = [...]struct {
 	{poweringUp, "powering_up"},
 }
 
-// stateOf returns the state that the node's own record gives. A node is down in Rowel only if it does not respond.
+// stateOf returns the state that the node's own record gives.
 func stateOf(n *core.Node) state {
 	var s state
 	switch {
 	case n.Down:
 		s = down | notResponding
+	case n.SetDown:
+		s = down
 	case n.Jobs == 0:
 		s = idle
 	case n.Allocated.CPUs >= n.Capacity.CPUs:
@@ -64,7 +66,7 @@ func stateOf(n *core.Node) state {
 		s = mixed
 	}
 	up := *n
-	if up.Down, up.Power.State = false, ""; !up.Schedulable() {
+	if up.Down, up.Drain, up.Power.State = false, n.Drain && !n.SetDown, ""; !up.Schedulable() {
 		s |= drain
 	}
 	switch power := n.Power; {

@@ -27,7 +27,7 @@ func absentFields() object {
 		empty any
 		names string
 	}{
-		{"", `admin_comment batch_features burst_buffer burst_buffer_state cluster_features container container_id cron
+		{"", `batch_features burst_buffer burst_buffer_state cluster_features container container_id cron
 			extra failed_node federation_origin federation_siblings_active federation_siblings_viable het_job_id_set
 			mcs_label network resv_ports selinux_context system_comment tres_bind tres_freq tres_per_socket`},
 		{0, "association_id core_spec sockets_per_board"},
@@ -68,7 +68,7 @@ func (j *Job) identityJSON() object {
 		index = slurmfmt.Number(j.ArrayIndex)
 	}
 	return object{
-		"job_id": j.ID, "name": s.Name, "cluster": j.Cluster, "comment": s.Comment,
+		"job_id": j.ID, "name": s.Name, "cluster": j.Cluster, "comment": s.Comment, "admin_comment": s.On().AdminComment,
 		"array_job_id": slurmfmt.Number(j.ArrayID), "array_task_id": index, "array_task_string": pending,
 		"array_max_tasks": slurmfmt.Number(j.Throttle()),
 		"user_id":         s.UID, "user_name": s.User, "group_id": s.GID, "group_name": slurmfmt.GroupName(s.GID),

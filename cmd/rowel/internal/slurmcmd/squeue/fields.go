@@ -105,7 +105,7 @@ func constants[T any](value string, names ...string) (fields []columns.Field[T])
 // JobFields returns the fields of --format and --Format.
 func JobFields(style Style) []columns.Field[*slurmjob.Job] {
 	return slices.Concat(identityFields(style), stateFields(), timeFields(style.Now), resourceFields(style.Units),
-		constants[job](null, "admin_comment ADMIN_COMMENT", "BurstBuffer BURST_BUFFER",
+		constants[job](null, "BurstBuffer BURST_BUFFER",
 			"BurstBufferState BURST_BUFFER_STATE", "ClusterFeature CLUSTER_FEATURES", "Container CONTAINER",
 			"ContainerID CONTAINER_ID", "MCSLabel MCSLABEL", "Network NETWORK", "system_comment SYSTEM_COMMENT"),
 		constants[job](notAvailable, "CoreSpec CORE_SPEC X", "HetJobID,PackJobID HET_JOB_ID",

@@ -41,6 +41,7 @@ func identityFields(style Style) []jobField {
 		text("QOS QOS q", null, func(j job) string { return j.Spec.QOS }),
 		text("Reservation RESERVATION v", null, func(j job) string { return j.Spec.On().Reservation }),
 		text("WCKey WCKEY w", null, func(j job) string { return j.Spec.On().WCKey }),
+		text("admin_comment ADMIN_COMMENT", null, func(j job) string { return j.Spec.On().AdminComment }),
 		text("Comment COMMENT k", null, func(j job) string { return j.Spec.Comment }),
 		text("Command COMMAND o", null, func(j job) string { return j.Spec.From().Command }),
 		text("AllocNodes ALLOC_NODES", null, func(j job) string { return j.Spec.From().Host }),
