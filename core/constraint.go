@@ -40,12 +40,22 @@ const maxCounts = 8
 const maxConstraint = 64
 
 // ParseConstraint parses a constraint. As in Slurm, & and | have equal precedence and associate to the left;
-// parentheses group.
+// parentheses group, and a comma stands for &.
 func ParseConstraint(text string) (Constraint, error) {
+	return parseConstraintAt(text, levelOfSlurmFeatures)
+}
+
+// levelOfSlurmFeatures is the feature level from which features can have punctuation, and constraints commas.
+const levelOfSlurmFeatures = 5
+
+func parseConstraintAt(text string, level uint32) (Constraint, error) {
 	if text == "" {
 		return Constraint{}, nil
 	}
-	p := &constraintParser{text: text, rest: text}
+	p := &constraintParser{text: text, rest: text, level: level}
+	if level >= levelOfSlurmFeatures {
+		p.rest = strings.ReplaceAll(text, ",", "&")
+	}
 	c := p.expression()
 	if p.err == nil && p.rest != "" {
 		p.fail("unexpected %q", p.rest[:1])
@@ -67,6 +77,7 @@ func JoinConstraints(a, b string) string {
 type constraintParser struct {
 	text, rest string
 	depth      int
+	level      uint32
 	err        error // the first
 }
 
@@ -120,7 +131,7 @@ func (p *constraintParser) operand() Constraint {
 		}
 		name := p.rest[:end]
 		p.rest = p.rest[end:]
-		if !isFeature(name) {
+		if !isFeatureAt(name, p.level) {
 			p.fail("invalid feature %q", name)
 		}
 		c = Constraint{Options: []FeatureTest{{Any: [][]string{{name}}}}}
@@ -214,7 +225,21 @@ func (p *constraintParser) bound(any [][]string) [][]string {
 	return any
 }
 
-// isFeature reports whether s can be a feature of a node: a word, or a label as NAME=VALUE.
+// isFeatureAt reports whether s can be a feature of a node, such as GPU_MEM:32GB.
+func isFeatureAt(s string, level uint32) bool {
+	if level >= levelOfSlurmFeatures {
+		s = strings.Map(func(r rune) rune {
+			switch r {
+			case ':', '+', '%', '#', '~', '^', '<', '>', '?', ';', '$', '{', '}':
+				return '_'
+			}
+			return r
+		}, s)
+	}
+	return isFeature(s)
+}
+
+// isFeature reports whether s is a feature at every level: a word, or a label as NAME=VALUE.
 func isFeature(s string) bool {
 	name, value, labelled := strings.Cut(s, "=")
 	return isWord(name) && (!labelled || isWord(value))

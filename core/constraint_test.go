@@ -15,6 +15,7 @@ func TestConstraintTestsOneNode(t *testing.T) {
 		{"a|b", "a,b", "c"},
 		{"a&(b|c)", "a b,a c", "a,b c"},
 		{"a&b|c", "a b,c", "a"},
+		{"GPU_MEM:32GB,c++", "c++ GPU_MEM:32GB", "GPU_MEM:32GB,c++ GPU_MEM:16GB"},
 		{"rack=r1&ib", "rack=r1 ib", "rack=r2 ib"},
 	}
 	for _, test := range tests {
@@ -58,7 +59,7 @@ func TestConstraintCountsNodes(t *testing.T) {
 
 func TestConstraintSaysWhatIsWrong(t *testing.T) {
 	for _, text := range []string{
-		"a&", "&a", "a b", "(a", "[a|b", "a)", "a*0", "a*x", "a*2|b*2", "a*2&b", "[a|b]|c", "a,b",
+		"a&", "&a", "a b", "(a", "[a|b", "a)", "a*0", "a*x", "a*2|b*2", "a*2&b", "[a|b]|c", "a,", "!a",
 		strings.Repeat("(", 1000), strings.Repeat("(a|b)&", 20) + "a",
 	} {
 		if c, err := ParseConstraint(text); KindOf(err) != Invalid {
