@@ -65,6 +65,9 @@ func appendAdmission(out []byte, a abi.AdmissionAnswer) []byte {
 		message := strings.ToValidUTF8(a.Message[:min(len(a.Message), abi.MaxMessage)], "")
 		out = json.AppendString(json.AppendField(out, "message"), message)
 	}
+	if a.Failed {
+		out = append(json.AppendField(out, "failed"), "true"...)
+	}
 	if a.Set != nil {
 		out = append(json.AppendField(out, "set"), '{')
 		out = appendAmendment(out, a.Set)

@@ -26,6 +26,16 @@ func readAdmission(d *json.Decoder) *abi.AdmissionRequest {
 			r.DefaultAccount = d.Text()
 		case "default_qos":
 			r.DefaultQOS = d.Text()
+		case "options":
+			r.Options = d.Texts()
+		case "command":
+			r.Command = d.Text()
+		case "submit_host":
+			r.SubmitHost = d.Text()
+		case "allowed_qos":
+			r.AllowedQOS = d.Texts()
+		case "trial":
+			r.Trial = d.Bool()
 		case "job":
 			readSubmission(d, &r.Job)
 		case "partitions":
@@ -84,6 +94,12 @@ func readPartition(d *json.Decoder, p *abi.Partition) {
 			p.TotalCPUs = d.Uint()
 		case "default_mem_per_cpu_mib":
 			p.DefaultMemPerCPU = d.Uint()
+		case "default_mem_per_node_mib":
+			p.DefaultMemPerNode = d.Uint()
+		case "max_mem_per_cpu_mib":
+			p.MaxMemPerCPU = d.Uint()
+		case "max_mem_per_node_mib":
+			p.MaxMemPerNode = d.Uint()
 		case "jobs_per_cpu":
 			p.JobsPerCPU = uint32(d.Uint())
 		case "force_oversubscribe":

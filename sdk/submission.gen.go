@@ -69,5 +69,6 @@ func bindJobFields() []jobField {
 		bindField("input", &j.Input, &set.Input),
 		bindField("append", &j.Append, &set.Append),
 		bindField("wckey", &j.WCKey, &set.WCKey),
+		bindField("admin_comment", &j.AdminComment, &set.AdminComment),
 	}
 }

@@ -39,8 +39,9 @@ func keyOf(a *core.Activation) string {
 	return strings.Join(append([]string{a.SHA256, a.Config, a.OnFailure}, a.Grants...), "\x00")
 }
 
-// ready sees to a rehearsed spare for an activation. It blocks while another is made.
-func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation) error {
+// ready sees to a rehearsed spare for an activation. It blocks while another is made. One that is only
+// proposed must also pass the trial jobs.
+func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation, proposed bool) error {
 	select {
 	case <-r.turn:
 		defer func() { r.turn <- struct{}{} }()
@@ -56,7 +57,11 @@ func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation) 
 		g = &guest{plugin: loaded, key: keyOf(a)}
 	}
 	g.plugin.Reset()
-	if err := r.rehearse(ctx, g.plugin); err != nil {
+	err := r.rehearse(ctx, g.plugin)
+	if err == nil && proposed {
+		err = r.tryJobs(ctx, view, g.plugin)
+	}
+	if err != nil {
 		closeAll(ctx, []*guest{g})
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

@@ -45,7 +45,7 @@ func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	if r.sits(place{kind, name}, keyOf(a)) {
 		return nil
 	}
-	return r.ready(ctx, view, a)
+	return r.ready(ctx, view, a, true)
 }
 
 // requireGrants names all grants that a plugin requests and is not given.

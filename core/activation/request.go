@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -34,6 +35,10 @@ func (r *Room) admissionRequest(view *state.View, c *candidate, inputs []string)
 	view.Rules().Assign(&byUser)
 	view.Rules().Assign(&byAccount)
 	request.DefaultAccount, request.DefaultQOS = byUser.Account, byAccount.QOS
+	if rules := view.Rules(); slices.Contains(inputs, abi.InputSubmitted) {
+		request.Options = plugin.WrittenOptions(c.job)
+		request.AllowedQOS = rules.Inherit(byAccount.Account, rules.Membership(cluster.KeyOf(&byAccount))).QOS
+	}
 	if slices.Contains(inputs, abi.InputAccess) {
 		addAccess(request, view.Rules().Spec())
 	}
@@ -80,8 +85,9 @@ func summarizePartition(view *state.View, p *core.Partition) abi.Partition {
 		MaxTimeSeconds:     uint64(time.Duration(p.MaxTime) / time.Second),
 		DefaultTimeSeconds: uint64(time.Duration(p.TimeLimit) / time.Second),
 		MinNodes:           p.MinNodes, MaxNodes: p.MaxNodes,
-		DefaultMemPerCPU: rules.DefaultMemory.PerCPU,
-		JobsPerCPU:       rules.Oversubscribe.Jobs, ForceOversubscribe: rules.Oversubscribe.Force,
+		DefaultMemPerCPU: rules.DefaultMemory.PerCPU, DefaultMemPerNode: rules.DefaultMemory.PerNode,
+		MaxMemPerCPU: rules.MaxMemory.PerCPU, MaxMemPerNode: rules.MaxMemory.PerNode,
+		JobsPerCPU: rules.Oversubscribe.Jobs, ForceOversubscribe: rules.Oversubscribe.Force,
 		Tier: p.Tier, Priority: p.Priority, QOS: p.QOS, NodeList: p.Nodes,
 	}
 	partition, err := view.Rules().Partition(p.Name)

@@ -107,7 +107,7 @@ func (r *Room) Run(ctx context.Context) error {
 func (r *Room) prepare(ctx context.Context, view *state.View, slot *core.PluginSlot) {
 	began := time.Now()
 	a := slot.Active
-	err := r.ready(ctx, view, a)
+	err := r.ready(ctx, view, a, false)
 	if ctx.Err() != nil {
 		return
 	}

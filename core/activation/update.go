@@ -22,7 +22,7 @@ type Update struct {
 // updatableFields are the fields that core.UpdateJobs can change.
 var updatableFields = strings.Fields(`job_name comment partition account qos time_seconds nice constraint nodelist
 	exclude reservation begin deadline dependency nodes max_nodes ntasks cpus_per_task mem_mib mem_per_cpu_mib mem_per_gpu_mib
-	ntasks_per_node mincpus cpus_per_gpu gres gres_per_task gres_per_job licenses exclusive`)
+	ntasks_per_node mincpus cpus_per_gpu gres gres_per_task gres_per_job licenses exclusive admin_comment`)
 
 // AdmitUpdate is Admit for a job with an update applied. It refuses amendments that an update cannot carry.
 func (r *Room) AdmitUpdate(ctx context.Context, u Update, job *core.Submission) (notes []string, err error) {
@@ -60,7 +60,7 @@ func updatedFields(c *core.JobChanges) (fields []string) {
 		"mincpus": size.CPUsPerNode != nil, "mem_mib": size.MemoryMiB != nil, "mem_per_cpu_mib": size.MemPerCPU != nil,
 		"gres": size.Gres != nil, "gres_per_job": size.GresPerJob != nil, "gres_per_task": size.GresPerTask != nil,
 		"licenses": size.Licenses != nil, "requeue": c.Requeue != nil, "output": c.Output != nil, "error": c.Error != nil,
-		"mail_user": c.MailTo != nil, "time_min_seconds": c.MinTimeSeconds != nil,
+		"mail_user": c.MailTo != nil, "time_min_seconds": c.MinTimeSeconds != nil, "admin_comment": c.AdminComment != nil,
 	} {
 		if set {
 			fields = append(fields, field)

@@ -15,6 +15,7 @@ type Ruling struct {
 	Message  string         // lines for the submitter; a refusal always has one
 	Set      *abi.Amendment // nil: nothing is changed
 	Fault    error          // nil: the rule's own answer; else why its on_failure decided
+	Failed   bool           // see abi.AdmissionAnswer.Failed
 }
 
 // Admit asks an admission rule about a submission. A rule that fails, or whose circuit is
@@ -30,7 +31,7 @@ func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruli
 	case err != nil:
 		return Ruling{}, err
 	case fault == nil:
-		return Ruling{Admitted: answer.Verdict != abi.VerdictReject, Message: answer.Message, Set: answer.Set}, nil
+		return Ruling{Admitted: answer.Verdict != abi.VerdictReject, Message: answer.Message, Set: answer.Set, Failed: answer.Failed}, nil
 	case p.OnFailure() == abi.OnFailureDeny:
 		return Ruling{Message: "the rule itself failed: " + faultText(fault), Fault: fault}, nil
 	}

@@ -71,6 +71,7 @@ func submissionFields(spec *core.JobSpec, terms *core.Terms) abi.Submission {
 		Input:            terms.Input,
 		Append:           terms.Append,
 		WCKey:            terms.WCKey,
+		AdminComment:     terms.AdminComment,
 		PartitionList:    terms.Partitions,
 	}
 }
@@ -129,6 +130,7 @@ func amendFields(spec *core.JobSpec, terms *core.Terms, set *abi.Amendment) erro
 	replace(&terms.Input, set.Input)
 	replace(&terms.Append, set.Append)
 	replace(&terms.WCKey, set.WCKey)
+	replace(&terms.AdminComment, set.AdminComment)
 	return errors.Join(
 		parseField("gres", &spec.Gres, set.Gres, core.ParseGres),
 		parseField("gres_per_task", &terms.GresPerTask, set.GresPerTask, core.ParseGres),

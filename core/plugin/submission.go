@@ -31,6 +31,9 @@ func AdmissionRequest(s *core.Submission, inputs []string, now time.Time) *abi.A
 	r := AdmissionContext(&s.Spec, inputs, now)
 	r.Job = Submission(s)
 	r.Job.Given = GivenFields(s)
+	if slices.Contains(inputs, abi.InputSubmitted) {
+		r.Options = WrittenOptions(s)
+	}
 	if r.Job.Partition == "" {
 		r.Job.Partition = core.DefaultPartition
 	}
@@ -44,6 +47,9 @@ func AdmissionRequest(s *core.Submission, inputs []string, now time.Time) *abi.A
 func AdmissionContext(spec *core.JobSpec, inputs []string, now time.Time) *abi.AdmissionRequest {
 	_, offset := now.Zone()
 	r := &abi.AdmissionRequest{Now: now.UnixMilli(), UTCOffset: int32(offset), User: spec.User, UID: spec.UID, GID: spec.GID}
+	if spec.Origin != nil && slices.Contains(inputs, abi.InputSubmitted) {
+		r.Command, r.SubmitHost = spec.Origin.Command, spec.Origin.Host
+	}
 	if slices.Contains(inputs, abi.InputGroups) {
 		r.Groups = groupNames(spec.UID, spec.GID)
 	}

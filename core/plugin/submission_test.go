@@ -64,8 +64,6 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 				continue
 			case "NodeMemory", "ExactMemory", "UncountedMemory", "Unscaled": // the partition sets them afterwards
 				continue
-			case "AdminComment": // it is not part of the request
-				continue
 			case "Layout":
 				fillValue(values[part].FieldByIndex(field.Index))
 				want.Spec.Terms.Layout.WholeCores = false // likewise

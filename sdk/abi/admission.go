@@ -39,7 +39,20 @@ type AdmissionRequest struct {
 	Reservations   []Reservation `json:"reservations,omitempty"`    // requires InputAccess
 	Update         *Update       `json:"update,omitempty"`          // nil for a new job
 
+	// Since ABI 1.4. These require InputSubmitted.
+	Options    []string `json:"options,omitempty"`     // see Option
+	Command    string   `json:"command,omitempty"`     // path of the batch script, or srun's program
+	SubmitHost string   `json:"submit_host,omitempty"` // as the client reports it
+	AllowedQOS []string `json:"allowed_qos,omitempty"` // of the owner, in the job's account and partition
+	Trial      bool     `json:"trial,omitempty"`       // a synthetic job at activation; see AdmissionAnswer.Failed
+
 	Data *Data `json:"-"` // the state and the feeds
+}
+
+// Option returns an option of a new job as the submitter wrote it, by sbatch's long name. The client reports these, so
+// enforce limits on Job instead.
+func (r *AdmissionRequest) Option(name string) (value string, given bool) {
+	return lookupPair(r.Options, name)
 }
 
 // Brief returns a copy without the partitions and the job's script, arguments and list of given fields.
@@ -93,6 +106,9 @@ type Partition struct {
 	// Since ABI 1.4.
 	JobsPerCPU         uint32 `json:"jobs_per_cpu,omitempty"`        // above 1: jobs may share CPUs
 	ForceOversubscribe bool   `json:"force_oversubscribe,omitempty"` // also those without --oversubscribe
+	DefaultMemPerNode  uint64 `json:"default_mem_per_node_mib,omitempty"`
+	MaxMemPerCPU       uint64 `json:"max_mem_per_cpu_mib,omitempty"`
+	MaxMemPerNode      uint64 `json:"max_mem_per_node_mib,omitempty"`
 }
 
 // Access is the allow list or the deny list of a partition.
@@ -125,4 +141,8 @@ type AdmissionAnswer struct {
 	Verdict string     `json:"verdict"`
 	Message string     `json:"message,omitempty"` // lines for the submitter; required with reject; at most MaxMessage bytes
 	Set     *Amendment `json:"set,omitempty"`     // the changes, if the verdict is amend
+
+	// Failed marks the rejection of a trial job as an error in the rule or its configuration. The activation is then
+	// refused, unless the rule accepts another trial job. Since ABI 1.4.
+	Failed bool `json:"failed,omitempty"`
 }

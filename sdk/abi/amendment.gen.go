@@ -70,6 +70,7 @@ type Amendment struct {
 	Input            *string   `json:"input,omitempty"`
 	Append           *bool     `json:"append,omitempty"`
 	WCKey            *string   `json:"wckey,omitempty"`
+	AdminComment     *string   `json:"admin_comment,omitempty"`
 
 	// Environment sets each NAME=value and removes each bare NAME. Other variables stay.
 	Environment *[]string `json:"environment,omitempty"`

@@ -75,7 +75,8 @@ type Submission struct {
 	Input            string   `json:"input,omitempty"`
 	Append           bool     `json:"append,omitempty"` // --open-mode=append
 	WCKey            string   `json:"wckey,omitempty"`
-	Environment      []string `json:"environment,omitempty"` // NAME=value; requires InputEnvironment
+	AdminComment     string   `json:"admin_comment,omitempty"` // since ABI 1.4
+	Environment      []string `json:"environment,omitempty"`   // NAME=value; requires InputEnvironment
 
 	PartitionList string   `json:"partition_list,omitempty"` // comma-separated, if the job names several
 	EffectiveGres string   `json:"effective_gres,omitempty"` // per node, from all options together

@@ -48,6 +48,8 @@ type Request struct {
 	ignorePBS                 bool
 	propagate                 []string // soft limits; nil: those that a job needs as they are
 
+	written []string // NAME=value
+
 	binding binding
 	steps   stepSettings
 
@@ -85,6 +87,7 @@ func (r *Request) Apply(settings []Setting) error {
 		}
 		given[s.Option.Name] = true
 		r.given = append(r.given, s.Option.Name)
+		r.noteWritten(s)
 	}
 	for _, pair := range rivals {
 		if given[pair[0]] && given[pair[1]] {
@@ -160,7 +163,7 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 	if err := spec.Validate(); err != nil {
 		return nil, nil, err
 	}
-	return &core.Submission{Spec: spec, Payload: payload, Options: append([]string{}, r.given...)}, append(notes, more...), nil
+	return &core.Submission{Spec: spec, Payload: payload, Options: r.options()}, append(notes, more...), nil
 }
 
 // directory returns the working directory of the job or step.
