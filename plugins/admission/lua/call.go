@@ -52,6 +52,10 @@ func runScript(r *abi.AdmissionRequest) abi.AdmissionAnswer {
 	result, err := c.invoke(job)
 	if err != nil {
 		sdk.Log(abi.LogError, err.Error())
+		if r.Trial && site.Get("trial").Bool(true) {
+			message := "script error: " + err.Error() + `; if real jobs avoid this error, set "trial": false in --config`
+			return abi.AdmissionAnswer{Verdict: abi.VerdictReject, Message: message, Failed: true}
+		}
 		if site.Get("on_error").Text("") == abi.OnFailureAllow {
 			return sdk.Warn("script error, job accepted unchanged: " + err.Error())
 		}
@@ -83,10 +87,16 @@ func (c *call) invoke(job *descriptor) (lua.LValue, error) {
 	}
 }
 
-// command answers the id and groups commands with which scripts look up the job's owner. It runs nothing.
+// command answers ls and cat for the given files, and id and groups for the job's owner. It runs nothing.
 func (c *call) command(line string) (output string, ok bool) {
 	r := c.request
 	words := strings.Fields(strings.NewReplacer("2>/dev/null", "", "2>&1", "", "/usr/bin/", "", "/bin/", "", "'", "", `"`, "").Replace(line))
+	switch words = slices.DeleteFunc(words, func(word string) bool { return word == "-1" }); {
+	case len(words) == 2 && words[0] == "ls":
+		return site.files.List(words[1])
+	case len(words) == 2 && words[0] == "cat":
+		return site.files.Text(words[1])
+	}
 	owner := slices.IndexFunc(words, func(word string) bool { return word == r.User || word == fmt.Sprint(r.UID) })
 	if owner < 0 || len(r.Groups) == 0 {
 		return "", false
@@ -98,6 +108,10 @@ func (c *call) command(line string) (output string, ok bool) {
 		output = r.Groups[0]
 	case "idun", "idnu":
 		output = r.User
+	case "idu":
+		output = fmt.Sprint(r.UID)
+	case "idg":
+		output = fmt.Sprint(r.GID)
 	case "groups":
 		output = r.User + " : " + strings.Join(r.Groups, " ")
 	}
@@ -140,12 +154,12 @@ func (c *call) record(name string, get func(field string) lua.LValue, set func(l
 // unsetValue returns what Slurm shows for an option that Rowel does not have, when it is not given.
 func unsetValue(field string) lua.LValue {
 	switch field {
-	case "boards_per_node", "core_spec", "ntasks_per_board", "ntasks_per_core", "ntasks_per_gpu",
-		"ntasks_per_tres", "reboot", "sockets_per_board":
+	case "core_spec", "ntasks_per_core", "ntasks_per_gpu", "ntasks_per_tres", "reboot":
 		return noVal16
-	case "cpu_freq_gov", "cpu_freq_max", "cpu_freq_min", "delay_boot", "het_job_offset", "max_cpus", "pack_job_offset":
+	case "cpu_freq_gov", "cpu_freq_max", "cpu_freq_min", "delay_boot", "het_job_offset", "max_cpus", "pack_job_offset", "site_factor":
 		return noVal
-	case "immediate", "power_flags", "spank_job_env_size", "x11", "het_job_id", "pack_job_id":
+	case "immediate", "power_flags", "spank_job_env_size", "x11", "het_job_id", "pack_job_id", "end_time", "boards_per_node",
+		"ntasks_per_board", "sockets_per_board":
 		return lua.LNumber(0)
 	case "cron_job":
 		return lua.LFalse

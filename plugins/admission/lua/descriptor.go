@@ -22,6 +22,9 @@ type descriptor struct {
 	written     []string       // ABI names
 	environment []string       // changes
 	totalCPUs   uint32         // min_cpus, if the script set it
+	flags       uint64         // bitflags
+
+	sent map[string]lua.LValue // fields as Slurm's commands send them, until the script assigns to them
 }
 
 func newDescriptor(r *abi.AdmissionRequest) *descriptor {
@@ -38,7 +41,9 @@ func newDescriptor(r *abi.AdmissionRequest) *descriptor {
 		// "rowel submit -- COMMAND" is a batch job, and scripts take a job without a script for an interactive one.
 		d.Script, d.Given = "#!/bin/sh\nexec \"$@\"\n", append(d.Given, "script")
 	}
-	d.initial = d.Submission
+	if d.initial, d.flags = d.Submission, flagsOf(d); r.Update == nil {
+		d.restoreSent()
+	}
 	return d
 }
 
@@ -64,17 +69,27 @@ func (d *descriptor) fallback() *abi.Submission {
 
 func (d *descriptor) arguments() []string {
 	switch {
+	case d.hasOption("wrap") && len(d.Argv) == 0:
 	case d.has("script") && d.Script != "":
-		return append([]string{d.JobName}, d.Argv...)
-	case d.has("argv") && !slices.Equal(d.Argv, []string{"rowel-hold"}): // which stands for an allocation
+		return append([]string{cmp.Or(d.request.Command, d.JobName)}, d.Argv...)
+	case !d.has("argv"):
+	case !slices.Equal(d.Argv, []string{"rowel-hold"}): // which stands for an allocation
 		return d.Argv
+	case d.request.Command != "":
+		return []string{d.request.Command}
 	}
 	return nil
 }
 
 func (d *descriptor) read(name string) lua.LValue {
+	if value := d.sent[name]; value != nil {
+		return value
+	}
 	if f, known := fields[name]; known {
 		return f.get(d)
+	}
+	if optionTexts[name] != "" || optionNumbers[name] != "" || name == "tres_per_socket" || name == "tres_freq" {
+		return unsetValue(name)
 	}
 	return nil
 }
@@ -82,9 +97,16 @@ func (d *descriptor) read(name string) lua.LValue {
 // write assigns the third Lua argument to a field, and reports whether the field is supported.
 func (d *descriptor) write(l *lua.LState, name string) bool {
 	value := l.Get(3)
+	if value == d.sent[name] {
+		return true
+	}
 	f, known := fields[name]
 	if !known {
-		return value == unsetValue(name)
+		return d.sent[name] == nil && value == unsetValue(name)
+	}
+	if delete(d.sent, name); name == "gres" || name == "tres_per_node" {
+		delete(d.sent, "gres")
+		delete(d.sent, "tres_per_node")
 	}
 	if value == f.get(d) { // keeps the seconds of a time that Slurm shows in minutes
 		return true

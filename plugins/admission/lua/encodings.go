@@ -2,7 +2,9 @@ package main
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
@@ -12,6 +14,7 @@ import (
 
 var (
 	timeLimit = number("time_seconds", noVal, 60, func(j *job) *uint64 { return &j.TimeSeconds })
+	taskGres  = tres("gres_per_task", func(j *job) *string { return &j.GresPerTask })
 	nodeCPUs  = number("mincpus", noVal16, 1, func(j *job) *uint32 { return &j.MinCPUs })
 )
 
@@ -135,18 +138,74 @@ func setRequeue(d *descriptor, n lua.LNumber) bool {
 	return n <= 1 || n == noVal16
 }
 
-func getBitflags(d *descriptor) lua.LValue {
-	kill := d.has("kill_on_invalid_dep")
-	return oneIf(kill && d.KillOnInvalidDep)*killInvalidDep + oneIf(kill && !d.KillOnInvalidDep)*noKillInvalidDep +
-		oneIf(d.has("spread_job") && d.Spread)*spreadJob + oneIf(d.has("ntasks"))*tasksSet + oneIf(d.has("cpus_per_task"))*cpusSet
+func bitsOf(bits map[uint64]bool) (all uint64) {
+	for bit, set := range bits {
+		if set {
+			all |= bit
+		}
+	}
+	return all
 }
 
+func flagsOf(d *descriptor) uint64 {
+	kill := d.has("kill_on_invalid_dep")
+	return bitsOf(map[uint64]bool{
+		killInvalidDep: kill && d.KillOnInvalidDep, noKillInvalidDep: kill && !d.KillOnInvalidDep,
+		spreadJob: d.has("spread_job") && d.Spread, disableBinding: d.has("disable_binding") && d.DisableBinding,
+		tasksSet: d.has("ntasks"), cpusSet: d.has("cpus_per_task"),
+	})
+}
+
+func getBitflags(d *descriptor) lua.LValue { return lua.LNumber(d.flags) }
+
 func setBitflags(d *descriptor, n lua.LNumber) bool {
+	const (
+		kill, binding = killInvalidDep | noKillInvalidDep, enforceBinding | disableBinding
+		descriptive   = tasksSet | cpusSet | defaultAccount | defaultPartition | defaultQOS | defaultWCKey
+	)
 	bits := uint64(n)
-	assign(d, "kill_on_invalid_dep", func(j *job) *bool { return &j.KillOnInvalidDep },
-		bits&killInvalidDep != 0, bits&(killInvalidDep|noKillInvalidDep) != 0)
-	assign(d, "spread_job", func(j *job) *bool { return &j.Spread }, true, bits&spreadJob != 0)
-	return bits&^(killInvalidDep|noKillInvalidDep|spreadJob|useMinNodes|tasksSet|cpusSet) == 0
+	changed := bits ^ d.flags
+	if d.flags = bits; changed&kill != 0 {
+		assign(d, "kill_on_invalid_dep", func(j *job) *bool { return &j.KillOnInvalidDep }, bits&killInvalidDep != 0, bits&kill != 0)
+	}
+	if changed&(spreadJob|useMinNodes) != 0 {
+		assign(d, "spread_job", func(j *job) *bool { return &j.Spread }, true, bits&spreadJob != 0)
+	}
+	if changed&binding != 0 {
+		assign(d, "disable_binding", func(j *job) *bool { return &j.DisableBinding }, true, bits&binding == disableBinding)
+	}
+	return changed&^(kill|binding|spreadJob|useMinNodes|descriptive) == 0
+}
+
+// getTaskTRES returns tres_per_task, which has the CPUs from Slurm 23.11 on, and counts after "=" from 24.05 on.
+func getTaskTRES(d *descriptor) lua.LValue {
+	var items []string
+	if version := cmp.Or(site.version, currentVersion); d.has("cpus_per_task") && version >= "24.05" {
+		items = append(items, fmt.Sprint("cpu=", d.CPUsPerTask))
+	} else if d.has("cpus_per_task") && version >= "23.11" {
+		items = append(items, fmt.Sprint("cpu:", d.CPUsPerTask))
+	}
+	for item := range strings.SplitSeq(lua.LVAsString(taskGres.get(d)), ",") {
+		if at := strings.LastIndexByte(item, ':'); at >= 0 && site.version >= "24.05" {
+			items = append(items, item[:at]+"="+item[at+1:])
+		} else if item != "" {
+			items = append(items, item)
+		}
+	}
+	return commaList(items)
+}
+
+func setTaskTRES(d *descriptor, list string) bool {
+	var others []string
+	for item := range strings.SplitSeq(plainGres(list), ",") {
+		count, isCPU := strings.CutPrefix(item, "cpu:")
+		if n, err := strconv.ParseUint(count, 10, 16); isCPU && err == nil {
+			assign(d, "cpus_per_task", func(j *job) *uint32 { return &j.CPUsPerTask }, uint32(n), true)
+		} else {
+			others = append(others, item)
+		}
+	}
+	return taskGres.setText(d, strings.Join(others, ","))
 }
 
 // mailEvents are the bits of mail_type, lowest first. The gap is for burst buffers.

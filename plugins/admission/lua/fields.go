@@ -61,7 +61,7 @@ var fields = map[string]field{
 	"gres":          tres("gres", func(j *job) *string { return &j.Gres }),
 	"tres_per_node": tres("gres", func(j *job) *string { return &j.Gres }),
 	"tres_per_job":  tres("gres_per_job", func(j *job) *string { return &j.GresPerJob }),
-	"tres_per_task": tres("gres_per_task", func(j *job) *string { return &j.GresPerTask }),
+	"tres_per_task": {get: getTaskTRES, setText: setTaskTRES},
 	"cpus_per_tres": perGPU("cpus_per_gpu", func(j *job) *uint32 { return &j.CPUsPerGPU }),
 	"mem_per_tres":  perGPU("mem_per_gpu_mib", func(j *job) *uint64 { return &j.MemPerGPU }),
 
@@ -69,6 +69,8 @@ var fields = map[string]field{
 	"overcommit":    flag("overcommit", 0xfe, 1, func(j *job) *bool { return &j.Overcommit }),
 	"oversubscribe": sharing(),
 	"shared":        sharing(),
+
+	"admin_comment": text("admin_comment", func(j *job) *string { return &j.AdminComment }),
 
 	"req_switch":   hint("switches", noVal),
 	"wait4switch":  hint("switches-wait", noVal),
@@ -175,11 +177,19 @@ func plainGres(list string) string {
 	return strings.NewReplacer("gres/", "", "gres:", "", "=", ":").Replace(list)
 }
 
+// prefixed puts a prefix before each item of a list.
+func prefixed(prefix, list string) string {
+	if list == "" {
+		return ""
+	}
+	return prefix + strings.ReplaceAll(list, ",", ","+prefix)
+}
+
 func tres(name string, of func(*job) *string) field {
 	return field{
 		get: func(d *descriptor) lua.LValue {
 			if list := *of(&d.Submission); d.has(name) && list != "" {
-				return lua.LString(site.gresPrefix + strings.ReplaceAll(list, ",", ","+site.gresPrefix))
+				return lua.LString(prefixed(site.gresPrefix, list))
 			}
 			return lua.LNil
 		},

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -27,7 +28,11 @@ var site struct {
 	files      *interp.Files
 	script     string
 	gresPrefix string
+	version    string // of the Slurm that the script is for, as YY.MM; empty: unknown
 }
+
+// currentVersion is the version of Slurm that Rowel reports.
+const currentVersion = "24.11"
 
 var rule = sdk.Admission{
 	Info: sdk.Info{
@@ -46,7 +51,10 @@ func configure(v json.Value) (err error) {
 	for _, name := range v.Get("files").Keys() {
 		text[name] = v.Get("files").Get(name).Text("")
 	}
-	site.Value, site.gresPrefix = v, v.Get("gres_prefix").Text(detectGresPrefix(text))
+	site.Value = v
+	if err := chooseVersion(text); err != nil {
+		return err
+	}
 	if site.files, err = interp.NewFiles(text); err != nil {
 		return err
 	}
@@ -80,6 +88,24 @@ func findScript(text map[string]string) (string, error) {
 		return "", fmt.Errorf("several scripts (%s): name the main one in the key script", strings.Join(names, ", "))
 	}
 	return names[0], nil
+}
+
+// chooseVersion sets the version and the GRES prefix. Either implies the other.
+func chooseVersion(text map[string]string) error {
+	version, prefix := site.Get("slurm_version").Text(""), ""
+	switch {
+	case version == "":
+		prefix = detectGresPrefix(text)
+	case !regexp.MustCompile(`^\d\d\.\d\d(\.|$)`).MatchString(version):
+		return fmt.Errorf(`invalid slurm_version %.40q: expected a version such as "22.05"`, version)
+	case version >= "23.11":
+		prefix = "gres/"
+	case version >= "21.08":
+		prefix = "gres:"
+	}
+	site.gresPrefix = site.Get("gres_prefix").Text(prefix)
+	site.version = cmp.Or(version, map[string]string{"gres:": "22.05", "gres/": currentVersion}[site.gresPrefix])
+	return nil
 }
 
 // detectGresPrefix returns the spelling that the scripts expect: Slurm has used gpu:2, gres:gpu:2 and gres/gpu:2.

@@ -79,6 +79,12 @@ func TestSubmit(t *testing.T) {
 		{``, `j.account = "art"; j.nice = slurm.NICE_OFFSET + 5`, `{"account":"art","qos":"","nice":5}`},
 		{`"mem_per_cpu_mib":5`, `j.pn_min_memory = 2048`, `{"mem_mib":2048,"mem_per_cpu_mib":0}`},
 		{``, `j.shared = 0; j.gres = "gres/gpu=2"; j.req_switch = 1`, `{"exclusive":true,"gres":"gpu:2","hints":["switches=1"]}`},
+		{``, `j.admin_comment = "x"; j.bitflags = j.bitflags | slurm.GRES_DISABLE_BIND`, `{"disable_binding":true,"admin_comment":"x"}`},
+		{`"script":"#!"`, `show(j.std_in); j.std_in = j.std_in`, "/dev/null"},
+		{`"script":"#!"`, `j.std_in = "/in"; show(j.std_in)`, `/in{"input":"/in"}`},
+		{``, `j.tres_per_task = "cpu=2,gres/gpu=1"`, `{"cpus_per_task":2,"gres_per_task":"gpu:1"}`},
+		{``, `show(io.popen("ls -1 /etc/lib/*.lua"):read(), io.popen("ls /etc/lib/"):read())`, "/etc/lib/site.lua site.lua"},
+		{``, `show(io.popen("cat /etc/users.txt"):read(), io.popen("id -u ada"):read())`, "eve 1000"},
 		{``, `j.shared = 2`, `{"exclusive_user":true}`},
 		{``, `j.bitflags = j.bitflags | slurm.SPREAD_JOB; j.priority = 0; j.mail_type = 4`, `{"spread_job":true,"hold":true,"mail_type":"FAIL"}`},
 		{`"environment":["A=1"]`, `j.environment.B = j.environment.A; j.environment.A = nil`, `{"environment":["B=1","A"]}`},
@@ -87,6 +93,19 @@ func TestSubmit(t *testing.T) {
 	} {
 		if got := summary(sdktest.Admit(t, rule, configFor(c[1], nil), requestFor(t, c[0]))); got != c[2] {
 			t.Errorf("%s\n got %s\nwant %s", c[1], got, c[2])
+		}
+	}
+}
+
+func TestFieldsFollowSlurmVersion(t *testing.T) {
+	r := requestFor(t, `"cpus_per_task":4,"gres_per_task":"gpu:1","ntasks_per_node":1`)
+	for version, want := range map[string]string{
+		"": "cpu=4,gpu:1 1", "20.11": "gpu:1 1", "22.05.8": "gres:gpu:1 1", "23.02": "gres:gpu:1 4294967294",
+		"23.11": "cpu:4,gres/gpu:1 4294967294", "25.05": "cpu=4,gres/gpu=1 4294967294",
+	} {
+		config := configFor(`show(j.tres_per_task, j.num_tasks)`, map[string]any{"slurm_version": version})
+		if got := summary(sdktest.Admit(t, rule, config, r)); got != want {
+			t.Errorf("%q: got %s, want %s", version, got, want)
 		}
 	}
 }
@@ -147,6 +166,17 @@ func FuzzParseMinutes(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		if n := parseMinutes(text); n < 0 {
 			t.Errorf("%q is %v minutes", text, n)
+		}
+	})
+}
+
+func FuzzOptionsAloneAmendNothing(f *testing.F) {
+	f.Add("cpu-freq=low-9:ondemand delay-boot=1:2 gres=gpu ntasks-per-gpu=2 mail-type=all")
+	f.Fuzz(func(t *testing.T, options string) {
+		r := requestFor(t, "")
+		r.Options = strings.Fields(options)
+		if set := newDescriptor(&r).amendment(); set != (abi.Amendment{}) {
+			t.Errorf("%q amend %+v", options, set)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"github.com/rowelhq/rowel/plugins/admission/lua/internal/interp"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -33,6 +34,12 @@ func (c *call) partList() *lua.LTable {
 			list.RawSetString(p.Name, c.lazyRecord("part_list."+p.Name, func() map[string]lua.LValue { return partitionFields(&p) }))
 		}
 	}
+	if c.request.Trial { // "rowel apply" tries the script before it creates the partitions
+		list.Metatable = c.SetFuncs(c.NewTable(), map[string]lua.LGFunction{"__index": func(l *lua.LState) int {
+			p := abi.Partition{Name: l.Get(2).String(), Allow: &abi.Access{}, Deny: &abi.Access{}}
+			return interp.Return(l, c.lazyRecord("part_list."+p.Name, func() map[string]lua.LValue { return partitionFields(&p) }))
+		}})
+	}
 	return list
 }
 
@@ -53,10 +60,13 @@ func partitionFields(p *abi.Partition) map[string]lua.LValue {
 		"priority_tier": lua.LNumber(p.Tier), "priority": lua.LNumber(p.Tier), "priority_job_factor": lua.LNumber(p.Priority),
 		"allow_accounts": commaList(p.Allow.Accounts), "allow_qos": commaList(p.Allow.QOS),
 		"deny_accounts": commaList(p.Deny.Accounts), "deny_qos": commaList(p.Deny.QOS),
-		"def_mem_per_cpu": lua.LNil, "def_mem_per_node": lua.LNumber(0),
+		"def_mem_per_cpu": lua.LNil, "def_mem_per_node": lua.LNumber(p.DefaultMemPerNode),
 		"max_share": lua.LNumber(maxShare), "max_oversubscribe": lua.LNumber(maxShare),
-		// Rowel's partitions have none of these limits.
-		"max_mem_per_cpu": lua.LNil, "max_mem_per_node": lua.LNumber(0), "max_cpus_per_node": infinite,
+		"max_mem_per_cpu": lua.LNil, "max_mem_per_node": lua.LNumber(p.MaxMemPerNode),
+		"max_cpus_per_node": infinite, "max_cpus_per_socket": infinite, // Rowel's partitions have neither limit
+	}
+	if p.MaxMemPerCPU > 0 {
+		values["max_mem_per_cpu"], values["max_mem_per_node"] = lua.LNumber(p.MaxMemPerCPU), lua.LNil
 	}
 	if p.DefaultMemPerCPU > 0 {
 		values["def_mem_per_cpu"], values["def_mem_per_node"] = lua.LNumber(p.DefaultMemPerCPU), lua.LNil
@@ -85,6 +95,7 @@ func (c *call) jobRec() *lua.LTable {
 	old := &descriptor{Submission: u.Old, request: c.request, stored: true}
 	old.Partition, old.MaxNodes = cmp.Or(old.PartitionList, old.Partition), max(old.MaxNodes, old.Nodes)
 	old.Script, old.Argv = c.request.Job.Script, c.request.Job.Argv
+	old.flags = flagsOf(old)
 	own := map[string]lua.LValue{
 		"job_state": oneIf(u.State != "PENDING") + oneIf(u.State == "SUSPENDED"),
 		"priority":  oneIf(!u.Held) * lua.LNumber(u.Priority), "direct_set_prio": oneIf(u.Held || old.Priority > 0),
@@ -113,7 +124,9 @@ func (c *call) jobField(d *descriptor, name string) lua.LValue {
 		return stringOrNil(r.DefaultQOS)
 	case "alloc_node":
 		host, _ := r.Job.LookupEnv("SLURM_SUBMIT_HOST")
-		return lua.LString(host)
+		return lua.LString(cmp.Or(r.SubmitHost, host))
+	case "assoc_qos":
+		return commaList(r.AllowedQOS)
 	case "job_id":
 		if r.Update == nil {
 			return noVal

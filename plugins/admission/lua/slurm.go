@@ -25,10 +25,16 @@ const (
 const (
 	killInvalidDep   = 1 << 0
 	noKillInvalidDep = 1 << 1
+	enforceBinding   = 1 << 4
 	spreadJob        = 1 << 8
 	useMinNodes      = 1 << 9
 	tasksSet         = 1 << 14
 	cpusSet          = 1 << 15
+	disableBinding   = 1 << 19
+	defaultAccount   = 1 << 25
+	defaultPartition = 1 << 26
+	defaultQOS       = 1 << 27
+	defaultWCKey     = 1 << 28
 )
 
 var constants = map[string]lua.LNumber{
@@ -41,7 +47,7 @@ var constants = map[string]lua.LNumber{
 	"MAIL_JOB_TIME90": 32, "MAIL_JOB_TIME80": 64, "MAIL_JOB_TIME50": 128, "MAIL_JOB_STAGE_OUT": 256,
 	"MAIL_ARRAY_TASKS": 512, "MAIL_INVALID_DEPEND": 1024,
 	"KILL_INV_DEP": killInvalidDep, "NO_KILL_INV_DEP": noKillInvalidDep, "SPREAD_JOB": spreadJob,
-	"USE_MIN_NODES": useMinNodes, "GRES_ENFORCE_BIND": 1 << 4, "GRES_DISABLE_BIND": 1 << 19,
+	"USE_MIN_NODES": useMinNodes, "GRES_ENFORCE_BIND": enforceBinding, "GRES_DISABLE_BIND": disableBinding,
 }
 
 // errorCodes are the common ESLURM_ values of slurm_errno.h. The other names equal slurm.ERROR.
@@ -112,21 +118,27 @@ func parseMinutes(text string) lua.LNumber {
 	if text == "-1" || strings.EqualFold(text, "INFINITE") || strings.EqualFold(text, "UNLIMITED") {
 		return infinite
 	}
+	if seconds, ok := parseSeconds(text); ok {
+		return minutesOr(seconds, 0)
+	}
+	return noVal
+}
+
+func parseSeconds(text string) (seconds uint64, ok bool) {
 	parts, units := strings.Split(strings.Replace(text, "-", ":", 1), ":"), []uint64{60, 1}
 	if strings.Contains(text, "-") {
 		units = []uint64{86400, 3600, 60, 1}
 	} else if len(parts) == 3 {
 		units = []uint64{3600, 60, 1}
 	}
-	var seconds uint64
 	for i, part := range parts {
 		n, err := strconv.ParseUint(part, 10, 32)
 		if err != nil || i >= len(units) {
-			return noVal
+			return 0, false
 		}
 		seconds += n * units[i]
 	}
-	return minutesOr(seconds, 0)
+	return seconds, true
 }
 
 func minutesOr(seconds uint64, ifZero lua.LNumber) lua.LNumber {

@@ -40,6 +40,7 @@ func addFiles(c *cli.Context, config string) (string, error) {
 			return "", core.Errorf(core.Invalid, "--file: %w", command.TrimPathError(err))
 		}
 	}
+	command.WarnAll(c.App.ErrWriter, luaWarnings(files.relative()))
 	members["files"], _ = json.Marshal(files.relative()) // strings always encode
 	merged, err := json.Marshal(members)
 	return string(merged), cmp.Or(err, core.CheckPluginConfigSize(merged))

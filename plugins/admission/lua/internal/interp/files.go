@@ -52,6 +52,33 @@ func (f *Files) Find(wanted string) (found string) {
 	return found
 }
 
+// Text returns the contents of the file that a script means by a path.
+func (f *Files) Text(wanted string) (text string, found bool) {
+	text, found = f.text[f.Find(wanted)]
+	return text, found
+}
+
+// List returns what ls prints for a subdirectory of the files, or for a pattern in it.
+func (f *Files) List(wanted string) (lines string, found bool) {
+	dir, pattern := path.Split(wanted)
+	shown := dir
+	if !strings.ContainsAny(pattern, "*?[") {
+		dir, pattern, shown = wanted, "*", ""
+	}
+	var entries []string
+	for end, more := path.Clean(dir), true; more && !found; _, end, more = strings.Cut(end, "/") {
+		for _, name := range f.names {
+			below, inside := strings.CutPrefix(name, end+"/")
+			entry, _, _ := strings.Cut(below, "/")
+			if matches, _ := path.Match(pattern, entry); inside && matches {
+				entries = append(entries, shown+entry+"\n")
+			}
+			found = found || inside
+		}
+	}
+	return strings.Join(slices.Compact(entries), ""), found
+}
+
 func (f *Files) compile(name string) (_ *lua.FunctionProto, err error) {
 	if f.compiled[name] == nil {
 		source := strings.TrimPrefix(f.text[name], "\ufeff")

@@ -140,7 +140,8 @@ func (s *State) pcall(l *lua.LState) int {
 func (s *State) command(l *lua.LState) int {
 	output, ok := s.host.Command(l.CheckString(1))
 	if !ok {
-		l.RaiseError("unsupported call io.popen(%q): a script cannot run programs; pass the data as a file", l.CheckString(1))
+		l.RaiseError("unsupported call io.popen(%q): a script cannot run programs; save the output in a file, add it with "+
+			"--file and read it with io.open (docs/plugins/lua.md#external-programs)", l.CheckString(1))
 	}
 	return Return(l, lua.LString(output))
 }
