@@ -20,7 +20,7 @@ func TestImportSlurmWritesFilesOnce(t *testing.T) {
 	text := rowel(t, "import", "slurm", dir, "-o", out).ok(t)
 	saved, _ := os.ReadFile(filepath.Join(out, "report.txt"))
 	if note := conf + ":3: Hidden=YES: not enforced"; !strings.Contains(text, note) || !strings.Contains(string(saved), note) ||
-		!strings.Contains(text, agent+" for n[1-2]\n") {
+		!strings.Contains(text, agent+" for n[1-2]\n") || !strings.Contains(text, conf+": ReturnToService=0 (Slurm's default): ") {
 		t.Errorf("output:\n%s\nreport.txt:\n%s", text, saved)
 	}
 	rowel(t, "config", "check", "--role", "agent", agent).ok(t)
@@ -38,7 +38,8 @@ func TestImportSlurmWritesFilesOnce(t *testing.T) {
 		}
 	}
 	err := json.Unmarshal([]byte(rowel(t, "import", "slurm", conf, "-o", out, "--force", "--json").ok(t)), &told)
-	if err != nil || len(told.Files) != 4 || told.Files[2].Nodes != "n[1-2]" || len(told.Notes) != 1 || told.Notes[0].Line != 3 {
+	if err != nil || len(told.Files) != 4 || told.Files[2].Nodes != "n[1-2]" || len(told.Notes) < 2 || told.Notes[0].Line != 3 ||
+		told.Notes[1].Line != 0 {
 		t.Errorf("JSON: %+v, %v", told, err)
 	}
 	rowel(t, "import", "slurm", conf, "--gres", filepath.Join(dir, "absent")).fails(t, core.ExitBadInput, "absent")

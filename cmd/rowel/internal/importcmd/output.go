@@ -64,7 +64,11 @@ func formatNotes(notes []slurmimport.Note) string {
 		if i == 0 || n.Kind != notes[i-1].Kind {
 			fmt.Fprintf(&b, "%s:\n", heading(n.Kind))
 		}
-		b.WriteString(view.Printable(fmt.Sprintf("%s:%d: %s=%.200s: %s", n.File, n.Line, n.Key, n.Value, n.Reason)) + "\n")
+		setting := fmt.Sprintf("%s:%d: %s=%.200s", n.File, n.Line, n.Key, n.Value)
+		if n.Line == 0 {
+			setting = fmt.Sprintf("%s: %s=%s (Slurm's default)", n.File, n.Key, n.Value)
+		}
+		b.WriteString(view.Printable(setting+": "+n.Reason) + "\n")
 		if i == len(notes)-1 || n.Kind != notes[i+1].Kind {
 			b.WriteString("\n")
 		}
@@ -75,7 +79,9 @@ func formatNotes(notes []slurmimport.Note) string {
 func formatSummary(result *slurmimport.Result, files []fileOutput) string {
 	var b strings.Builder
 	for _, file := range files {
-		if b.WriteString("Wrote " + file.Path); file.Nodes != nil {
+		if b.WriteString("Wrote " + file.Path); file.Nodes != nil && *file.Nodes == core.AllNodes {
+			b.WriteString(" for dynamic nodes")
+		} else if file.Nodes != nil {
 			b.WriteString(" for " + *file.Nodes)
 		}
 		b.WriteString("\n")

@@ -15,6 +15,7 @@ const maxIncludes = 10_000
 // Conf is slurm.conf, gres.conf, topology.conf or cgroup.conf with its included files.
 type Conf struct {
 	Records []Record
+	Files   []string // all that were read
 
 	// Relocated has the Include lines whose absolute path does not exist here, so that a file of the same name beside
 	// the main file was read. Unmatched has those whose pattern matches no file.
@@ -26,13 +27,27 @@ type confReader struct {
 	dir, cluster string
 	open         []os.FileInfo // the chain of files being read
 	files        int
+	parse        func(*line) (Record, error)
 	problems     []error
 }
 
 // ReadConf reads a file and those that it includes. In their names %c stands for cluster, until a ClusterName line
 // replaces it. The error has a line for each problem.
 func ReadConf(path, cluster string) (*Conf, error) {
-	r := &confReader{dir: filepath.Dir(path), cluster: cluster}
+	return readLines(path, cluster, (*line).settings)
+}
+
+// ReadWords is ReadConf for a file with another syntax, such as plugstack.conf. A line is one setting: its first word,
+// and the rest.
+func ReadWords(path, cluster string) (*Conf, error) {
+	return readLines(path, cluster, func(l *line) (Record, error) {
+		key, rest := word(strings.TrimLeft(l.text, blanks))
+		return Record{{l.first, key, rest}}, nil
+	})
+}
+
+func readLines(path, cluster string, parse func(*line) (Record, error)) (*Conf, error) {
+	r := &confReader{dir: filepath.Dir(path), cluster: cluster, parse: parse}
 	if err := r.read(path); err != nil {
 		return nil, err
 	}
@@ -55,7 +70,7 @@ func (r *confReader) read(path string) error {
 	if err != nil {
 		return err
 	}
-	r.open = append(r.open, info)
+	r.open, r.Files = append(r.open, info), append(r.Files, path)
 	defer func() { r.open = r.open[:len(r.open)-1] }()
 	for l := range lines(path, text, uncommentConf) {
 		if err := r.line(l); err != nil {
@@ -75,7 +90,7 @@ func (r *confReader) line(l *line) error {
 		}
 		return nil
 	}
-	record, err := l.settings()
+	record, err := r.parse(l)
 	if err != nil {
 		return err
 	}

@@ -48,16 +48,17 @@ func showConf(path string) string {
 
 func TestConfSyntax(t *testing.T) {
 	for text, want := range map[string]string{
-		"\ufeffA=1\r\n\r\n\tb = 2 # caf\xe9\r\n": "1:A=1; 3:b=2",
-		"A=1 \\ # why\r\n  B=x,\\\n  y C=3\\":    "1:A=1 2:B=x,y 3:C=3",
-		"# A=1 \\\nB=2":                          "2:B=2",
-		`A="x y #z" B=a\#b#c`:                    "1:A=x y #z 1:B=a#b",
-		`Nodes= Default=NO State=""`:             "1:Nodes= 1:Default=NO 1:State=",
-		"P= bf_window=1, bf_continue,\\\n a_b=2": "1:P=bf_window=1,bf_continue,a_b=2",
-		"A=1\nNodeName=n1 REPLACE_ME B=2\nA=\"x": "f:2: syntax error at \"REPLACE_ME\": expected Key=Value; quote a value that has spaces\nf:3: A: missing closing quote",
-		"A=1\u00a0B=2":                           "f:1: no-break space (U+00A0): replace it with a plain space",
-		"A=“x”":                                  "f:1: typographic quote (U+201C): replace it with a straight quote",
-		"# all\rA=1\r":                           "f:1: carriage return (CR) used as a line end: save the file with LF line ends",
+		"\ufeffA=1\r\n\r\n\tb = 2 # caf\xe9\r\n":  "1:A=1; 3:b=2",
+		"A=1 \\ # why\r\n  B=x,\\\n  y C=3\\":     "1:A=1 2:B=x,y 3:C=3",
+		"# A=1 \\\nB=2":                           "2:B=2",
+		`A="x y #z" B=a\#b#c`:                     "1:A=x y #z 1:B=a#b",
+		`A="a=1","b c", "d" B="x",y C=p,"q" D+=1`: "1:A=a=1,b c,d 1:B=x,y 1:C=p,q 1:D=1",
+		`Nodes= Default=NO State=""`:              "1:Nodes= 1:Default=NO 1:State=",
+		"P= bf_window=1, bf_continue,\\\n a_b=2":  "1:P=bf_window=1,bf_continue,a_b=2",
+		"A=1\nNodeName=n1 REPLACE_ME B=2\nA=\"x":  "f:2: syntax error at \"REPLACE_ME\": expected Key=Value; quote a value that has spaces\nf:3: A: missing closing quote",
+		"A=1\u00a0B=2":                            "f:1: no-break space (U+00A0): replace it with a plain space",
+		"A=“x”":                                   "f:1: typographic quote (U+201C): replace it with a straight quote",
+		"# all\rA=1\r":                            "f:1: carriage return (CR) used as a line end: save the file with LF line ends",
 	} {
 		write(t, "f", text)
 		if got := showConf("f"); got != want {

@@ -66,12 +66,12 @@ func word(text string) (first, rest string) {
 	return text, ""
 }
 
-// settings parses a line of blank-separated Key=Value pairs.
+// settings parses a line of blank-separated Key=Value pairs. Slurm reads += and the like as =.
 func (l *line) settings() (record Record, err error) {
 	for rest := strings.TrimLeft(l.text, blanks); rest != ""; rest = strings.TrimLeft(rest, blanks) {
 		s := &Setting{Position: l.at(rest)}
 		key, value, found := strings.Cut(rest, "=")
-		if s.Key = strings.TrimRight(key, blanks); !found || !isKey(s.Key) {
+		if s.Key = strings.TrimRight(key, blanks+"+-*/"); !found || !isKey(s.Key) {
 			if err := checkCharacters(s.Position, key); err != nil {
 				return nil, err
 			}
@@ -90,11 +90,8 @@ func (l *line) settings() (record Record, err error) {
 // directly follows the key.
 func (s *Setting) readValue(text string, tight bool) (rest string, err error) {
 	rest = strings.TrimLeft(text, blanks)
-	if quoted, ok := strings.CutPrefix(rest, `"`); ok {
-		if s.Value, rest, ok = strings.Cut(quoted, `"`); !ok {
-			return "", s.Errorf("%s: missing closing quote", s.Key)
-		}
-		return rest, nil
+	if strings.HasPrefix(rest, `"`) {
+		return s.readQuoted(rest)
 	}
 	if tight && rest != text && startsSetting(rest) { // "Nodes= Default=NO"
 		return rest, nil
@@ -106,8 +103,37 @@ func (s *Setting) readValue(text string, tight bool) (rest string, err error) {
 		value.WriteString(part)
 		more = strings.HasSuffix(part, ",") && rest != "" && !startsSetting(rest)
 	}
-	s.Value = value.String()
+	if s.Value = value.String(); strings.Contains(s.Value, `,"`) {
+		s.Value = strings.ReplaceAll(s.Value, `"`, "")
+	}
 	return rest, checkCharacters(s.Position, s.Value)
+}
+
+// readQuoted reads a value that starts with a quote. It goes on to the next blank outside quotes, as in "a=1","b=2".
+func (s *Setting) readQuoted(text string) (rest string, err error) {
+	var value strings.Builder
+	for rest = text; strings.HasPrefix(rest, `"`); {
+		quoted, after, closed := strings.Cut(rest[1:], `"`)
+		if !closed {
+			return "", s.Errorf("%s: missing closing quote", s.Key)
+		}
+		end := strings.IndexAny(after, blanks+`"`)
+		if end < 0 {
+			end = len(after)
+		}
+		if startsSetting(after[:end]) {
+			end = 0
+		}
+		if err := checkCharacters(s.Position, after[:end]); err != nil {
+			return "", err
+		}
+		value.WriteString(quoted + after[:end])
+		if rest = after[end:]; strings.HasSuffix(after[:end], ",") {
+			rest = strings.TrimLeft(rest, blanks)
+		}
+	}
+	s.Value = value.String()
+	return rest, nil
 }
 
 // startsSetting reports whether a text starts with a key. Options within a value, such as bf_window=60, have an

@@ -150,7 +150,13 @@ func (im *importer) readAssociation(a *association, line settings) {
 	most := im.jobLimits(line)
 	im.count(most, limitJobs, im.take(line, "maxjobs"))
 	im.count(most, limitSubmitted, im.take(line, "maxsubmitjobs", "maxsubmit"))
-	a.limits = core.Limits{Group: im.bounds(im.groupLimits(line)), Max: im.bounds(most)}
+	group := im.groupLimits(line)
+	for key := range group {
+		if l, both := im.qosGroups[key]; both {
+			im.note(Changed, l.at, "no QOS lifts the same group limit of an account or user: in Rowel both apply")
+		}
+	}
+	a.limits = core.Limits{Group: im.bounds(group), Max: im.bounds(most)}
 }
 
 func (im *importer) checkEnforcement(s *setting) {

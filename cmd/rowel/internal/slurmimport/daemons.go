@@ -27,7 +27,7 @@ type daemons struct {
 	unkillable           time.Duration
 	hooks                map[string]string // programs by the key in config.hcl
 	hookTimeout          time.Duration
-	health               string
+	health               []string
 	reboot               []string
 	cgroups, isolateGPUs bool
 }
@@ -35,6 +35,7 @@ type daemons struct {
 func (im *importer) convertDaemons() {
 	im.convertControllers()
 	im.convertHooks()
+	im.reportPrologFlags()
 	im.convertCgroups()
 	d := &im.daemons
 	for key, to := range map[string]*time.Duration{
@@ -107,6 +108,38 @@ func (im *importer) convertHooks() {
 			if d.hooks[key] = program; im.seconds(timeout) == 0 {
 				im.note(Changed, s, "may run for %v (hooks.timeout), not without limit", core.Duration(defaultHookTimeout))
 			}
+			switch key {
+			case "prolog":
+				im.note(Changed, s, "after a failure the job is held only at its third start; see docs/nodes.md#prolog-and-epilog")
+			case "epilog":
+				im.note(Changed, s, "does not run on a node where a batch job started no task")
+			}
+		}
+	}
+}
+
+func (im *importer) reportPrologFlags() {
+	s := im.take(im.global, "prologflags")
+	for _, flag := range split(lower(s)) {
+		if inList("contain x11 runinjob", flag) { // the others imply Contain
+			im.note(Restriction, s, "Contain: pam_slurm_adopt does not know Rowel's jobs. To admit ssh sessions and adopt them "+
+				"into jobs, replace it with pam_exec as in docs/ssh.md")
+		}
+		if flag != "serial" {
+			im.note(Changed, s, "Alloc: only salloc runs the prolog on all nodes at once; otherwise it runs before a node's first task")
+		}
+		switch reason := map[string]string{
+			"x11":                "X11: Rowel forwards no displays; use ssh -X to a node of the job",
+			"serial":             "Serial: the hooks of different jobs run at the same time; use flock in them",
+			"nohold":             "NoHold: salloc waits for the prolog",
+			"deferbatch":         "DeferBatch: a batch script waits only for the prolog of its own node",
+			"forcerequeueonfail": "ForceRequeueOnFail: a prolog that fails on another node than the first does not requeue the job",
+			"runinjob":           "RunInJob: Rowel has no extern step to run the prolog and epilog in",
+		}[flag]; {
+		case reason != "":
+			im.note(Unsupported, s, "%s", reason)
+		case !inList("alloc contain", flag):
+			im.note(Unsupported, s, "unknown flag %s", flag)
 		}
 	}
 }
@@ -124,6 +157,11 @@ func (im *importer) convertCgroups() {
 		im.note(Restriction, plugin, "no cgroup.conf beside slurm.conf, so GPUs are not isolated: give it with --cgroup")
 	case !active && plugin != nil:
 		im.note(Changed, plugin, `Rowel confines jobs with cgroups, unless agent.control_groups is "off"`)
+	}
+	for _, key := range []string{"ConstrainCores", "ConstrainRAMSpace", "ConstrainSwapSpace"} {
+		if name := strings.ToLower(key); active && conf[name] == nil {
+			conf[name] = im.unwritten(cmp.Or(im.CgroupConf, im.beside("cgroup.conf")), key, "no")
+		}
 	}
 	for _, key := range []string{"constraincores", "constrainramspace", "constrainswapspace", "constraindevices"} {
 		switch s := im.take(conf, key); {

@@ -52,6 +52,7 @@ func (im *importer) files() ([]File, error) {
 			Contents: append([]byte("# For the nodes "+nodes+"\n"), im.agentConfig(&h)...),
 		})
 	}
+	configs = append(configs, im.dynamicFiles()...)
 	for _, file := range configs {
 		if _, err := config.Parse(file.Name, file.Contents); err != nil {
 			return nil, fmt.Errorf("%s exceeds what Rowel accepts:\n%w", im.SlurmConf, err)
@@ -143,7 +144,7 @@ func (im *importer) agentConfig(h *hardware) []byte {
 	if d.cgroups {
 		agent.text("control_groups", config.GroupsRequired)
 	}
-	if d.isolateGPUs && h.gres.Count("gpu") > 0 {
+	if d.isolateGPUs && (h.gres.Count("gpu") > 0 || h.cpus == 0) {
 		agent.SetAttributeValue("isolate_gpus", cty.True)
 	}
 	if d.killWait != nil {
@@ -157,8 +158,8 @@ func (im *importer) agentConfig(h *hardware) []byte {
 		}
 		hooks.duration("timeout", d.hookTimeout)
 	}
-	if d.health != "" {
-		top.command(command{name: healthCommand, argv: []string{d.health}})
+	if d.health != nil {
+		top.command(command{name: healthCommand, argv: d.health})
 	}
 	if d.reboot != nil {
 		top.command(command{name: core.RebootCommand, argv: d.reboot})
@@ -171,7 +172,9 @@ func (h *hardware) write(agent body) {
 	agent.size("memory", h.memory)
 	agent.text("reserved_cpus", h.reservedCPUs)
 	agent.size("reserved_memory", h.reservedMemory)
-	agent.text("gres", cmp.Or(string(h.gres), "none")) // Slurm offers no GPU that slurm.conf does not list
+	if h.cpus > 0 {
+		agent.text("gres", cmp.Or(string(h.gres), "none")) // Slurm offers no GPU that slurm.conf does not list
+	}
 	agent.text("gpu_vendor", h.gpuVendor)
 	labels := map[string]cty.Value{}
 	for name, value := range h.labels() {

@@ -42,7 +42,7 @@ type Result struct {
 // File is a file to write.
 type File struct {
 	Name     string // without a directory
-	Nodes    string // of an agent's configuration: the host list that it is for
+	Nodes    string // of an agent's configuration: the host list that it is for, or ALL for dynamic nodes
 	Contents []byte
 }
 
@@ -53,10 +53,14 @@ type importer struct {
 	global  settings // the lines of slurm.conf that describe no node or partition
 	records map[string][]slurmconf.Record
 	spec    core.ClusterSpec
+	read    map[string]bool // files, by absolute path
 
 	nodes       []*node
 	nodeNamed   map[string]*node
+	setFeatures settings // by node set
+	dynamic     settings // by the feature that selects dynamic nodes; "" for all
 	qos         map[string]*qos
+	qosGroups   limits // the last group limit of each kind
 	accounts    map[string]*account
 	users       map[string]*user
 	limits      limitsConfig
@@ -74,11 +78,14 @@ func Import(in Input) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	im.addDefaults()
 	im.convertDaemons()
+	im.reportSPANK()
 	im.convertAccounting()
 	im.convertPartitions()
 	im.convertSite()
 	im.convertPolicy()
+	im.reportSiblings()
 	if err := im.err(); err != nil {
 		return nil, err
 	}
@@ -112,7 +119,8 @@ func Nodes(slurmConf string) ([]Node, error) {
 func readNodes(in Input) (*importer, error) {
 	im := &importer{
 		Input: in, global: settings{}, records: map[string][]slurmconf.Record{}, nodeNamed: map[string]*node{},
-		qos: map[string]*qos{}, accounts: map[string]*account{}, users: map[string]*user{},
+		qos: map[string]*qos{}, qosGroups: limits{}, accounts: map[string]*account{}, users: map[string]*user{},
+		setFeatures: settings{}, dynamic: settings{}, read: map[string]bool{absolute(in.Dump): true, absolute(in.QOS): true},
 	}
 	records := im.readConf(in.SlurmConf)
 	if err := im.err(); err != nil {
@@ -144,6 +152,11 @@ func (im *importer) sort(record slurmconf.Record) {
 			return
 		case "slurmctldhost":
 			im.records[name] = append(im.records[name], record[i:i+1])
+		case "poweraction":
+			im.noteAll(Unsupported, record[i:], "write the program's path in SuspendProgram, ResumeProgram or RebootProgram")
+			return
+		case "prologslurmctld", "epilogslurmctld": // each line adds a program
+			im.rest(settings{name: s}, globalRules(), Unsupported)
 		case "prolog", "epilog":
 			if im.global[name] != nil {
 				im.note(Unsupported, s, "an agent runs one such program: call this one from the first")
@@ -170,6 +183,14 @@ func (im *importer) readConf(path string) []slurmconf.Record {
 		im.fail(err)
 		return nil
 	}
+	im.registerConf(conf, path)
+	return conf.Records
+}
+
+func (im *importer) registerConf(conf *slurmconf.Conf, path string) {
+	for _, file := range conf.Files {
+		im.read[absolute(file)] = true
+	}
 	im.register(conf.Records...)
 	im.register(conf.Relocated, conf.Unmatched)
 	for _, s := range conf.Relocated {
@@ -178,12 +199,11 @@ func (im *importer) readConf(path string) []slurmconf.Record {
 	for _, s := range conf.Unmatched {
 		im.note(Restriction, s, "matches no file here, so any settings in such files are missing")
 	}
-	return conf.Records
 }
 
 // readOptional reads the given file, or else the one of that name beside slurm.conf if there is one.
 func (im *importer) readOptional(given, name string) []slurmconf.Record {
-	path := cmp.Or(given, filepath.Join(filepath.Dir(im.SlurmConf), name))
+	path := cmp.Or(given, im.beside(name))
 	if _, err := os.Lstat(path); given == "" && errors.Is(err, os.ErrNotExist) {
 		return nil
 	}

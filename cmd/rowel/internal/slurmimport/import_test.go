@@ -186,6 +186,19 @@ func TestConversions(t *testing.T) {
 		},
 		{conf: partition + " AllowAcounts=a", want: "restriction AllowAcounts: unknown key"},
 		{conf: partition + "\nPartitionName=p AllowGroups=lab", want: "restriction AllowGroups: an earlier line defines"},
+		{conf: partition, want: `jobs { retention = "5m" } health { down_after = "5m" } mail { program = "/bin/mail" }`},
+		{conf: partition, want: `mpi_default = "none"`},
+		{conf: "PriorityWeightAge=1" + partition, want: "changed PriorityType: the weights apply"},
+		{conf: "NodeName=m" + partition, want: "changed RealMemory: m offer the memory"},
+		{conf: "PrologFlags=X11" + partition, want: "pam_exec as in docs/ssh.md"},
+		{conf: "PrologFlags=Contain,X11" + partition, want: "unsupported PrologFlags: X11"},
+		{conf: "NodeName=m Feature=GPU_MEM:32GB,a&b,c++" + partition, want: `features = ["GPU_MEM:32GB", "c++"]`},
+		{conf: "NodeSet=a Feature=cpu\nNodeSet=b Feature=x:1\nPartitionName=p Nodes=a,b,n1", want: `nodes = "n1" select = "cpu|x:1"`},
+		{conf: "NodeSet=a Feature=cpu\nPartitionName=p Nodes=a", want: `cpus = 0 labels = { cpu = "" }`},
+		{conf: "MaxNodeCount=5" + partition, want: "start dynamic nodes with agent-dynamic.hcl"},
+		{conf: "HealthCheckInterval=9 HealthCheckProgram=/check" + partition, want: `ignore_exit_code = ["health"]`},
+		{conf: "HealthCheckInterval=9 HealthCheckProgram=/nhc-wrapper" + partition, want: `"--", "PATH=$ROWEL_CHECK_DIR:$PATH"]`},
+		{conf: partition, dump: "QOS - a:GrpJobs=9\nUser - ann:GrpJobs=1", want: "changed GrpJobs: no QOS lifts"},
 		{conf: "NextYearsKey=1" + partition, want: "unsupported NextYearsKey: unknown key"},
 		{conf: "AccountingStorageEnforce=limits" + partition, want: "restriction AccountingStorageEnforce: accounts, users"},
 		{conf: "NodeName=m CPUs=5 Sockets=2 CoresPerSocket=3" + partition, want: "cpus = 6"},
@@ -226,6 +239,17 @@ func TestConversions(t *testing.T) {
 		if got := strings.Join(strings.Fields(all.String()), " "); !strings.Contains(got, test.want) {
 			t.Errorf("%q %q: want %s in\n%s", test.conf, test.dump, test.want, got)
 		}
+	}
+}
+
+func TestSpecificationDoesNotGrowWithUsersTimesPartitions(t *testing.T) {
+	conf, dump := nodes, ""
+	for i := range 100 {
+		conf += fmt.Sprintf("PartitionName=p%d Nodes=ALL\n", i)
+		dump += fmt.Sprintf("User - u%d:Partition=p%[1]d\n", i)
+	}
+	if n := strings.Count(string(must(importText(t, conf, dump))(t).Files[0].Contents), `"u7"`); n != 1 {
+		t.Errorf("a user is named %d times", n)
 	}
 }
 

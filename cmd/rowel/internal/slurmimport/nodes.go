@@ -26,7 +26,8 @@ type node struct {
 
 // hardware is the part of an agent's configuration that differs between nodes. Equal values share a file.
 type hardware struct {
-	cpus                    uint32
+	cpus                    uint32 // 0: a dynamic node
+	feature                 string // of a dynamic node
 	sockets, cores, threads uint32 // 0: left to the agent to detect
 	memory, reservedMemory  uint64
 	tmp                     uint64
@@ -135,10 +136,10 @@ func (im *importer) features(s *setting) []string {
 		return nil
 	}
 	return slices.DeleteFunc(split(s.Value), func(feature string) bool {
-		name, value, labelled := strings.Cut(feature, "=")
-		valid := isName(name) && (!labelled || isName(value))
+		_, err := core.ParseConstraint(feature)
+		valid := err == nil && !strings.ContainsAny(feature, "&|*()[]")
 		if !valid {
-			im.note(Unsupported, s, "feature %q is left out: %s", feature, nameRule)
+			im.note(Unsupported, s, "feature %q is left out: a feature has up to 64 ASCII characters, without quotes and &|*()[]!", feature)
 		}
 		return !valid
 	})
@@ -173,6 +174,9 @@ func (im *importer) nodeGres(s *setting) (all core.Gres) {
 // labels returns the agent's labels that override what it would detect.
 func (h *hardware) labels() map[string]string {
 	labels := map[string]string{}
+	if name, value, _ := strings.Cut(h.feature, "="); name != "" {
+		labels[name] = value
+	}
 	for name, value := range map[string]uint64{
 		core.LabelSockets: uint64(h.sockets), core.LabelCores: uint64(h.cores), core.LabelThreads: uint64(h.threads),
 		core.LabelTmp: h.tmp,
@@ -196,6 +200,9 @@ func (im *importer) nodeSets() map[string][]string {
 		}
 		members := im.nodeList(im.take(line, "nodes"), sets)
 		if feature := im.take(line, "features"); feature != nil {
+			if slices.Contains(im.features(feature), feature.Value) {
+				im.setFeatures[name.Value] = feature
+			}
 			for _, n := range im.nodes {
 				if slices.Contains(n.features, feature.Value) {
 					members = append(members, n.name)

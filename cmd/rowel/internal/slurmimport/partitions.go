@@ -41,11 +41,7 @@ func (im *importer) convertPartitions() {
 			im.leaveOut(first, line, "an earlier line defines the partition; this one is left out")
 			continue
 		}
-		if nodes := im.take(line, "nodes"); lower(nodes) != "all" {
-			if p.Nodes = core.FoldHosts(im.nodeList(nodes, sets)); p.Nodes == "" {
-				p.Select = noNodes
-			}
-		}
+		im.partitionNodes(p, im.take(line, "nodes"), sets)
 		p.Default = im.yes(im.take(line, "default"))
 		if s := im.take(line, "tresbillingweights"); s != nil {
 			p.Billing = im.billing(s)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
@@ -19,9 +18,6 @@ const (
 	limitsVersion   = "0.2.0"
 	topologyVersion = "0.2.0"
 )
-
-// healthCommand is the name of HealthCheckProgram in the agents' configuration.
-const healthCommand = "health"
 
 // limitsConfig is the configuration of the admission rule "limits".
 type limitsConfig struct {
@@ -167,25 +163,4 @@ func (im *importer) checkTopology(text string, records []slurmconf.Record) {
 		_, problem, _ = strings.Cut(problem, ": ")
 	}
 	im.fail(records[min(max(line, 1), len(records))-1][0].Errorf("invalid topology: %s", problem))
-}
-
-// convertHealthCheck runs HealthCheckProgram through the check "command". Slurm ignores the program's exit code.
-func (im *importer) convertHealthCheck() {
-	program, interval := im.take(im.global, "healthcheckprogram"), im.take(im.global, "healthcheckinterval")
-	every := min(im.seconds(interval), core.MaxCheckInterval)
-	switch {
-	case program == nil && every > 0:
-		im.note(Unneeded, interval, "has no effect without HealthCheckProgram")
-	case program != nil && every == 0:
-		im.note(Unsupported, program, "Rowel runs checks periodically, and HealthCheckInterval is not set")
-	case program != nil:
-		if im.daemons.health = im.program(program); im.daemons.health == "" {
-			return
-		}
-		routine := core.Routine{Interval: core.Duration(max(every, time.Second)), FailAfter: 1, RecoverAfter: 1}
-		im.use(core.PluginUse{
-			Name: "command", Version: commandVersion, Grants: []string{"command:" + healthCommand}, Routine: routine,
-		}, map[string][]string{"ignore_exit_code": {healthCommand}})
-		im.note(Changed, program, "a node resumes once the program stops draining it; see docs/plugins/checks.md")
-	}
 }

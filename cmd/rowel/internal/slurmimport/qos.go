@@ -41,11 +41,16 @@ func (im *importer) readQOS(first *setting, line settings) {
 	im.count(perUser, limitCPUs, im.take(line, "maxcpusperuser", "maxcpuspu"))
 	im.count(perUser, limitNodes, im.take(line, "maxnodesperuser", "maxnodespu"))
 	im.tres(perUser, im.take(line, "maxtresperuser", "maxtrespu"))
+	group := im.groupLimits(line)
+	maps.Copy(im.qosGroups, group)
 	q.Limits = core.Limits{
-		Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(perUser), PerJob: im.bounds(im.jobLimits(line)),
+		Group: im.bounds(group), PerUser: im.bounds(perUser), PerJob: im.bounds(im.jobLimits(line)),
 	}
 	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
 	q.MinRunTime = im.exemptTime(im.take(line, "preemptexempttime"))
+	if (q.Limits != core.Limits{} || im.Dump != "") && !strings.Contains(lower(line["flags"]), "denyonlimit") {
+		im.note(Changed, first, "a job that exceeds a limit by itself is refused, as with Flags=DenyOnLimit")
+	}
 	if s := im.take(line, "flags"); s != nil {
 		for _, flag := range split(s.Value) {
 			switch strings.ToLower(flag) {

@@ -28,7 +28,7 @@ func Kinds() []Kind { return []Kind{Restriction, Changed, Unsupported, Unneeded}
 type Note struct {
 	Kind   Kind   `json:"kind"`   // restriction (an access rule or limit to review), changed, unsupported or unneeded
 	File   string `json:"file"`   // Slurm file with the setting
-	Line   int    `json:"line"`   // line number
+	Line   int    `json:"line"`   // line number; 0: a default that the file does not override
 	Key    string `json:"key"`    // name of the setting
 	Value  string `json:"value"`  // its value, with passwords masked
 	Reason string `json:"reason"` // explanation

@@ -5,6 +5,7 @@ package slurmimport
 const (
 	unset           = "0 no false none unlimited infinite -1"
 	nodeStateReason = `the nodes take jobs once their agents run: keep them out with "rowel node drain"`
+	powerRateReason = "the automation power starts and stops all due nodes at once"
 	admissionReason = "not enforced: check it in an admission rule (docs/plugins/admissions.md)"
 )
 
@@ -12,7 +13,7 @@ const (
 func jobRules() []rule {
 	return []rule{
 		{Unsupported, "overtimelimit", "0", "jobs end at their time limit"},
-		{Unsupported, "suspendrate resumerate", unset, "the automation power starts and stops all due nodes at once"},
+		{Unsupported, "suspendrate resumerate", unset, powerRateReason},
 		{Unsupported, "suspend* resume* rebootprogram power*", unset, "the automation power has no such setting"},
 	}
 }
@@ -23,7 +24,7 @@ func globalRules() []rule {
 		{Restriction, "maxstepcount maxtaskspernode maxnodecount vsizefactor", unset, "Rowel has no such limit"},
 		{Restriction, "mcs*", "mcs/none", "not enforced: jobs of different users and groups share nodes"},
 		{Restriction, "usepam", unset, "not enforced: Rowel does not run PAM for jobs"},
-		{Restriction, "clifilterplugins", "", admissionReason},
+		{Restriction, "clifilter*", "", admissionReason},
 		{Restriction, "jobcontainertype namespacetype", "job_container/none", "jobs share /tmp; each has its own TMPDIR"},
 		{Restriction, "prologslurmctld", "", "not run: move its checks to an admission rule or to the prolog"},
 		{Restriction, "selecttype", "select/cons_res select/cons_tres", "jobs share nodes unless they use --exclusive"},
@@ -35,17 +36,17 @@ func globalRules() []rule {
 		{Unsupported, "epilogslurmctld srunprolog srunepilog resvprolog resvepilog unkillablestepprogram " +
 			"slurmctldprimary* prep* prologtimeout epilogtimeout", "", "Rowel's hooks are prolog, epilog, task_prolog " +
 			"and task_epilog, with one timeout"},
-		{Unsupported, "prologflags", "", "the prolog runs before a job's first task on a node; see docs/nodes.md"},
 		{Unsupported, "priority* fairsharedampeningfactor", "0 none fair_tree", "Rowel's priority has age, Fair Tree, job " +
 			"size, partition and QOS factors, and decays continuously"},
 		{Unsupported, "jobcomp*", "jobcomp/none 0", "the automation export hands each finished job to a command as JSON; see " +
 			"docs/plugins/automations.md"},
-		{Unsupported, "plugstackconfig", "", "Rowel does not load SPANK plugins"},
 		{
 			Unsupported, "acctgather* extsensors*", "acct_gather_energy/none acct_gather_profile/none " +
 				"acct_gather_filesystem/none acct_gather_interconnect/none ext_sensors/none 0",
 			"Rowel records jobs and steps only in its history; see docs/accounting.md",
 		},
+		{Unsupported, "metrics*", "", "Rowel has its own metrics; see docs/metrics.md"},
+		{Unsupported, "healthchecktimeout", "60", "set timeout in the agents' command health"},
 		{Unsupported, "firstjobid maxjobid", "1", "Rowel numbers jobs from 1"},
 		{Unsupported, "tmpfs", "/tmp", "--tmp refers to /tmp; agent.tmp_dir sets the place of jobs' temporary directories"},
 		{Unsupported, "maildomain", "", "mail goes to the bare user name; let the mail server add the domain"},
@@ -54,9 +55,9 @@ func globalRules() []rule {
 		{Unsupported, "burstbuffer* bcast* cpufreq* gpufreqdef dependencyparameters federationparameters " +
 			"interactivestepoptions sallocdefaultcommand launchparameters nodefeaturesplugins scronparameters " +
 			"taskpluginparam topologyparam x11parameters mpiparams checkpointtype jobcheckpointdir corespecplugin " +
-			"schedulertimeslice", "none checkpoint/none core_spec/none", "Rowel has no equivalent"},
+			"schedulertimeslice sbcast* defruntimeplugin licenseparameters slurmrestd*", "none checkpoint/none core_spec/none", "Rowel has no equivalent"},
 		{Unsupported, "switchtype switchparameters", "switch/none", "Rowel does not configure the interconnect"},
-		{Unneeded, "auth* cred* cryptotype jobcredential* certmgr* tls* hashplugin", "", "Rowel uses TLS; name the " +
+		{Unneeded, "auth* cred* cryptotype jobcredential* certmgr* certgen* tls* hashplugin", "", "Rowel uses TLS; name the " +
 			"login nodes in rights.login_nodes"},
 		{Unneeded, "accountingstor* defaultstorage* jobacctgather* maxdbdmsgs", "", "accounting is built in; see " +
 			"docs/accounting.md"},
@@ -65,7 +66,7 @@ func globalRules() []rule {
 			"debugflags logtimeformat proctracktype launchtype communicationparameters messagetimeout tcptimeout " +
 			"eiotimeout epilogmsgtime batchstarttimeout getenvtimeout groupupdate* cachegroups fastschedule treewidth " +
 			"routeplugin srunportrange reconfigflags schedulerport schedulerauth schedulerrootfilter keepalivetime " +
-			"maxbatchrequeue memlimitenforce dataparserparameters", "", "concerns Slurm's own daemons"},
+			"maxbatchrequeue memlimitenforce dataparserparameters httpparsertype urlparsertype serializer* slurmstepd*", "", "concerns Slurm's own daemons"},
 	}...)
 }
 

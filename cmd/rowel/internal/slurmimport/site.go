@@ -1,7 +1,6 @@
 package slurmimport
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -23,9 +22,10 @@ func (im *importer) convertSite() {
 	if s := im.take(im.global, "jobsubmitplugins"); s != nil {
 		for _, name := range split(lower(s)) {
 			if name = strings.TrimPrefix(name, "job_submit/"); name == "lua" {
-				im.note(Restriction, s, `the script is not active: after "rowel apply", run "rowel plugin activate lua `+
-					`--file %s", then "rowel export" to keep it in the specification`,
-					filepath.Join(filepath.Dir(im.SlurmConf), "job_submit.lua"))
+				script := im.beside("job_submit.lua")
+				im.read[absolute(script)] = true
+				im.note(Restriction, s, `the script is not active: after "rowel apply", run "rowel plugin activate lua --file %s", `+
+					`with your slurm_version in --config, then "rowel export" to keep it in the specification`, script)
 			} else {
 				im.note(Restriction, s, "%s is not enforced: replace it with an admission rule (docs/plugins/admissions.md)", name)
 			}

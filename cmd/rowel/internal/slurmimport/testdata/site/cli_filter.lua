@@ -1,0 +1,1 @@
+-- only its presence matters
