@@ -61,7 +61,7 @@ func (r Routine) Validate() error {
 	case r.MaxUnavailable != 0 && r.When != CheckIdle:
 		return Errorf(Invalid, "max_unavailable requires when = %q", CheckIdle)
 	}
-	selector, err := ParseConstraint(r.Select)
+	selector, err := parseConstraintAt(r.Select, 0) // Validate does not know the level
 	if err != nil {
 		return Errorf(Invalid, "invalid label selector: %w", err)
 	}

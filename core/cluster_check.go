@@ -240,7 +240,7 @@ func (c *specChecker) checkNodes(n *NodeSpec) {
 	c.hosts(at, n.Nodes)
 	c.checkCloudNode(at+".cloud", n.Cloud)
 	for _, feature := range n.Features {
-		if !isFeature(feature) {
+		if !isFeatureAt(feature, c.level) {
 			c.addf(at+".features", "invalid feature %.80q: use a word, or NAME=VALUE", feature)
 		}
 	}

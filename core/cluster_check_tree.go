@@ -25,7 +25,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	if p.Nodes != "" {
 		c.hosts(at+".nodes", p.Nodes)
 	}
-	if constraint, err := ParseConstraint(p.Select); err != nil {
+	if constraint, err := parseConstraintAt(p.Select, c.level); err != nil {
 		c.addf(at+".select", "%v", err)
 	} else if len(constraint.Counted) > 0 || len(constraint.Options) > 1 {
 		c.addf(at+".select", "invalid selector %.200q: node counts and [a|b] are not allowed here", p.Select)

@@ -24,7 +24,7 @@ type Submission struct {
 	Payload Payload
 
 	// Options holds the long names of the sbatch options that the submitter gave, so that admission rules can tell
-	// -N1 from the default. It is nil if unknown, and is not stored.
+	// -N1 from the default, and after them each as NAME=value. It is nil if unknown, and is not stored.
 	Options []string
 }
 

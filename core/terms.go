@@ -63,7 +63,7 @@ type Terms struct {
 	EvenShares  bool   `json:"even_shares,omitempty"`   // an admission rule refuses unequal shares; feature level 5
 	AllMemory   bool   `json:"all_memory,omitempty"`    // --mem=0: the default memory does not apply; feature level 5
 
-	AdminComment string `json:"admin_comment,omitempty"` // only an operator's update sets it; feature level 5
+	AdminComment string `json:"admin_comment,omitempty"` // from an admission rule or an operator's update; feature level 5
 
 	Oversubscribe bool `json:"oversubscribe,omitempty"` // it may share CPUs if its partition allows; feature level 5
 
@@ -120,7 +120,9 @@ type Dependency struct {
 const maxDependencies = 256
 
 // Validate returns an Invalid error that names the invalid term, or nil.
-func (t *Terms) Validate() error {
+func (t *Terms) Validate() error { return t.validateAt(levelOfSlurmFeatures) }
+
+func (t *Terms) validateAt(level uint32) error {
 	for _, list := range []struct{ option, text string }{{"node list", t.NodeList}, {"list of excluded nodes", t.Exclude}} {
 		if list.text == "" {
 			continue
@@ -150,7 +152,7 @@ func (t *Terms) Validate() error {
 		}
 	}
 	for _, features := range []string{t.Constraint, t.Preferred().Constraint} {
-		if _, err := ParseConstraint(features); err != nil {
+		if _, err := parseConstraintAt(features, level); err != nil {
 			return err
 		}
 	}

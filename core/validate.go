@@ -28,7 +28,10 @@ const (
 
 // Validate makes the checks that do not depend on the cluster, and returns an Invalid error that names the
 // field, or nil.
-func (s *JobSpec) Validate() error {
+func (s *JobSpec) Validate() error { return s.ValidateAt(levelOfSlurmFeatures) }
+
+// ValidateAt is Validate for a cluster at a feature level.
+func (s *JobSpec) ValidateAt(level uint32) error {
 	texts := []struct {
 		field, value string
 		limit        int
@@ -70,7 +73,7 @@ func (s *JobSpec) Validate() error {
 	if err := s.Gres.validate(); err != nil {
 		return err
 	}
-	if err := s.On().Validate(); err != nil {
+	if err := s.On().validateAt(level); err != nil {
 		return err
 	}
 	if err := s.validateCounts(); err != nil {

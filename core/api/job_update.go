@@ -164,6 +164,7 @@ func (s *Server) askRulesOnUpdate(ctx context.Context, update activation.Update,
 func amendUpdate(c core.UpdateJobs, given, amended *core.JobSpec, pending bool) core.UpdateJobs {
 	setIfChanged(&c.Changes.Name, given.Name, amended.Name)
 	setIfChanged(&c.Changes.Comment, given.Comment, amended.Comment)
+	setIfChanged(&c.Changes.AdminComment, given.On().AdminComment, amended.On().AdminComment)
 	if c.Running {
 		setIfChanged(&c.Changes.TimeLimit, given.TimeLimit, amended.TimeLimit)
 	}

@@ -18,7 +18,7 @@ func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 	if known != nil {
 		return core.Submitted{Jobs: known.jobs(), Duplicate: true}, nil
 	}
-	if err := validateSubmissions(c.Jobs); err != nil {
+	if err := validateSubmissions(c.Jobs, e.level); err != nil {
 		return core.Submitted{}, err
 	}
 	for i := range c.Jobs {
@@ -43,12 +43,12 @@ func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 	return core.Submitted{Jobs: ids}, nil
 }
 
-func validateSubmissions(submissions []core.Submission) error {
+func validateSubmissions(submissions []core.Submission, level uint32) error {
 	if n := len(submissions); n == 0 || n > core.MaxSubmissions {
 		return core.Errorf(core.Invalid, "a request submits 1 to %d jobs, not %d", core.MaxSubmissions, n)
 	}
 	for i := range submissions {
-		err := submissions[i].Spec.Validate()
+		err := submissions[i].Spec.ValidateAt(level)
 		if err == nil {
 			err = submissions[i].Payload.Validate()
 		}

@@ -91,7 +91,7 @@ func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 		return err
 	}
 	next := updated(c, job.Spec)
-	if err := next.Validate(); err != nil {
+	if err := next.ValidateAt(e.level); err != nil {
 		return err
 	}
 	if c.Changes.Dependencies != nil {

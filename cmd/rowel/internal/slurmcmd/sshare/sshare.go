@@ -101,6 +101,7 @@ func defaultFormat(c *cli.Context) string {
 
 // annotate completes the associations of a tree, which begins with its root and has each account before its members.
 func annotate(tree []cluster.FairShare, clusterName string) []Share {
+	tree = mergeRoot(tree)
 	shares := make([]Share, len(tree))
 	lastAtDepth := map[uint32]string{}
 	for i, s := range tree {
@@ -108,6 +109,18 @@ func annotate(tree []cluster.FairShare, clusterName string) []Share {
 		shares[i] = Share{s, clusterName, lastAtDepth[s.Depth-1], tree[0].Cost}
 	}
 	return shares
+}
+
+// mergeRoot makes an account named root the root if it is the only one at the top, as after an import.
+func mergeRoot(tree []cluster.FairShare) []cluster.FairShare {
+	if len(tree) < 2 || tree[1].Account != "root" || slices.ContainsFunc(tree[2:], func(s cluster.FairShare) bool { return s.Depth == 1 }) {
+		return tree
+	}
+	tree = slices.Concat(tree[:1], tree[2:])
+	for i := range tree[1:] {
+		tree[i+1].Depth--
+	}
+	return tree
 }
 
 func selectShares(c *cli.Context, shares []Share) []Share {
@@ -160,7 +173,12 @@ func Fields() []columns.Field[Share] {
 		field("NormShares", 11, func(s Share) string { return view.Fraction(s.Part) }),
 		field("NormUsage", 11, func(s Share) string { return view.Fraction(s.normalizedUsage()) }),
 		field("Partition", 12, empty),
-		field("RawShares", 10, func(s Share) string { return view.Decimal(s.Shares) }),
+		field("RawShares", 10, func(s Share) string {
+			if s.Shares == 0 {
+				return "parent"
+			}
+			return view.Decimal(s.Shares)
+		}),
 		usage,
 		field("TRESRunMins", 30, empty),
 		field("User", 10, func(s Share) string { return s.User }),
