@@ -25,17 +25,18 @@ const (
 // JobVariables returns the variables that describe a job's CPUs and GPUs on one node.
 func JobVariables(share *wire.Share) []string {
 	encoded, _ := proto.Marshal(share) // its strings were valid when it was received
-	return append(gpuVariables(share), shareVariable+"="+base64.StdEncoding.EncodeToString(encoded))
+	return append(GPUVariables(share), shareVariable+"="+base64.StdEncoding.EncodeToString(encoded))
 }
 
 // HookVariables returns the job's GPU variables for the prolog and epilog, which run outside its cgroup.
 func HookVariables(share *wire.Share) []string {
-	return gpuVariables(&wire.Share{
+	return GPUVariables(&wire.Share{
 		Devices: share.GetDevices(), HidesGpus: share.GetHidesGpus(), GpuVendors: share.GetGpuVendors(),
 	})
 }
 
-func gpuVariables(share *wire.Share) (variables []string) {
+// GPUVariables returns the GPU variables of a process in the job's cgroup.
+func GPUVariables(share *wire.Share) (variables []string) {
 	gpus := gpusOf(share)
 	if !share.GetHidesGpus() || len(gpus) == 0 && share.GetStrict() {
 		return nil
@@ -44,6 +45,20 @@ func gpuVariables(share *wire.Share) (variables []string) {
 		variables = slices.Concat(twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
 	}
 	return append(variables, recorded(vendorVariables(share, gpus))...)
+}
+
+// WithoutOtherGPUs removes the vendor variables from the submitted environment of a job that GPUVariables gives none in
+// strict mode. They may name the GPUs of the job that submitted it.
+func WithoutOtherGPUs(submitted []string, share *wire.Share) []string {
+	if !share.GetHidesGpus() || !share.GetStrict() || len(gpusOf(share)) > 0 {
+		return submitted
+	}
+	unset := recorded(vendorVariables(share, nil))
+	return slices.DeleteFunc(slices.Clone(submitted), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		_, found := lookup(unset, name)
+		return found
+	})
 }
 
 func decodeShare(encoded string) (*wire.Share, error) {

@@ -50,7 +50,7 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	described = append(described, at.hooks.Variables()...)
 
 	environment := make([]string, 0, len(submitted)+len(described)+7)
-	for _, variable := range submitted {
+	for _, variable := range bind.WithoutOtherGPUs(submitted, at.share) {
 		if name, _, ok := strings.Cut(variable, "="); ok && !replaces(described, name) && !hook.IsHint(variable) {
 			environment = append(environment, variable)
 		}

@@ -114,3 +114,14 @@ func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestStrictJobDoesNotInheritGPUs(t *testing.T) {
+	job := &core.Job{ID: 1, Spec: &core.JobSpec{Nodes: 1, Tasks: 1, CPUsPerTask: 1}, Placements: []core.Placement{{Node: "n1"}}}
+	for _, nodeHasGPUs := range []bool{true, false} {
+		at := place{node: "n1", share: &wire.Share{Strict: true, HidesGpus: nodeHasGPUs}}
+		got := jobEnvironment(job, []string{"CUDA_VISIBLE_DEVICES=3"}, at)
+		if _, set := lookupVariable(got, "CUDA_VISIBLE_DEVICES"); set == nodeHasGPUs {
+			t.Errorf("node has GPUs: %v; the variable is set: %v", nodeHasGPUs, set)
+		}
+	}
+}
