@@ -17,6 +17,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/agent/step"
@@ -191,6 +192,11 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	if err := a.openLinks(ctx); err != nil {
 		return errors.Join(err, steps.Close())
+	}
+	if stop, err := adopt.Serve(a.spool, adopt.AgentSocket, a.relay.answerSSH); err != nil {
+		a.logger.Warn("ssh sessions can join only jobs with processes on this node", "error", err)
+	} else {
+		defer stop()
 	}
 	// The link outlives ctx: the last ends go out over it.
 	linked, unlink := context.WithCancel(context.WithoutCancel(ctx))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -66,6 +67,10 @@ func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter) map[spool.Att
 		}
 	}
 	for i, tree := range procfs.Trees(shims) {
+		attempt := spool.Attempt{Job: started[i].measured.Job, Number: started[i].measured.Attempt}
+		for _, process := range adopt.Load(a.spool, attempt, a.boot).Processes() {
+			tree = append(tree, process.PID)
+		}
 		started[i].add(procfs.Measure(tree[1:])) // the shim's own figures include its earlier jobs
 		measured.Jobs = append(measured.Jobs, started[i].measured)
 	}

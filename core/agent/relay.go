@@ -21,6 +21,7 @@ type relay struct {
 	local  localJobs
 	up     *frame.Queue  // to the leader
 	links  *linkEndpoint // nil: direct links are off; set before the relay is used
+	traces chan struct{} // one for each that is being answered
 	logger hclog.Logger
 
 	mu          sync.Mutex
@@ -41,12 +42,15 @@ type localJobs struct {
 	startHost func(spool.Attempt)
 	// postStep gives a message to the step manager of a running attempt, and returns false if it has none.
 	postStep func(spool.Attempt, *wire.StepMessage) bool
+	// opened reports whether the processes of a user's attempt opened a connection.
+	opened func(attempt spool.Attempt, uid uint32, connection string) bool
 }
 
 func newRelay(node string, local localJobs, logger hclog.Logger) *relay {
 	return &relay{
 		node: node, local: local, up: frame.NewQueue(), logger: logger, ends: map[endName]*end{},
 		jobs: map[spool.Attempt]*linkedJob{}, jobsChanged: make(chan struct{}), unreachable: map[string]bool{},
+		traces: make(chan struct{}, maxTraces),
 	}
 }
 
@@ -160,6 +164,9 @@ func (r *relay) take(order *wire.StepTransit) {
 // job if the leader has permitted that; otherwise the job's phase decides.
 func (r *relay) deliver(p *frame.Packet, starts *core.Job, wait bool) {
 	m := p.Header
+	if r.takeTrace(p) {
+		return
+	}
 	if m.GetManager() && !m.GetToCaller() {
 		r.deliverToManager(p)
 		return

@@ -19,6 +19,7 @@ func (a *Agent) localJobs() localJobs {
 		},
 		ended:     a.outbox.holds,
 		admitHost: a.admitHost,
+		opened:    a.opened,
 		startHost: func(attempt spool.Attempt) {
 			if j := a.registry.find(attempt); j != nil {
 				j.startHost()

@@ -58,6 +58,8 @@ type hierarchy interface {
 type group interface {
 	// start calls fork so that the process which that starts with attr is in the group.
 	start(attr *syscall.SysProcAttr, fork func() error) error
+	add(pid int) error
+	procsFile() string
 	setCPUs(list string) error
 	outOfMemory() bool
 	memory() uint64
@@ -138,6 +140,12 @@ func (h *Host) Sweep(held func(name string) bool) error {
 func (g *Group) Start(attr *syscall.SysProcAttr, fork func() error) error {
 	return g.group.start(attr, fork)
 }
+
+// Add moves a running process into the group, without its present children.
+func (g *Group) Add(pid int) error { return g.group.add(pid) }
+
+// ProcsFile returns the path of the kernel's list of the group's processes. It may include the group's creator.
+func (g *Group) ProcsFile() string { return g.group.procsFile() }
 
 // SetCPUs moves the group's processes to other CPUs. The kernel may reset their affinity.
 func (g *Group) SetCPUs(list string) error { return g.group.setCPUs(list) }

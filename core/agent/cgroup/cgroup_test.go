@@ -5,6 +5,8 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -77,6 +79,28 @@ func TestProcessIsInItsGroupFromTheStart(t *testing.T) {
 			names, err := h.hierarchy.names()
 			if left := strings.Join(names, " "); err != nil || strings.Contains(left, h.prefix) {
 				t.Errorf("left: %s (%v)", left, err)
+			}
+		})
+	}
+}
+
+func TestAddedProcessIsListed(t *testing.T) {
+	for name, h := range hosts(t) {
+		t.Run(name, func(t *testing.T) {
+			g, err := h.Create("added", Limits{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			cmd := exec.Command("sleep", "600")
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+			added := g.Add(cmd.Process.Pid)
+			list, err := os.ReadFile(g.ProcsFile())
+			_, _ = cmd.Process.Kill(), cmd.Wait()
+			err = errors.Join(added, err, g.Remove())
+			if err != nil || !slices.Contains(strings.Fields(string(list)), strconv.Itoa(cmd.Process.Pid)) {
+				t.Errorf("the group has %q, want %d (%v)", list, cmd.Process.Pid, err)
 			}
 		})
 	}

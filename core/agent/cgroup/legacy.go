@@ -112,7 +112,7 @@ func (l *legacy) create(name string, limits Limits) (group, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.drop(name))
 	}
-	g := &legacyGroup{Cgroup: made, parent: l}
+	g := &legacyGroup{Cgroup: made, parent: l, name: name}
 	if g.dir, err = l.dir(cgroup1.Memory); err == nil {
 		g.dir = filepath.Join(g.dir, name)
 	}
@@ -175,6 +175,7 @@ type legacyGroup struct {
 	cgroup1.Cgroup
 	*launcher
 	parent *legacy
+	name   string
 	dir    string // in the tree of the memory controller
 	limits *Limits
 	denied string // devices
@@ -214,6 +215,13 @@ func (g *legacyGroup) limit(limits Limits) error {
 	}
 	g.limits = &limits
 	return nil
+}
+
+func (g *legacyGroup) add(pid int) error { return g.Add(cgroup1.Process{Pid: pid}) }
+
+func (g *legacyGroup) procsFile() string {
+	dir, _ := g.parent.dir(g.Subsystems()[0].Name()) // the group was made there
+	return filepath.Join(dir, g.name, "cgroup.procs")
 }
 
 func (g *legacyGroup) setCPUs(list string) error {

@@ -105,6 +105,10 @@ func (g *unifiedGroup) start(attr *syscall.SysProcAttr, fork func() error) error
 	return fork()
 }
 
+func (g *unifiedGroup) add(pid int) error { return g.AddProc(uint64(pid)) }
+
+func (g *unifiedGroup) procsFile() string { return filepath.Join(g.dir, "cgroup.procs") }
+
 func (g *unifiedGroup) setCPUs(list string) error {
 	path := filepath.Join(g.dir, "cpuset.cpus")
 	if _, err := os.Stat(path); err != nil {

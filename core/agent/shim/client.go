@@ -111,6 +111,9 @@ func (c *Client) Running() (attempt spool.Attempt, share *wire.Share, busy bool)
 	return c.running, c.hello.GetShare(), c.running != spool.Attempt{}
 }
 
+// Name returns the name of the shim's sockets.
+func (c *Client) Name() string { return c.name }
+
 // Run hands over a job. Await tells how it ended.
 func (c *Client) Run(order *wire.RunJob) error {
 	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_Run{Run: order}})

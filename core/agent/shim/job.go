@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -46,7 +47,9 @@ type job struct {
 
 	mu        sync.Mutex // guards all below
 	stopped   *core.JobReport
-	process   *process // nil: not started yet, or gone
+	process   *process       // nil: not started yet, or gone
+	finished  bool           // its own processes are gone
+	sessions  adopt.Sessions // constant once it is finished
 	suspended bool
 	host      host
 	cause     wire.KillCause // set with stopped
@@ -155,7 +158,9 @@ func (j *job) work(acc account) core.JobReport {
 	status, stuck := j.await(p)
 	j.mu.Lock()
 	j.process = nil // from here on, the shim's children are hooks, which no signal for the job may reach
+	j.finished = true
 	j.mu.Unlock()
+	stuck += j.endSessions(p)
 	close(over)
 	j.steps.close() // before the epilog, which a step must not be able to touch
 	outOfMemory := group != nil && group.OutOfMemory()
@@ -223,7 +228,11 @@ func (j *job) await(p *process) (status unix.WaitStatus, stuck int) {
 	over := make(chan struct{})
 	defer close(over)
 	go j.watchSpool(over, spoolCheck)
-	return p.await(cmp.Or(j.order.GetUnkillableTimeout().AsDuration(), defaultUnkillableTimeout))
+	return p.await(j.unkillableTimeout())
+}
+
+func (j *job) unkillableTimeout() time.Duration {
+	return cmp.Or(j.order.GetUnkillableTimeout().AsDuration(), defaultUnkillableTimeout)
 }
 
 // watchSpool ends a job whose record is gone: that was

@@ -1,17 +1,16 @@
 package shim
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -20,12 +19,16 @@ import (
 // ClearLost ends every process of attempts whose shim is dead, and removes what they, and
 // dead shims without a job, had on the node. Its error tells of what is left.
 func ClearLost(s *spool.Spool, tmpDir string, lost map[spool.Attempt]spool.Record) error {
-	if stuck := killLost(s, lost); stuck > 0 { // what they had is in use
+	stuck := 0
+	for attempt := range lost {
+		stuck += adopt.Load(s, attempt, BootID()).Kill(killPatience)
+	}
+	if stuck = max(stuck, killLost(s, lost)); stuck > 0 { // what they had is in use
 		return fmt.Errorf("%d processes survived SIGKILL", stuck)
 	}
 	var problems []error
 	for attempt := range lost {
-		problems = append(problems, removeTmpDirs(tmpDir, attempt))
+		problems = append(problems, removeTmpDirs(tmpDir, attempt), adopt.Drop(s, attempt))
 	}
 	if host, err := cgroup.Open(s.Dir()); err == nil {
 		living, err := s.Shims()
@@ -73,22 +76,9 @@ func leftOf(leaders map[int]spool.Process, marks map[string]bool) (left []procfs
 	}
 	for _, stat := range procfs.Living() {
 		_, known := leaders[stat.Session]
-		if stat.PID != os.Getpid() && (known || marked(stat.PID, marks)) {
+		if stat.PID != os.Getpid() && (known || procfs.HasVariable(stat.PID, marks)) {
 			left = append(left, stat)
 		}
 	}
 	return left
-}
-
-func marked(pid int, marks map[string]bool) bool {
-	environment, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
-	if err != nil {
-		return false // gone, or another user's, which is not ours to kill
-	}
-	for _, variable := range bytes.Split(environment, []byte{0}) {
-		if marks[string(variable)] {
-			return true
-		}
-	}
-	return false
 }

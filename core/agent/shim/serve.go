@@ -17,6 +17,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -75,6 +76,11 @@ func Serve(words []string) error {
 	go s.tendBacklog()
 	go s.passNews()
 	go s.obeySignals()
+	if stop, err := adopt.Serve(s.spool, s.name, s.answerSSH); err != nil {
+		s.logger.Error("ssh sessions cannot join this shim's jobs", "error", err)
+	} else {
+		defer stop()
+	}
 	_ = s.listener.SetDeadline(time.Now().Add(firstCall))
 	for {
 		conn, err := s.listener.AcceptUnix()

@@ -51,6 +51,8 @@ func (j *job) terminate(why core.JobReport) {
 		j.steps.Stop(why, notice.DueTo(j.cause))
 	}
 	j.process.terminate(j.killWait, j.stepProcesses(false))
+	j.sessions.Signal(unix.SIGTERM)
+	j.sessions.Signal(unix.SIGCONT)
 }
 
 // signal sends a signal to the job's script, to its steps, or to all its processes. Outside strict mode, the steps of

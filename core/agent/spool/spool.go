@@ -7,6 +7,7 @@
 //	output/JOB.ATTEMPT.{out,err}  the output of jobs that have no output files
 //	tmp/                 the default location of jobs' temporary directories
 //	shims/NAME           the socket of a running shim
+//	ssh/                 sockets for ssh logins (agent, and each shim's NAME), and JOB.ATTEMPT with its sessions
 //	api/agent.sock       the API socket for jobs
 //	links/               direct links: the agent's key and port, and JOB.ATTEMPT for each job with its peers
 //	id                   distinguishes this spool from a recreated one
@@ -47,7 +48,7 @@ func Open(dir string) (*Spool, error) {
 		return nil, fmt.Errorf("create the spool directory: %w", err)
 	}
 	// Users pass through to their scripts and outputs but cannot list them.
-	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "records": 0o700, "scripts": 0o711, "output": 0o711, "shims": 0o700, "tmp": 0o711} {
+	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "records": 0o700, "scripts": 0o711, "output": 0o711, "shims": 0o700, "ssh": 0o700, "tmp": 0o711} {
 		path := filepath.Join(dir, name)
 		if err := os.Mkdir(path, mode); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("create the spool directory: %w", err)
@@ -101,6 +102,9 @@ func (s *Spool) scriptPath(a Attempt) string { return filepath.Join(s.dir, "scri
 // ShimDir returns where shims have their sockets.
 func (s *Spool) ShimDir() string { return filepath.Join(s.dir, "shims") }
 
+// SSHDir returns the directory with the sockets and records for ssh logins.
+func (s *Spool) SSHDir() string { return filepath.Join(s.dir, "ssh") }
+
 // TmpDir returns where jobs have their temporary directories if no other place is given.
 func (s *Spool) TmpDir() string { return filepath.Join(s.dir, "tmp") }
 
@@ -119,8 +123,10 @@ func (s *Spool) Shims() ([]string, error) {
 	return names, nil
 }
 
-// DropShim removes the socket of a shim that is dead.
-func (s *Spool) DropShim(name string) error { return dropFile(filepath.Join(s.ShimDir(), name)) }
+// DropShim removes the sockets of a shim that is dead.
+func (s *Spool) DropShim(name string) error {
+	return errors.Join(dropFile(filepath.Join(s.SSHDir(), name)), dropFile(filepath.Join(s.ShimDir(), name)))
+}
 
 // Attempts lists those that have a record, and the names of files that are none.
 func (s *Spool) Attempts() (attempts []Attempt, strangers []string, err error) {

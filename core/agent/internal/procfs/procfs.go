@@ -147,3 +147,17 @@ func Signal(target Stat, sig unix.Signal) {
 	}
 	_ = unix.PidfdSendSignal(pidfd, sig, nil, 0) // gone is all it could say
 }
+
+// HasVariable reports whether a process was started with one of the marks, each NAME=value.
+func HasVariable(pid int, marks map[string]bool) bool {
+	environment, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
+	if err != nil {
+		return false // gone, or another user's, which is not ours to kill
+	}
+	for _, variable := range bytes.Split(environment, []byte{0}) {
+		if marks[string(variable)] {
+			return true
+		}
+	}
+	return false
+}
