@@ -37,6 +37,7 @@ type Config struct {
 	Mail      Mail      `hcl:"mail"`
 
 	Accounting Accounting `hcl:"accounting"`
+	Bootstrap  Bootstrap  `hcl:"bootstrap"`
 
 	Seeds    []Seed    `hcl:"plugin"`
 	Commands []Command `hcl:"command"`
@@ -210,6 +211,11 @@ func (p Plugins) Keys() ([]minisign.PublicKey, error) {
 		keys = append(keys, key)
 	}
 	return keys, nil
+}
+
+// Bootstrap holds the settings that a new cluster starts with. They have no effect on an existing one.
+type Bootstrap struct {
+	Strict bool `hcl:"strict"` // the first value of slurm.strict in the specification
 }
 
 // Seed is a plugin that a new cluster starts with. In the file it is a block of its

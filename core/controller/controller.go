@@ -274,7 +274,7 @@ func (c *Controller) openRooms(context.Context) error {
 	c.mail = mail.New(mail.Config{Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster}, view, c.log.Named("mail"))
 	c.openAutomations()
 	c.seeder = &seeder{
-		name: c.config.Name, seeds: c.config.Seeds, shipped: c.shipped(),
+		name: c.config.Name, seeds: c.config.Seeds, strict: c.config.Bootstrap.Strict, shipped: c.shipped(),
 		view: view, api: c.api, proposer: c.door(), log: c.log.Named("seeds"), release: func() {},
 	}
 	if len(c.config.Seeds) > 0 {

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -129,5 +130,5 @@ func (c *Controller) refuse(call string) error {
 	if c.isRemoved() {
 		return core.Errorf(core.Unavailable, "controller %s was removed from the cluster: use another controller", c.config.Name)
 	}
-	return c.member.Fenced()
+	return cmp.Or(c.member.Fenced(), c.refuseBeforeMode(call))
 }

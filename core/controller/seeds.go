@@ -22,11 +22,12 @@ import (
 // its configuration.
 const seedRetry = 5 * time.Second
 
-// seeder installs and activates the plugins of the configuration in a cluster that is
+// seeder applies the mode and the plugins of the configuration to a cluster that is
 // new, and notes there that it was done. It is a leader-only task.
 type seeder struct {
 	name     string // of this controller
 	seeds    []config.Seed
+	strict   bool
 	shipped  plugin.Shipped
 	view     func() *state.View
 	api      *api.Server
@@ -84,6 +85,9 @@ func (s *seeder) warning() string {
 
 func (s *seeder) sow(ctx context.Context) error {
 	by := "configuration of " + s.name
+	if err := s.selectMode(ctx, by); err != nil {
+		return err
+	}
 	for _, seed := range s.seeds {
 		if err := s.plant(ctx, seed, by); err != nil {
 			return core.Errorf(core.KindOf(err), "plugin %s: %w", seed.Name, err)

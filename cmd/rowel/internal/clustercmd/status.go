@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -31,6 +32,7 @@ type statusOutput struct {
 	Warnings   []string          `json:"warnings"`   // problems that need attention
 	User       *string           `json:"user"`       // authenticated caller; null if not reported
 	UserRole   *string           `json:"user_role"`  // the caller's role: viewer, user, operator or admin
+	Mode       *string           `json:"mode"`       // strict or non-strict; null if the controller is not ready
 
 	AgentCertificates *certificatesOutput `json:"agent_certificates"` // summary of the agents' certificates; null without TLS
 }
@@ -91,12 +93,31 @@ expiry of an agent certificate, and warnings. Only the leader reports the policy
 				return err
 			}
 			output := toStatusOutput(status)
+			if status.GetReady() == "ok" {
+				output.Mode = modeOf(c.Context, client)
+			}
 			if c.Bool("json") {
 				return view.WriteJSON(c.App.Writer, output)
 			}
 			return writeStatus(c.App.Writer, output)
 		}),
 	}
+}
+
+// modeTimeout keeps status from hanging on a controller that fails after its first answer.
+const modeTimeout = 5 * time.Second
+
+// modeOf returns the name of the cluster's mode, or nil if it is unknown.
+func modeOf(ctx context.Context, client *api.Client) *string {
+	ctx, cancel := context.WithTimeout(ctx, modeTimeout)
+	defer cancel()
+	switch settings, err := client.SlurmSettings(ctx); {
+	case err != nil:
+		return nil
+	case settings.Strict:
+		return new("strict")
+	}
+	return new("non-strict")
 }
 
 func toStatusOutput(s *wire.StatusResponse) statusOutput {
@@ -154,6 +175,7 @@ func writeStatus(w io.Writer, s statusOutput) error {
 	fmt.Fprintf(&b, "Raft        %s, term %d, applied %d of %d, snapshot at %d\n", c.Role, c.Term, c.AppliedIndex,
 		c.LastIndex, c.SnapshotIndex)
 	fmt.Fprintf(&b, "Leader      %s\n", leader)
+	fmt.Fprintf(&b, "Mode        %s\n", *cmp.Or(s.Mode, new("unknown")))
 	if s.Policy != nil {
 		fmt.Fprintf(&b, "Policy      %s\n", policyText(s.Policy))
 		if job := s.Policy.IdleWaitJob; job != nil {

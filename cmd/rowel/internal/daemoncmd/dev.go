@@ -54,6 +54,7 @@ interrupted.`,
 				Name: "port", Value: defaultDevPort,
 				Usage: "`N` API port; Raft uses N+4, metrics N+5, probes N+6; 0 picks free ports (default: 6817)",
 			},
+			&cli.BoolFlag{Name: "strict", Usage: "create the cluster in strict mode; an existing one keeps its mode (default: bootstrap.strict)"},
 			&cli.BoolFlag{Name: "wasm", Usage: "wait until the default policy runs as WebAssembly; it starts as native code"},
 		},
 		Action: runDev,
@@ -67,6 +68,9 @@ func runDev(c *cli.Context) error {
 	}
 	if err := bindLoopback(loaded, c.Int("port")); err != nil {
 		return command.UsageErrorf("dev: %w", err)
+	}
+	if c.IsSet("strict") {
+		loaded.Bootstrap.Strict = c.Bool("strict")
 	}
 	argv := c.Args().Slice()
 	if len(argv) > 0 && argv[0] == "--" {
