@@ -156,8 +156,8 @@ test-kubernetes:
 test-slurm:
 	@go $(GOTEST) ./test/ecosystem
 
-test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them; requires root
-	CI=true test/tools.sh go $(GOTEST) -parallel 2 -tags ecosystem ./test/ecosystem
+test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them in both modes; requires root
+	CI=true test/tools.sh go $(GOTEST) -parallel 2 $(TAGS),ecosystem ./test/ecosystem -both-modes
 
 SEEDS ?= 1-300
 

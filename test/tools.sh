@@ -26,7 +26,7 @@ install_debian() {
 install_python() {
 	local variable=$1 name="${*:2}"
 	[[ -z ${!variable:-} ]] || return 0
-	local prefix=$tools/${name//[ =]/-}
+	local prefix=$tools/${name//[ =*]/-}
 	if [[ ! -e $prefix/installed ]]; then # an interrupted installation may already have bin/python
 		if ! command -v micromamba >/dev/null; then
 			echo "install micromamba, or set $variable to a Python with $name" >&2
@@ -38,12 +38,22 @@ install_python() {
 	export "$variable=$prefix/bin/python"
 }
 
+# install_sshd unpacks OpenSSH's server. Installing its package would start it, and change PAM and the accounts.
+install_sshd() {
+	install_debian ssh=openssh-client libwrap0
+	PATH=$PATH:$tools/openssh/usr/sbin
+	command -v sshd >/dev/null ||
+		(cd "$tools" && apt-get update -q && apt-get download -q openssh-server &&
+			dpkg -x openssh-server_*.deb openssh && rm openssh-server_*.deb)
+}
+
 # install_basic_tools installs what `make test` uses of the ecosystem.
 install_basic_tools() {
 	# gcc alone has no C headers when recommended packages are left out.
 	install_debian gcc=gcc libc6-dev ip=iproute2 python3=python3 pkg-config=pkgconf mpirun.openmpi=openmpi-bin \
 		mpiexec.mpich=mpich snakemake=snakemake jq=jq libopenmpi-dev libmpich-dev libpmix-dev libpmi2-0-dev
 	install_python ROWEL_TEST_PYTHON submitit=1.5.4
+	install_sshd
 }
 
 if [[ ${BASH_SOURCE[0]} == "$0" ]]; then
@@ -55,5 +65,6 @@ if [[ ${BASH_SOURCE[0]} == "$0" ]]; then
 	install_debian toil-cwl-runner=toil
 	install_python ROWEL_TEST_PYTHON_POOLS dask-jobqueue=0.9.0 parsl=2026.4.20 ipyparallel=9.2.0
 	install_python ROWEL_TEST_PYTHON_AIIDA aiida-core=2.7.2
+	install_python ROWEL_TEST_PYTHON_JAX jax=0.10.2 'jaxlib=0.10.2=cpu*'
 	exec "$@"
 fi

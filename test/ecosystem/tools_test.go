@@ -5,6 +5,7 @@ package ecosystem
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -45,6 +46,10 @@ func TestIPyParallel(t *testing.T) {
 
 func TestAiiDA(t *testing.T) {
 	runTool(t, "aiida", "ROWEL_TEST_PYTHON_AIIDA", "42\nsacct 0 COMPLETED\nqueued held\nkilled True\nno job left\n")
+}
+
+func TestJAX(t *testing.T) {
+	runTool(t, "jax", "ROWEL_TEST_PYTHON_JAX", strings.Repeat("ranks [0 1]\n", 4))
 }
 
 func TestToil(t *testing.T) {

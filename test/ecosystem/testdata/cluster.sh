@@ -3,7 +3,8 @@
 # input. It must be the first process of new PID, network and mount namespaces, so that everything ends with it and the
 # programs under test, which listen on every interface, see only loopback. With OWN_HOSTNAMES set, each agent has its
 # node's name as host name. spec.hcl is the cluster's specification. With LOGIN_NODE set, the cluster uses TLS and has
-# a login node of that name. MORE_CONFIG is added to the configuration of every daemon.
+# a login node of that name. MORE_CONFIG is added to the configuration of every daemon. AGENT_NAME replaces that
+# node's settings for GPUs and cgroups. NAME.pid has each daemon's process ID.
 set -eu
 # shellcheck source=test/ecosystem/testdata/prelude.sh
 . "$TESTDATA/prelude.sh"
@@ -11,8 +12,8 @@ set -eu
 mount --make-rprivate /
 mount -t proc proc /proc
 mount -t tmpfs tmpfs /dev/shm
-mkdir -p /run/rowel
-mount -t tmpfs -o mode=755 tmpfs /run/rowel
+mount -t tmpfs -o mode=755 tmpfs /run
+mkdir /run/rowel
 ip link set lo up
 echo "127.0.0.1 localhost $HOSTNAME" >hosts
 address=1
@@ -20,7 +21,7 @@ for node; do echo "127.0.0.$((++address)) $node"; done >>hosts
 mount --bind hosts /etc/hosts
 
 daemon() { # NAME ROLE [AGENT SETTING]
-	local security='insecure = true'
+	local security='insecure = true' own=AGENT_$1 usual=$'gres = "gpu:4"\ncontrol_groups = "off"'
 	if [[ -n ${LOGIN_NODE:-} ]]; then
 		[[ -d tls ]] || rowel tls init rowel >/dev/null
 		rowel tls issue "$2" "$1" >/dev/null
@@ -37,9 +38,8 @@ daemon() { # NAME ROLE [AGENT SETTING]
 		  controllers    = ["127.0.0.1:6817"]
 		  cpus           = 16
 		  memory         = "64000MiB"
-		  gres           = "gpu:4"
 		  kill_wait      = "5s"
-		  control_groups = "off"
+		  ${!own:-$usual}
 		  ${3:-}
 		}
 	END
@@ -50,6 +50,7 @@ daemon() { # NAME ROLE [AGENT SETTING]
 		start=(unshare --uts sh -c "hostname $1 && exec \"\$@\"" sh)
 	fi
 	"${start[@]}" rowel "$2" -config "$1.hcl" >"$1.log" 2>&1 </dev/null &
+	echo $! >"$1.pid"
 }
 
 idle() { [[ $(sinfo -h -t idle -o %D) == "$1" ]]; }
