@@ -112,7 +112,7 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.Shim(),
 		runcmd.Host(),
 		daemoncmd.Config(),
-		daemoncmd.PAMSSH(),
+		daemoncmd.PAMAdopt(),
 		daemoncmd.PMIxHelper(),
 		authcmd.TLS(now),
 		raftcmd.Raft(now),

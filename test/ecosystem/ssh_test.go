@@ -14,8 +14,8 @@ var sshCases = []struct{ name, script, want string }{
 	{
 		"only owners and exempt users", `a=$(start ann -w n0); as bob sbatch -H -w n0 --wrap true >&2
 		for login in ann@n0 ann@n1 bob@n0 eve@n0 root@n0; do joined $login; done | sed "s/^$a$/A/"
-		for user in ann bob unknown; do rowel pam-ssh -f ~/n0.hcl --check $user; echo $?; done
-		PAM_TYPE=open_session PAM_USER=ann as bob rowel pam-ssh -f ~/n0.hcl 2>&1 | grep -o 'requires root'`,
+		for user in ann bob unknown; do rowel pam-adopt -f ~/n0.hcl --check $user; echo $?; done
+		PAM_TYPE=open_session PAM_USER=ann as bob rowel pam-adopt -f ~/n0.hcl 2>&1 | grep -o 'requires root'`,
 		"A\nyou have no running job on this node\nyou have no running job on this node\nnone\nnone\n0\n1\n1\nrequires root\n",
 	},
 	{
@@ -49,7 +49,7 @@ var sshCases = []struct{ name, script, want string }{
 	{
 		"the source job, else the newest", `a=$(start ann -N3); b=$(start ann -N3)
 		joins ann@n1 $b && echo newest
-		rowel pam-ssh -f ~/n1.hcl --check ann --require-source-job 2>&1 | grep -o 'you have 2 jobs'
+		rowel pam-adopt -f ~/n1.hcl --check ann --require-source-job 2>&1 | grep -o 'you have 2 jobs'
 		echo 'for n in n0 n1 "n1 ssh n2"; do ssh $n printenv SLURM_JOB_ID; done >out' >run.$a; over $a; sed "s/^$a$/A/" out`,
 		"newest\nyou have 2 jobs\nA\nA\nA\n",
 	},

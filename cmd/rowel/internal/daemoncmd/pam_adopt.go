@@ -24,16 +24,16 @@ const (
 	jobListTimeout = 5 * time.Second
 )
 
-// PAMSSH returns the command "rowel pam-ssh".
-func PAMSSH() *cli.Command {
+// PAMAdopt returns the command "rowel pam-adopt".
+func PAMAdopt() *cli.Command {
 	return &cli.Command{
-		Name:     "pam-ssh",
+		Name:     "pam-adopt",
 		Category: command.CategoryDaemons,
 		Usage:    "admit an ssh login to this node and add it to the user's job",
 		Description: command.Manual(`Runs as root from pam_exec, like pam_slurm_adopt; see docs/ssh.md. In the account stack it refuses a user who
 has no running job on this node. In the session stack it moves the session into the job, with which it then ends.
 Root is always admitted. With --check it only reports whether a user has such a job.`,
-			`rowel pam-ssh --check root`,
+			`rowel pam-adopt --check root`,
 			"0 admitted", "1 refused", command.ExitUsage, "69 the agent or the job is unavailable", "78 invalid configuration"),
 		Flags: []cli.Flag{
 			configFlag(),
@@ -44,11 +44,11 @@ Root is always admitted. With --check it only reports whether a user has such a 
 			},
 		},
 		Before: command.Args(0, 0),
-		Action: runPAMSSH,
+		Action: runPAMAdopt,
 	}
 }
 
-func runPAMSSH(c *cli.Context) error {
+func runPAMAdopt(c *cli.Context) error {
 	name, act := os.Getenv("PAM_USER"), agent.SSHLogin.Check
 	switch stage := os.Getenv("PAM_TYPE"); {
 	case c.IsSet("check"):
