@@ -21,6 +21,9 @@ func TestThreeControllersInPods(t *testing.T) {
 
 	c.login("ann")
 	runAsSiteUser(t, c)
+	if out := c.rowel("export"); !strings.Contains(out, "strict = true") {
+		t.Errorf("the new cluster is not in strict mode:\n%s", out)
+	}
 	if out := c.rowel("history"); !strings.Contains(out, "COMPLETED") {
 		t.Errorf("history does not have the job:\n%s", out)
 	}
