@@ -28,6 +28,7 @@ const (
 	BlockFallbackQOS = "fallback_qos"
 	BlockNodes       = "node" // all of them, because their order matters
 	BlockRights      = "rights"
+	BlockSlurm       = "slurm" // only its key strict
 )
 
 // String returns the key as messages name it.
@@ -72,6 +73,7 @@ var sections = [...]section{
 	wholeSection(BlockFallbackQOS, func(s *ClusterSpec) *string { return &s.FallbackQOS }),
 	wholeSection(BlockNodes, func(s *ClusterSpec) *[]NodeSpec { return &s.Nodes }),
 	wholeSection(BlockRights, func(s *ClusterSpec) *Rights { return &s.Rights }),
+	wholeSection(BlockSlurm, func(s *ClusterSpec) *bool { return &s.Slurm.Strict }),
 }
 
 func listSection[T any](kind string, list func(*ClusterSpec) *[]T, nameOf func(*T) string) section {

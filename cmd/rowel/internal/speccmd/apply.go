@@ -42,7 +42,8 @@ func Apply() *cli.Command {
 active plugins with those in FILE; anything that it leaves out is removed. FILE is HCL, or JSON if its name ends in .json;
 - is standard input. The command checks the file, prints the changes and asks for confirmation; without a terminal it
 requires --yes. It first installs shipped plugins that the file names and the cluster lacks. The change is atomic, and is
-refused if the specification has changed meanwhile. It names each change by sacctmgr or scontrol that it undoes.`,
+refused if the specification has changed meanwhile. It names each change by sacctmgr or scontrol that it undoes.
+A cluster that was created in strict mode keeps it, unless FILE sets slurm.strict to false.`,
 			`rowel export > spec.hcl
 			rowel apply spec.hcl --dry-run
 			rowel apply spec.hcl --yes`,
@@ -70,7 +71,7 @@ func apply(c *cli.Context) error {
 		return command.UsageErrorf("%s: confirmation needs a terminal: give --yes, or --dry-run to see what would change",
 			command.Name(c))
 	}
-	complete, err := readSpec(c)
+	src, complete, err := readSpec(c)
 	if err != nil {
 		return err
 	}
@@ -81,6 +82,9 @@ func apply(c *cli.Context) error {
 		}
 		spec, err := complete(before)
 		if err != nil {
+			return err
+		}
+		if err := keepMode(c, client, src, before, spec); err != nil {
 			return err
 		}
 		missing, err := missingShipped(c, client, spec)
@@ -123,13 +127,12 @@ func apply(c *cli.Context) error {
 }
 
 // readSpec reads the file that the command line names. Its result adds the sections that are to stay unchanged.
-func readSpec(c *cli.Context) (complete func(current *core.ClusterSpec) (*core.ClusterSpec, error), _ error) {
+func readSpec(c *cli.Context) (src []byte, complete func(current *core.ClusterSpec) (*core.ClusterSpec, error), _ error) {
 	sections, err := selectedSections(c)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	path := c.Args().First()
-	var src []byte
 	if path == "-" {
 		path = "standard input"
 		src, err = io.ReadAll(inputfile.Limit(c.App.Reader, path, maxSpecFileBytes))
@@ -137,7 +140,7 @@ func readSpec(c *cli.Context) (complete func(current *core.ClusterSpec) (*core.C
 		src, err = inputfile.Read(path, maxSpecFileBytes)
 	}
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read the specification: %w", command.TrimPathError(err))
+		return nil, nil, core.Errorf(core.Invalid, "read the specification: %w", command.TrimPathError(err))
 	}
 	complete = func(current *core.ClusterSpec) (*core.ClusterSpec, error) {
 		spec, err := config.ParseSections(path, src, sections, current)
@@ -147,10 +150,10 @@ func readSpec(c *cli.Context) (complete func(current *core.ClusterSpec) (*core.C
 		return spec, nil
 	}
 	if len(sections) < len(config.SpecSections()) {
-		return complete, nil
+		return src, complete, nil
 	}
 	spec, err := complete(nil) // the errors of a whole file need no controller
-	return func(*core.ClusterSpec) (*core.ClusterSpec, error) { return spec, nil }, err
+	return src, func(*core.ClusterSpec) (*core.ClusterSpec, error) { return spec, nil }, err
 }
 
 // writePlan prints the pending changes.

@@ -33,7 +33,7 @@ func warnOfUndoneEdits(c *cli.Context, client *api.Client, before, after *core.C
 	edited, err := client.EditedBlocks(c.Context)
 	changed, undone := map[core.BlockKey]bool{}, []string{}
 	for _, key := range before.EditTo(after).Keys {
-		changed[key] = true
+		changed[key] = key.Kind != core.BlockSlurm // see keepMode
 	}
 	for _, block := range edited {
 		if changed[block.BlockKey] {
