@@ -2,6 +2,7 @@ package test
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,6 +14,25 @@ func TestAdministrationByCommand(t *testing.T) {
 	t.Parallel()
 	if _, stderr, code := dev(t, "--port", "0", "--", "bash", "test/testdata/administration.sh", t.TempDir(), filepath.Dir(rowel)); code != 0 {
 		t.Errorf("exit %d: %s", code, stderr)
+	}
+}
+
+func TestReconfigureReloadsTheLeadersFile(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	path := c.replicas[0].args[len(c.replicas[0].args)-1]
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for added, want := range map[string]string{"mail { timeout = \"7s\" }": "restart ctl-1 to apply mail.timeout", "colour = 1": "keeps its previous"} {
+		writeFile(t, filepath.Dir(path), filepath.Base(path), string(text)+"\n"+added+"\n", 0o600)
+		if _, stderr, _ := cli(t, c, "", "scontrol", "reconfigure"); !strings.Contains(stderr, want) {
+			t.Errorf("with %s: %q", added, stderr)
+		}
+	}
+	if stdout, _, _ := cli(t, c, "", "audit"); !strings.Contains(stdout, "Reload") {
+		t.Errorf("not audited: %s", stdout)
 	}
 }
 

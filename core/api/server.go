@@ -67,8 +67,6 @@ type Past interface {
 
 // Config is what a Server is made of. All fields are needed that do not say otherwise.
 type Config struct {
-	Reloader Reloader // may be nil
-
 	Name     string // of this controller
 	Insecure bool   // believe what clients on TCP say of themselves
 	// Credentials are what the server shows on TCP, and knows others by; nil: it speaks in the
@@ -99,6 +97,8 @@ type Config struct {
 	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
 	// Attend serves AttachedJobService.Attend; nil: no job needs it.
 	Attend func(ctx context.Context, job core.JobID, beat func(notice string) error) error
+	// Reload reads the configuration file again, and returns warnings; nil: there is none.
+	Reload func() ([]string, error)
 	// LiveJobs serves LiveJobService; nil: no job can be reached.
 	LiveJobs LiveJobs
 	// TokenClock dates tokens, and SigningClock certificates; nil: the system's clock does.

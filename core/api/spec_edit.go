@@ -33,17 +33,12 @@ func (s specEditService) Reload(
 ) (*connect.Response[wire.ReloadResponse], error) {
 	return onLeader(ctx, s.Server, request, wireconnect.SpecEditServiceClient.Reload,
 		func(context.Context, identity, *wire.ReloadRequest) (*wire.ReloadResponse, error) {
-			if s.config.Reloader == nil {
+			if s.config.Reload == nil {
 				return &wire.ReloadResponse{Notes: []string{"the controller has no configuration file to reload"}}, nil
 			}
-			notes, err := s.config.Reloader.Reload()
+			notes, err := s.config.Reload()
 			return &wire.ReloadResponse{Notes: notes}, err
 		})
-}
-
-// Reloader reads a controller's configuration file again, and returns warnings.
-type Reloader interface {
-	Reload() (notes []string, err error)
 }
 
 func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpecRequest) (*wire.EditSpecResponse, error) {

@@ -37,6 +37,9 @@ const heartbeatEvery = 5 * time.Second
 
 // Controller is one replica. New opens everything, Run serves, Close lets go.
 type Controller struct {
+	// Reload serves "scontrol reconfigure", and returns warnings. Set it before Run.
+	Reload func() ([]string, error)
+
 	// Exit ends the process when the core is dead. New sets os.Exit.
 	Exit func(code int)
 	// Reports takes what the probes say, for a process that answers them in this one's
@@ -90,6 +93,9 @@ type Controller struct {
 func New(ctx context.Context, c *config.Config, version string, logger hclog.Logger) (*Controller, error) {
 	ctl := &Controller{Exit: os.Exit, config: c, version: version, log: logger, startedAt: time.Now(), store: state.New(), timings: newTimings()}
 	ctl.memory, ctl.clocks = memory.New(), newClocks()
+	ctl.Reload = func() ([]string, error) {
+		return []string{"this controller reads its configuration only at its start"}, nil
+	}
 	if err := ctl.open(ctx); err != nil {
 		ctl.Close()
 		return nil, err
@@ -267,6 +273,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Answered:       c.timings.answered,
 		Logger:         c.log.Named("api"),
 
+		Reload:          func() ([]string, error) { return c.Reload() },
 		LiveJobs:        c.dispatch,
 		AgentSettings:   c.dispatch.AgentSettings,
 		ResetStatistics: c.resetStatistics,

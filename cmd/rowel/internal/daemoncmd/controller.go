@@ -53,14 +53,14 @@ func runController(c *cli.Context) error {
 	}
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
-	reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckController, logger)
+	reloader := reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckController, logger)
 	loaded.Probes.Enabled = false // the parent owns the probe port
 	replica, err := controller.New(ctx, loaded, c.App.Version, logger)
 	if err != nil {
 		return startError(err)
 	}
 	defer replica.Close()
-	replica.Exit, replica.Reports = guarded.Exit, guarded.Reports
+	replica.Exit, replica.Reports, replica.Reload = guarded.Exit, guarded.Reports, reloader.Reload
 	return startError(replica.Run(ctx)) // plugins.policy is compiled after the start
 }
 
