@@ -55,9 +55,9 @@ func TestScontrolChanges(t *testing.T) {
 	for request, want := range map[string]string{
 		"notify 7": "too few arguments", "show colour": "invalid entity", "write x 7": "write batch_script JOB",
 		"update JobId=7 Shared=1": `not supported: "shared"`, "update State=DRAIN": "no valid entity",
-		"hold":                          "too few arguments",
-		"update NodeName=n1 State=DOWN": "State=DOWN is not supported", "update x": "write KEY=VALUE",
-		"update NodeName=n1 State=DRAIN": "must specify a reason", "create reservation": "rowel apply",
+		"hold":                            "too few arguments",
+		"update NodeName=n1 State=FUTURE": "State=FUTURE is not supported", "update x": "write KEY=VALUE",
+		"update NodeName=n1 State=DRAIN": "must specify a reason", "create reservation": "needs StartTime",
 	} {
 		f.scontrol(t, request).fails(t, 64, want)
 	}

@@ -2,11 +2,10 @@ package slurmimport
 
 import (
 	"maps"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -46,34 +45,13 @@ func (im *importer) convertPriority() {
 	}
 }
 
-func (im *importer) billing(s *setting) (b core.Billing) {
-	for _, item := range split(lower(s)) {
-		name, text, _ := strings.Cut(item, "=")
-		digits := strings.TrimRight(text, "kmgtp")
-		weight, err := strconv.ParseFloat(digits, 64)
-		if err != nil || !(weight >= 0) || len(text)-len(digits) > 1 {
-			im.invalid(s, "a list such as CPU=1.0,Mem=0.25G,GRES/gpu=2.0")
-			break
-		}
-		power := 0 // the weight is for 1024 to this power of units; the unit of memory is MiB
-		if suffix := text[len(digits):]; suffix != "" {
-			power = 1 + strings.Index("kmgtp", suffix)
-		} else if name == limitMemory {
-			power = 2
-		}
-		thousandths := func(power int) uint32 {
-			return uint32(min(math.Round(math.Ldexp(weight*1000, -10*power)), math.MaxUint32))
-		}
-		switch name {
-		case limitCPUs:
-			b.CPU = thousandths(power)
-		case limitMemory:
-			b.GiB = thousandths(power - 3)
-		case limitGPUs:
-			b.GPU = thousandths(power)
-		default:
-			im.note(Unsupported, s, "%s is left out: Rowel bills CPUs, memory and GPUs of any type", item)
-		}
+func (im *importer) billing(s *setting) core.Billing {
+	b, others, valid := slurmconf.ParseBilling(split(lower(s)))
+	if !valid {
+		im.invalid(s, "a list such as CPU=1.0,Mem=0.25G,GRES/gpu=2.0")
+	}
+	for _, item := range others {
+		im.note(Unsupported, s, "%s is left out: Rowel bills CPUs, memory and GPUs of any type", item)
 	}
 	if b == (core.Billing{}) {
 		im.note(Changed, s, "no weight is left, so a CPU counts 1")
