@@ -165,7 +165,7 @@ SEEDS ?= 1-300
 .PHONY: test-differential
 test-differential: plugins ## install Debian's Slurm and compare its decisions with Rowel's for SEEDS=1-300; requires root
 	bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core ip=iproute2'
-	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^TestSeeds$$' ./test/differential -seeds $(SEEDS) $(TESTFLAGS)
+	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^Test(Seeds|Administration)$$' ./test/differential -seeds $(SEEDS) $(TESTFLAGS)
 
 .PHONY: test-kubelet
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
