@@ -22,6 +22,6 @@ while read -r -u 3 line; do
 	echo "$ $line" | tee -a messages.log
 	out=1
 	[[ $line != *'sacctmgr -i'* && $line != 'sacctmgr dump'* ]] || out=2
-	eval "$line" 2>>messages.log >&$out || echo refused
+	{ eval "$line" 1>&$out; } 2>>messages.log || echo refused
 	[[ $DIFFERENTIAL_PLAY != slurm || $out == 1 ]] || sleep 0.3 # slurmdbd tells slurmctld afterwards
 done 3< <(sed -n 's/^\$ //p' "$SCRIPT") >transcript.txt
