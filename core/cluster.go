@@ -27,6 +27,9 @@ type ClusterSpec struct {
 
 	// FallbackQOS, if set, is for jobs without a default QOS that they may use, unless they may use only one. Feature level 5.
 	FallbackQOS string `json:"fallback_qos,omitempty"`
+
+	// OptionalAccounts admits jobs without an account while there are accounts but no users. Feature level 5.
+	OptionalAccounts bool `json:"optional_accounts,omitempty"`
 }
 
 // Partition is a named set of nodes with its own rules.

@@ -25,10 +25,11 @@ const (
 	BlockReservation = "reservation"
 	BlockUser        = "user"
 
-	BlockFallbackQOS = "fallback_qos"
-	BlockNodes       = "node" // all of them, because their order matters
-	BlockRights      = "rights"
-	BlockSlurm       = "slurm" // only its key strict
+	BlockFallbackQOS      = "fallback_qos"
+	BlockNodes            = "node" // all of them, because their order matters
+	BlockOptionalAccounts = "optional_accounts"
+	BlockRights           = "rights"
+	BlockSlurm            = "slurm" // only its key strict
 )
 
 // String returns the key as messages name it.
@@ -72,6 +73,7 @@ var sections = [...]section{
 	listSection(BlockUser, func(s *ClusterSpec) *[]User { return &s.Users }, func(u *User) string { return u.Name }),
 	wholeSection(BlockFallbackQOS, func(s *ClusterSpec) *string { return &s.FallbackQOS }),
 	wholeSection(BlockNodes, func(s *ClusterSpec) *[]NodeSpec { return &s.Nodes }),
+	wholeSection(BlockOptionalAccounts, func(s *ClusterSpec) *bool { return &s.OptionalAccounts }),
 	wholeSection(BlockRights, func(s *ClusterSpec) *Rights { return &s.Rights }),
 	wholeSection(BlockSlurm, func(s *ClusterSpec) *bool { return &s.Slurm.Strict }),
 }

@@ -13,7 +13,7 @@ import (
 // editRole returns the least role that may change any block of a kind.
 func editRole(kind string) core.Role {
 	switch kind {
-	case core.BlockAccount, core.BlockUser, core.BlockReservation:
+	case core.BlockAccount, core.BlockOptionalAccounts, core.BlockUser, core.BlockReservation:
 		return core.RoleOperator
 	}
 	return core.RoleAdmin

@@ -40,7 +40,7 @@ func (r *Rules) invalidAccount(key Key) Verdict {
 		}
 		return Because(core.ReasonInvalidAccount, "user %s is not a member of account %.80q; the user's accounts: %s", key.User, key.Account, list(names))
 	}
-	if r.accounts[key.Account] == nil {
+	if r.accounts[key.Account] == nil && (key.Account != "" || !r.spec.OptionalAccounts) {
 		return Because(core.ReasonInvalidAccount, "account %.80q does not exist; use --account with one of: %s", key.Account, r.listed.accounts)
 	}
 	return Verdict{}

@@ -14,6 +14,7 @@ rowel export >empty.hcl
 
 sacctmgr -i add qos high Priority=9 MaxTRESPU=gres/gpu:a100=2 PreemptExemptTime=5 Preempt=normal
 sacctmgr -i add account lab "Description=it's':AdminLevel='x # y" GrpTRES=mem=1500M,gres/gpu=0
+sbatch --test-only --wrap true
 prints 'only they can submit' sacctmgr -i add user "$me",ann DefaultAccount=lab MaxWall=90
 sacctmgr -i add coordinator Account=lab Names=ann
 refuses high sbatch -A lab -q high --wrap true

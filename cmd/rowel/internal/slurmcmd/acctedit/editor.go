@@ -66,6 +66,11 @@ func (e *Editor) Finish(failure error) error {
 	if failure != nil {
 		return failure
 	}
+	// The first account must not lock out the jobs that name none. The first user gives them one.
+	if len(e.spec.Users) == 0 {
+		first := len(e.spec.Accounts) == 0 && len(e.accounts.byName) > 0
+		e.spec.OptionalAccounts = (e.spec.OptionalAccounts || first) && len(e.users.byName) == 0
+	}
 	e.spec.Accounts, e.spec.Users, e.spec.QOS = e.accounts.list(), e.users.list(), e.qos.list()
 	return cmp.Or(e.checkDefaultQOS(), e.storeBudgets())
 }
