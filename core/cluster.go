@@ -240,6 +240,9 @@ type Billing struct {
 	CPU uint32 `json:"cpu,omitempty"`
 	GiB uint32 `json:"gib,omitempty"`
 	GPU uint32 `json:"gpu,omitempty"`
+
+	// Shard requires feature level 5. Without it a shard counts as its part of a GPU, and in strict mode as nothing.
+	Shard uint32 `json:"shard,omitempty"`
 }
 
 // PluginUse names an installed plugin to activate.

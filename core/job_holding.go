@@ -37,6 +37,8 @@ func (s *JobSpec) Takes(charged, free Resources) Resources {
 	on, held := s.On(), free
 	if !s.Exclusive {
 		held = charged.From(free)
+	} else if free.Shards != "" { // it has the GPUs whole
+		held.Gres, held.Shards = free.Gres.without(GresShard), ""
 	}
 	switch {
 	case on.UncountedMemory:

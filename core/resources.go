@@ -8,6 +8,7 @@ type Resources struct {
 	CPUs      uint32 `json:"cpus"`
 	MemoryMiB uint64 `json:"memory_mib"`
 	Gres      Gres   `json:"gres,omitempty"`
+	Shards    Shards `json:"shards,omitempty"` // where the shards in Gres lie; never in a request
 }
 
 // FitsIn reports whether free can satisfy the request r.
@@ -15,19 +16,25 @@ func (r Resources) FitsIn(free Resources) bool {
 	if r.CPUs > free.CPUs || r.MemoryMiB > free.MemoryMiB {
 		return false
 	}
-	_, ok := r.Gres.From(free.Gres)
+	if r.Gres == "" {
+		return true
+	}
+	_, ok := r.takeGres(free)
 	return ok
 }
 
 // From returns the concrete resources that the request r takes from free. The request must fit.
 func (r Resources) From(free Resources) Resources {
-	r.Gres, _ = r.Gres.From(free.Gres)
+	r, _ = r.takeGres(free)
 	return r
 }
 
 // Plus returns r and other together.
 func (r Resources) Plus(other Resources) Resources {
-	return Resources{CPUs: r.CPUs + other.CPUs, MemoryMiB: r.MemoryMiB + other.MemoryMiB, Gres: r.Gres.Plus(other.Gres)}
+	return Resources{
+		CPUs: r.CPUs + other.CPUs, MemoryMiB: r.MemoryMiB + other.MemoryMiB,
+		Gres: r.Gres.Plus(other.Gres), Shards: r.Shards.add(other.Shards, 1),
+	}
 }
 
 // Minus subtracts the concrete resources in other from r. No amount goes below zero, because a node may
@@ -37,6 +44,7 @@ func (r Resources) Minus(other Resources) Resources {
 		CPUs:      r.CPUs - min(r.CPUs, other.CPUs),
 		MemoryMiB: r.MemoryMiB - min(r.MemoryMiB, other.MemoryMiB),
 		Gres:      r.Gres.Minus(other.Gres),
+		Shards:    r.Shards.add(other.Shards, -1),
 	}
 }
 

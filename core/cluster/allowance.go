@@ -41,6 +41,10 @@ func (r *Rules) ResourceSeconds(job *core.JobSpec, size *Demand, resource string
 	case "gpu":
 		amount = uint64(size.Gres.Count("gpu"))
 	case "billing":
+		if size.SharedMilliGPUs == 0 && size.Gres.Count(core.GresShard) > 0 { // not placed yet: at most a GPU on each node
+			size = new(*size)
+			size.SharedMilliGPUs = 1000 * size.Nodes
+		}
 		thousandths, _ := r.Billing(job, size)
 		amount = thousandths / 1000
 	}

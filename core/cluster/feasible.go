@@ -143,6 +143,8 @@ func (r *Rules) shortfall(job *core.JobSpec, members []*core.Node) string {
 		hasGres = hasGres || core.Resources{Gres: need.Gres}.FitsIn(node.Capacity)
 	}
 	switch {
+	case !hasGres && need.Gres.Count(core.GresShard) > 0:
+		return fmt.Sprintf(unavailable+"no eligible node of %s has %s: shards must fit on one GPU, and exclude whole GPUs", in, need.Gres)
 	case !hasGres:
 		return fmt.Sprintf(unavailable+"no eligible node of %s has the generic resources (gres) %s", in, need.Gres)
 	case need.CPUs > cpus:

@@ -146,6 +146,8 @@ type Demand struct {
 	Gres      core.Gres
 	Licenses  core.Gres
 	Time      time.Duration // limit; 0: none
+
+	SharedMilliGPUs uint64 // the shards in Gres, in thousandths of a GPU; only of an allocation
 }
 
 func (d *Demand) wall() uint64 {
@@ -197,6 +199,7 @@ func Held(job *core.JobSpec, on []core.Placement) Demand {
 		d.CPUs += uint64(on[i].CPUs)
 		d.MemoryMiB += on[i].MemoryMiB
 		d.Gres = d.Gres.Plus(on[i].Gres)
+		d.SharedMilliGPUs += on[i].Shards.MilliGPUs()
 	}
 	return d
 }

@@ -119,13 +119,13 @@ func (r *Report) sum(job *core.Job) Sum {
 	if job.StartedAt.IsZero() {
 		return s
 	}
-	var cpus, gpus uint64
+	var cpus, milliGPUs uint64
 	for _, placement := range job.Placements {
 		cpus += uint64(placement.CPUs)
-		gpus += uint64(placement.Gres.Count("gpu"))
+		milliGPUs += 1000*uint64(placement.Gres.Count("gpu")) + placement.Shards.MilliGPUs()
 	}
 	seconds := r.spread(r.Busy, job.StartedAt, end, float64(cpus))
-	s.CPUSeconds, s.GPUSeconds = seconds*float64(cpus), seconds*float64(gpus)
+	s.CPUSeconds, s.GPUSeconds = seconds*float64(cpus), seconds*(float64(milliGPUs)/1000)
 	if r.has(job.StartedAt) && job.Attempt <= 1 {
 		s.Jobs, s.Wait = 1, waitOf(job).Seconds()
 		s.LongestWait = s.Wait

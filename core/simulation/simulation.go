@@ -147,7 +147,7 @@ func (s *simulation) register() error {
 	for _, nodes := range s.config.Nodes {
 		s.widest = max(s.widest, nodes.Capacity.CPUs)
 		for range nodes.Count {
-			node := core.RegisterNode{Name: fmt.Sprintf("n%06d", number+1), Agent: "simulated", Capacity: nodes.Capacity}
+			node := core.RegisterNode{Name: fmt.Sprintf("n%06d", number+1), Agent: "simulated", Capacity: nodes.Capacity.Divided()}
 			if given := s.config.Identities; number < len(given) {
 				node.Name, node.Labels = cmp.Or(given[number].Name, node.Name), given[number].Labels
 			}

@@ -13,6 +13,7 @@ const (
 	maxLabels         = 1024
 	maxLabelBytes     = 128 << 10
 	maxNodeFactsBytes = 16 << 10
+	maxDividedGPUs    = 1024
 	maxNodeCPUs       = core.MaxTasksPerJob
 	maxNodeMemoryMiB  = core.MaxMemoryMiB
 )
@@ -59,6 +60,9 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 	if c.Capacity.CPUs < 1 || c.Capacity.CPUs > maxNodeCPUs || c.Capacity.MemoryMiB > maxNodeMemoryMiB {
 		return core.Errorf(core.Invalid, "node %s has %v; a node has 1 to %d CPUs and at most %d MiB",
 			c.Name, c.Capacity, maxNodeCPUs, uint64(maxNodeMemoryMiB))
+	}
+	if c.Capacity.Shards != "" && (c.Capacity != c.Capacity.Divided() || c.Capacity.Gres.Count(core.GresGPU) > maxDividedGPUs) {
+		return core.Errorf(core.Invalid, "node %s has shards that are not spread evenly over at most %d GPUs", c.Name, maxDividedGPUs)
 	}
 	labelLimit := maxLabels
 	if level < levelOfManyLabels {

@@ -117,7 +117,7 @@ func (e *entry) declareCloudNodes() {
 				continue
 			}
 			node := e.editNode(name)
-			node.Capacity, node.Labels = core.Resources{CPUs: list.Cloud.CPUs, MemoryMiB: list.Cloud.MemoryMiB, Gres: gres}, nil
+			node.Capacity, node.Labels = core.Resources{CPUs: list.Cloud.CPUs, MemoryMiB: list.Cloud.MemoryMiB, Gres: gres}.Divided(), nil
 			if list.Cloud.Threads > 1 {
 				node.Labels = map[string]string{core.LabelThreads: fmt.Sprint(list.Cloud.Threads)}
 			}

@@ -54,6 +54,7 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.Terms.node_memory":   true, // likewise
 
 	"rowel.v1.Terms.oversubscribe":    true, // no partition allows it yet
+	"rowel.v1.Resources.shards":       true, // they are counted apart from the GPUs
 	"rowel.v1.JobChanges.even_shares": true,
 	"rowel.v1.JobSpec.omitted":        true, // the job keeps the defaults of its first partition
 

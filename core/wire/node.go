@@ -8,12 +8,12 @@ import (
 
 // FromResources returns the message of r, never nil.
 func FromResources(r core.Resources) *Resources {
-	return &Resources{Cpus: r.CPUs, MemoryMib: r.MemoryMiB, Gres: string(r.Gres)}
+	return &Resources{Cpus: r.CPUs, MemoryMib: r.MemoryMiB, Gres: string(r.Gres), Shards: string(r.Shards)}
 }
 
 // ToResources returns the resources in m, none if it is nil.
 func ToResources(m *Resources) core.Resources {
-	return core.Resources{CPUs: m.GetCpus(), MemoryMiB: m.GetMemoryMib(), Gres: core.Gres(m.GetGres())}
+	return core.Resources{CPUs: m.GetCpus(), MemoryMiB: m.GetMemoryMib(), Gres: core.Gres(m.GetGres()), Shards: core.Shards(m.GetShards())}
 }
 
 // FromNode returns the node's message.

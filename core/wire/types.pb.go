@@ -117,7 +117,8 @@ type Resources struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cpus          uint32                 `protobuf:"varint,1,opt,name=cpus,proto3" json:"cpus,omitempty"`
 	MemoryMib     uint64                 `protobuf:"varint,2,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
-	Gres          string                 `protobuf:"bytes,3,opt,name=gres,proto3" json:"gres,omitempty"` // generic resources, sorted, such as "gpu:a100:4,nic:1"
+	Gres          string                 `protobuf:"bytes,3,opt,name=gres,proto3" json:"gres,omitempty"`     // generic resources, sorted, such as "gpu:a100:4,nic:1"
+	Shards        string                 `protobuf:"bytes,4,opt,name=shards,proto3" json:"shards,omitempty"` // where the shards in gres lie; see core.Shards
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -169,6 +170,13 @@ func (x *Resources) GetMemoryMib() uint64 {
 func (x *Resources) GetGres() string {
 	if x != nil {
 		return x.Gres
+	}
+	return ""
+}
+
+func (x *Resources) GetShards() string {
+	if x != nil {
+		return x.Shards
 	}
 	return ""
 }
@@ -3447,12 +3455,13 @@ var File_core_wire_types_proto protoreflect.FileDescriptor
 
 const file_core_wire_types_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/types.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"R\n" +
+	"\x15core/wire/types.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"j\n" +
 	"\tResources\x12\x12\n" +
 	"\x04cpus\x18\x01 \x01(\rR\x04cpus\x12\x1d\n" +
 	"\n" +
 	"memory_mib\x18\x02 \x01(\x04R\tmemoryMib\x12\x12\n" +
-	"\x04gres\x18\x03 \x01(\tR\x04gres\"J\n" +
+	"\x04gres\x18\x03 \x01(\tR\x04gres\x12\x16\n" +
+	"\x06shards\x18\x04 \x01(\tR\x06shards\"J\n" +
 	"\n" +
 	"IndexRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\rR\x05first\x12\x12\n" +

@@ -3,7 +3,7 @@ package abi
 // inputColumn is a column of an optional input.
 type inputColumn struct {
 	column
-	input  string // empty: several inputs share it
+	input  string // empty: several inputs share it, or it needs none
 	refers reference
 }
 
@@ -86,6 +86,14 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(172, -1, &p.Splits.UnitMemory), InputShares, toNothing},
 		{u32Column(columnSplitDemand, -1, &p.Splits.Demand), InputShares, toNothing},
 		{u32Column(174, -1, &p.Splits.UnitDemand), InputShares, toNothing},
+		{u32Column(180, -1, &p.Devices.Node), "", toNothing},
+		{u32Column(181, -1, &p.Devices.Kind), "", toNothing},
+		{u32Column(182, -1, &p.Devices.ShardKind), "", toNothing},
+		{u32Column(183, -1, &p.Devices.Shards), "", toNothing},
+		{u32Column(184, -1, &p.Devices.Free), "", toNothing},
+		{u32Column(186, -1, &p.DeviceUses.Running), "", toNothing},
+		{u32Column(187, -1, &p.DeviceUses.Device), "", toNothing},
+		{u32Column(188, -1, &p.DeviceUses.Shards), "", toNothing},
 	}
 }
 
@@ -93,7 +101,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
 		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len()+
-		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks) > 0
+		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len() > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {
@@ -122,5 +130,5 @@ func (p *Picture) checkInputs(columns []inputColumn) error {
 	if at := unbounded(p.Pairs.End, len(p.Pairs.Key)); at >= 0 {
 		return malformed("scheduling input: pair list # is out of bounds", at)
 	}
-	return nil
+	return p.checkDevices()
 }

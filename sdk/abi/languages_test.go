@@ -40,6 +40,7 @@ func namedColumns() (columns []namedColumn) {
 	counters := map[string]string{
 		"gresKind": "kinds", "demandWhole": "demands", "limitLeft": "limits", "levelTier": "levels", "promiseJob": "promises",
 		"usageAccount": "usages", "quotaScope": "quotas", "finishedJob": "finished",
+		"deviceNode": "devices", "deviceuseRunning": "deviceuses",
 	}
 	add := func(c inputColumn) {
 		name := cmp.Or(irregular[c.id], names[c.at])

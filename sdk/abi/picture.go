@@ -38,6 +38,9 @@ type Picture struct {
 	Finished FinishedColumns // with InputFinished
 	Splits   SplitColumns    // with InputShares
 
+	Devices    DeviceColumns // only if nodes divide GPUs into shards
+	DeviceUses DeviceUseColumns
+
 	// Data holds the state and the feeds. It is not encoded: a guest reads it through host functions.
 	Data *Data
 

@@ -234,6 +234,14 @@ export class Picture {
   splitUnitMemory: Rows<u32> = new Rows<u32>(172); // input "shares"
   splitDemand: Rows<u32> = new Rows<u32>(173); // input "shares"
   splitUnitDemand: Rows<u32> = new Rows<u32>(174); // input "shares"
+  deviceNode: Rows<u32> = new Rows<u32>(180);
+  deviceKind: Rows<u32> = new Rows<u32>(181);
+  deviceShardKind: Rows<u32> = new Rows<u32>(182);
+  deviceShards: Rows<u32> = new Rows<u32>(183);
+  deviceFree: Rows<u32> = new Rows<u32>(184);
+  deviceuseRunning: Rows<u32> = new Rows<u32>(186);
+  deviceuseDevice: Rows<u32> = new Rows<u32>(187);
+  deviceuseShards: Rows<u32> = new Rows<u32>(188);
   // END GENERATED
 
   /** The text for a value of a string column. */

@@ -185,6 +185,10 @@ func (b *bookings) edgesOf(r request, set []uint64, duration int64) []pair {
 		if !has(set, uint32(n)) {
 			continue
 		}
+		if b.stock != nil && b.c.GPUs(uint32(n)).Concerns(r.more) && len(b.stock.reserved[uint32(n)]) > 0 {
+			edges = b.appendStarts(edges, uint32(n), r, duration)
+			continue
+		}
 		steps = b.stock.bound(uint32(n), r.more, steps)
 		open, since, need := false, int64(0), b.need(uint32(n), r)
 		for i := range steps {

@@ -99,7 +99,9 @@ func (p *peerSearch) reset() (kind int, count uint32) {
 	rooms, memory, soon, stride := p.rooms, c.Free.Memory, c.Releasing(), c.Amounts()
 	for n, cpus := range c.Free.CPUs {
 		rooms[n] = roomOf(cpus+uint32(soon[n*stride]), memory[n]+uint32(soon[n*stride+1]))
-		if count > 0 {
+		if count > 0 && c.GPUs(uint32(n)).Counts(kind) {
+			p.gres[n] = count // only the hunt can tell
+		} else if count > 0 {
 			p.gres[n] = c.Free.Gres[n*kinds+kind] + uint32(soon[n*stride+2+kind])
 		}
 	}

@@ -56,7 +56,7 @@ func (s *scheduler) fewestVictims(job uint32, r request) (d division, victims []
 	if x == nil || s.o.Victims != nil || d.nodes != nil && len(victims) == 0 {
 		return d, victims
 	}
-	scattered, fewer := x.victims(without(x.allowed(), s.reserved))
+	scattered, fewer := x.victims(withoutDivided(s.c, without(x.allowed(), s.reserved), r.more))
 	if scattered.nodes != nil && (d.nodes == nil || len(fewer) < len(victims)) {
 		return scattered, fewer
 	}

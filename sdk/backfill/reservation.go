@@ -91,12 +91,20 @@ func (v *reservation) outlasts(now int64, limit uint32) bool {
 func (v *reservation) take(n uint32, r request) {
 	if v.spare[n] != unbounded {
 		v.spare[n] -= r.need
-		v.stock.take(n, r.more, v.shadow, forever)
+		v.stock.take(n, r.more, v.from(n), forever)
 	}
 }
 
 // suits reports whether a job that outlasts the shadow time may take what it asks for besides
 // CPUs and memory.
 func (v *reservation) suits(c *cycle.Cycle, n, demand uint32) bool {
-	return v.spare[n] == unbounded || !c.Whole(demand) && v.stock.holds(n, demand, v.shadow, forever)
+	return v.spare[n] == unbounded || !c.Whole(demand) && v.stock.holds(n, demand, v.from(n), forever)
+}
+
+// from returns the time from which a job that starts now matters to the reservation. Its shards are placed at once.
+func (v *reservation) from(n uint32) int64 {
+	if v.stock != nil && v.stock.c.GPUs(n) != nil {
+		return v.stock.c.Now
+	}
+	return v.shadow
 }

@@ -12,6 +12,8 @@ type stock struct {
 	c     *cycle.Cycle
 	kinds []*bookings
 
+	reserved map[uint32][]gpuBooking // by node, for divided GPUs
+
 	times  []int64 // of bound, kept for their memory
 	merged []step
 }
@@ -21,7 +23,7 @@ func newStock(c *cycle.Cycle, releases []release) *stock {
 	if kinds == 0 {
 		return nil
 	}
-	s := &stock{c: c}
+	s := &stock{c: c, reserved: map[uint32][]gpuBooking{}}
 	for kind := range kinds {
 		free, freed := make([]room, c.Nodes.Len()), []release{}
 		for n := range free {
@@ -49,12 +51,13 @@ func (s *stock) holds(n, demand uint32, from, duration int64) bool {
 	if s == nil || demand == 0 {
 		return true
 	}
+	g := s.c.GPUs(n)
 	for kind, b := range s.kinds {
-		if need := s.c.Needs(demand, n, kind); need > 0 && !b.holds(n, request{need: room(need)}, from, duration) {
+		if need := s.c.Needs(demand, n, kind); need > 0 && !g.Counts(kind) && !b.holds(n, request{need: room(need)}, from, duration) {
 			return false
 		}
 	}
-	return true
+	return !g.Concerns(demand) || allStart(g, withBooking(s.reserved[n], gpuBooking{demand, from, after(from, duration)}))
 }
 
 // take books what a node must hold.
@@ -66,8 +69,12 @@ func (s *stock) book(n, demand uint32, from, duration int64, change room) {
 	if s == nil || demand == 0 {
 		return
 	}
+	g := s.c.GPUs(n)
+	if g.Concerns(demand) {
+		s.bookGPUs(n, gpuBooking{demand, from, after(from, duration)}, change)
+	}
 	for kind, b := range s.kinds {
-		if need := s.c.Needs(demand, n, kind); need > 0 {
+		if need := s.c.Needs(demand, n, kind); need > 0 && !g.Counts(kind) {
 			b.book(n, request{need: room(need)}, from, duration, change)
 		}
 	}

@@ -86,7 +86,8 @@ type hunt struct {
 // on returns the fewest rows on a node that have to make way, at most so many, and false if they would not be enough.
 func (h *hunt) on(n uint32, most int) (victims []uint32, enough bool) {
 	h.lack, h.soon = h.c.Asked(h.job, n, h.lack[:0]), h.c.Soon(n, h.soon[:0])
-	lacking := h.alone
+	gpus, demand := h.c.GPUs(n), h.c.Jobs.Demand[h.job]
+	lacking := h.alone || gpus.Concerns(demand)
 	for i, free := range h.soon {
 		h.lack[i] -= min(h.lack[i], free)
 		lacking = lacking || h.lack[i] > 0
@@ -110,6 +111,26 @@ func (h *hunt) on(n uint32, most int) (victims []uint32, enough bool) {
 		}
 		return int(int64(running.Job[b]) - int64(running.Job[a])) // the youngest first
 	})
+	if !gpus.Concerns(demand) {
+		return h.fewest(most)
+	}
+	if victims, enough = gpuVictims(gpus, demand, h.rows); !enough || len(victims) > most {
+		return nil, false
+	}
+	for _, row := range victims {
+		h.given = h.c.Given(row, h.given[:0])
+		h.lack, _ = h.without(0, h.lack)
+	}
+	if slices.Max(h.lack) == 0 {
+		return victims, true
+	}
+	h.rows = slices.DeleteFunc(h.rows, func(row uint32) bool { return slices.Contains(victims, row) })
+	more, enough := h.fewest(most - len(victims))
+	return append(victims, more...), enough
+}
+
+// fewest returns at most so many of the rows that give what is lacking.
+func (h *hunt) fewest(most int) (victims []uint32, enough bool) {
 	h.given = h.given[:0]
 	for _, row := range h.rows {
 		h.given = h.c.Given(row, h.given)

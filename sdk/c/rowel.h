@@ -202,6 +202,16 @@ typedef struct {
 	const uint32_t *split_unit_memory; /* input "shares" */
 	const uint32_t *split_demand; /* input "shares" */
 	const uint32_t *split_unit_demand; /* input "shares" */
+	uint32_t devices; /* rows */
+	const uint32_t *device_node; /* optional */
+	const uint32_t *device_kind; /* optional */
+	const uint32_t *device_shard_kind; /* optional */
+	const uint32_t *device_shards; /* optional */
+	const uint32_t *device_free; /* optional */
+	uint32_t deviceuses; /* rows */
+	const uint32_t *deviceuse_running; /* optional */
+	const uint32_t *deviceuse_device; /* optional */
+	const uint32_t *deviceuse_shards; /* optional */
 	/* END GENERATED */
 } rowel_picture;
 
@@ -342,6 +352,14 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 172: p->split_unit_memory = at; break;
 		case 173: p->split_demand = at; break;
 		case 174: p->split_unit_demand = at; break;
+		case 180: p->device_node = at, p->devices = length; break;
+		case 181: p->device_kind = at; break;
+		case 182: p->device_shard_kind = at; break;
+		case 183: p->device_shards = at; break;
+		case 184: p->device_free = at; break;
+		case 186: p->deviceuse_running = at, p->deviceuses = length; break;
+		case 187: p->deviceuse_device = at; break;
+		case 188: p->deviceuse_shards = at; break;
 		/* END GENERATED */
 		}
 	}

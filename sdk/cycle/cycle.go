@@ -23,6 +23,7 @@ type Cycle struct {
 	left   []uint32 // starts that each job may still make
 	busy   []bool   // by node: something runs there; nil if no job cares
 	making *making  // nil: nobody was asked to make way
+	gpus   []GPUs   // by node; nil: none has shards
 	stamps []uint32 // by node: the last call of Start that named it
 	calls  uint32
 	plan   abi.Plan
@@ -37,7 +38,7 @@ type Cycle struct {
 func New(p *abi.Picture) *Cycle {
 	p = p.Complete()
 	p.Data = p.Data.Clone()
-	return &Cycle{
+	c := &Cycle{
 		Picture: p,
 		Free:    freeIn(p),
 		busy:    busyIn(p),
@@ -48,6 +49,8 @@ func New(p *abi.Picture) *Cycle {
 			Proposals: make([]abi.Proposal, 0, p.Jobs.Len()+p.Jobs.Len()/8),
 		},
 	}
+	c.openGPUs()
+	return c
 }
 
 // Plan returns the proposals made so far.
@@ -88,7 +91,7 @@ func (c *Cycle) Start(job uint32, nodes ...uint32) bool {
 	if demand != 0 || c.busy != nil || c.Jobs.Takes[job] != 0 {
 		c.takeLimits(job)
 		for _, n := range nodes {
-			c.takeDemand(n, demand)
+			c.takeDemand(job, n, demand)
 		}
 	}
 	c.left[job]--

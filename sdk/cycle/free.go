@@ -63,7 +63,8 @@ func (c *Cycle) Suits(node, demand uint32) bool {
 			return false
 		}
 	}
-	return true
+	g := c.GPUs(node)
+	return g == nil || g.fits(demand)
 }
 
 // Needs returns the count of one kind of generic resource that a demand uses on a node. An untyped demand
@@ -85,7 +86,7 @@ func (c *Cycle) takeLimits(job uint32) {
 }
 
 // takeDemand takes what a start needs of a node besides CPUs and memory.
-func (c *Cycle) takeDemand(n, demand uint32) {
+func (c *Cycle) takeDemand(job, n, demand uint32) {
 	if c.busy != nil {
 		c.busy[n] = true
 	}
@@ -96,6 +97,9 @@ func (c *Cycle) takeDemand(n, demand uint32) {
 	free := c.Free.Gres[int(n)*kinds:][:kinds]
 	for kind := range free {
 		free[kind] -= c.Needs(demand, n, kind)
+	}
+	if g := c.GPUs(n); g.Concerns(demand) {
+		g.start(demand, c.Jobs.Limit[job])
 	}
 	if c.Whole(demand) {
 		c.Free.CPUs[n], c.Free.Memory[n] = 0, 0

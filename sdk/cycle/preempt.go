@@ -78,7 +78,7 @@ func (c *Cycle) Asked(job, node uint32, to []uint64) []uint64 {
 	return c.Vector(c.evenNeed(job), node, to)
 }
 
-// Vector is Asked for any need.
+// Vector is Asked for any need. Both leave out divided GPUs, for which there is GPUs.FitsWithout.
 func (c *Cycle) Vector(need Need, node uint32, to []uint64) []uint64 {
 	if c.Whole(need.Demand) {
 		to = append(to, uint64(max(c.Nodes.CPUs[node], need.CPUs)), uint64(max(c.Nodes.Memory[node], need.Memory)))
@@ -86,7 +86,9 @@ func (c *Cycle) Vector(need Need, node uint32, to []uint64) []uint64 {
 		to = append(to, uint64(need.CPUs), uint64(need.Memory))
 	}
 	for kind := range c.Gres.Len() {
-		to = append(to, uint64(c.Needs(need.Demand, node, kind)))
+		if to = append(to, 0); !c.GPUs(node).Counts(kind) {
+			to[len(to)-1] = uint64(c.Needs(need.Demand, node, kind))
+		}
 	}
 	return to
 }
@@ -178,6 +180,9 @@ func (c *Cycle) roomSoon(nodes []uint32, needs []Need) bool {
 		if c.Whole(needs[at].Demand) && !c.emptySoon(n) {
 			return false
 		}
+		if g := c.GPUs(n); g.Concerns(needs[at].Demand) && !g.FitsWithout(needs[at].Demand, nil) {
+			return false
+		}
 		soon := c.Soon(n, nil)
 		for i, need := range c.Vector(needs[at], n, nil) {
 			if soon[i] < need {
@@ -198,6 +203,10 @@ func (c *Cycle) emptySoon(node uint32) bool {
 
 // keep takes what a job needs of a node: what is free first, and the rest of what will be.
 func (c *Cycle) keep(asked Need, node uint32) {
+	if g := c.GPUs(node); g.Concerns(asked.Demand) { // any other start could change which GPUs it gets
+		g.kept = true
+		g.clearCounts()
+	}
 	soon, kinds := c.making.soon[int(node)*c.Amounts():], c.Gres.Len()
 	free := append([]*uint32{&c.Free.CPUs[node], &c.Free.Memory[node]}, make([]*uint32, kinds)...)
 	for kind := range kinds {

@@ -86,7 +86,7 @@ func (c *Cycle) StartShares(job uint32, nodes []uint32, shares []abi.Share) bool
 	for i, n := range nodes {
 		c.Free.CPUs[n] -= needs[i].CPUs
 		c.Free.Memory[n] -= needs[i].Memory
-		c.takeDemand(n, needs[i].Demand)
+		c.takeDemand(job, n, needs[i].Demand)
 	}
 	c.left[job]--
 	c.plan.AddShares(abi.Proposal{Kind: abi.Start, Job: job}, nodes, shares)

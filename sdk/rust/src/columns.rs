@@ -181,5 +181,13 @@ crate::picture::columns! {
     173 split_demand: u32 = 3,
     /// With the input "shares".
     174 split_unit_demand: u32 = 3,
+    180 device_node: u32 = 3,
+    181 device_kind: u32 = 3,
+    182 device_shard_kind: u32 = 3,
+    183 device_shards: u32 = 3,
+    184 device_free: u32 = 3,
+    186 deviceuse_running: u32 = 3,
+    187 deviceuse_device: u32 = 3,
+    188 deviceuse_shards: u32 = 3,
 }
 // END GENERATED

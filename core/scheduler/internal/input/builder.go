@@ -24,6 +24,7 @@ type Builder struct {
 
 	strings dictionary
 	gres    gresTable
+	devices deviceTable
 	placed  placedRows
 	levels  levelTable
 	limits  limitTable
@@ -60,7 +61,8 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 // addNodes rewrites the rows whose records have changed, and all rows if the table was rebuilt.
 func (b *Builder) addNodes(t *inventory.Table) {
 	c, n := &b.Picture.Nodes, len(t.List)
-	if b.nodesVersion != t.Version {
+	rebuilt := b.nodesVersion != t.Version
+	if rebuilt {
 		b.nodesVersion, b.nodes = t.Version, buffer.Zeroed(b.nodes, n)
 		for _, column := range []*[]uint32{&c.CPUs, &c.Memory, &c.CPUsFree, &c.MemoryFree, &c.Name} {
 			*column = buffer.Resize(*column, n)
@@ -73,13 +75,14 @@ func (b *Builder) addNodes(t *inventory.Table) {
 		b.gres.setKinds(&b.Picture.Gres, t.List, &b.strings)
 	}
 	b.strings.nextCycle()
+	b.devices.begin(&b.Picture, t.List, &b.gres, rebuilt)
 	b.gres.resetDemands(&b.Picture.Demands)
 	for row, node := range t.List {
 		if b.nodes[row] != node {
 			b.nodes[row] = node
 			c.CPUs[row], c.Memory[row] = node.Capacity.CPUs, eligible.MiB(node.Capacity.MemoryMiB)
 			c.CPUsFree[row], c.MemoryFree[row] = t.Free[row].CPUs, eligible.MiB(t.Free[row].MemoryMiB)
-			b.gres.setNode(&b.Picture.Gres, row, node.Capacity.Gres, t.Free[row].Gres)
+			b.gres.setNode(&b.Picture.Gres, row, node.Capacity.Gres, t.Free[row].UsableGres())
 		}
 	}
 }
@@ -147,6 +150,7 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 			c.End, c.Priority = append(c.End, end), append(c.Priority, priority)
 			c.Demand = append(c.Demand, b.gres.demandRow(&b.Picture.Demands, demand{gres: held.Gres}))
 			c.Level, c.Ending = append(c.Level, level), append(c.Ending, ending)
+			b.devices.add(&b.Picture, row, &job.Placements[i].Resources, &b.gres)
 		}
 	}
 }
