@@ -81,6 +81,22 @@ func Open(spoolDir string) (*Host, error) {
 	return h, err
 }
 
+// Probe tries to make a group as the owner of a spool directory. It returns nil if it cannot, and in words the limits
+// that are not enforced, if any.
+func Probe(spoolDir string) (host *Host, lack string) {
+	host, err := Open(spoolDir)
+	if err == nil {
+		err = host.Try()
+	}
+	if err != nil {
+		return nil, fmt.Sprintf("memory, CPU and process limits of jobs are not enforced: %v", err)
+	}
+	if missing := host.Lacks(); len(missing) > 0 {
+		lack = "job limits are not enforced for these missing cgroup controllers: " + strings.Join(missing, ", ")
+	}
+	return host, lack
+}
+
 // Try makes a group and removes it. The error says why this process cannot.
 func (h *Host) Try() error { return h.TryLimits(Limits{}) }
 

@@ -222,3 +222,8 @@ func TestProcessesAndCPUsAreLimited(t *testing.T) {
 		t.Errorf("it may use %q (%v), want CPU 0", out, err)
 	}
 }
+
+func TestProcessStartsInItsGroupOnAnOldKernel(t *testing.T) {
+	hosts(t) // for its requirements
+	testenv.OldKernel(t, TestProcessIsInItsGroupFromTheStart)
+}

@@ -62,7 +62,7 @@ func (u *unified) create(name string, limits Limits) (group, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &unifiedGroup{made, filepath.Join(u.mount, u.path(name))}
+	g := &unifiedGroup{made, u.mount, filepath.Join(u.mount, u.path(name))}
 	if err := denyUnified(g.dir, limits.DeniedDevices); err != nil {
 		return nil, errors.Join(err, g.remove())
 	}
@@ -91,11 +91,14 @@ func (u *unified) names() (names []string, err error) {
 
 type unifiedGroup struct {
 	*cgroup2.Manager
-	dir string
+	mount, dir string
 }
 
 // start has the kernel put the process into the group as it makes it (clone3).
 func (g *unifiedGroup) start(attr *syscall.SysProcAttr, fork func() error) error {
+	if !canCloneInto() {
+		return g.forkInside(fork)
+	}
 	fd, err := unix.Open(g.dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return fmt.Errorf("cgroup: %w", &os.PathError{Op: "open", Path: g.dir, Err: err})

@@ -4,6 +4,7 @@ package procfs
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"os"
 	"slices"
 	"strconv"
@@ -134,18 +135,36 @@ func scanDescendants(ancestor int) []Stat {
 	return found
 }
 
-// Signal sends a signal to a process, unless it has exited.
+// Signal sends a signal to a process, unless it has exited. Without pidfds, as before Linux 5.3 or under a seccomp
+// filter, its PID could be reused between the check and the signal.
 func Signal(target Stat, sig unix.Signal) {
-	pidfd, err := unix.PidfdOpen(target.PID, 0)
-	if err != nil {
-		return // gone
+	pidfd, pidfdErr := unix.PidfdOpen(target.PID, 0)
+	if pidfdErr == nil {
+		defer unix.Close(pidfd)
 	}
-	defer unix.Close(pidfd)
 	now, err := Read(target.PID)
 	if err != nil || now.Start != target.Start {
 		return // gone, and its number perhaps somebody else's
 	}
-	_ = unix.PidfdSendSignal(pidfd, sig, nil, 0) // gone is all it could say
+	if pidfdErr == nil {
+		pidfdErr = unix.PidfdSendSignal(pidfd, sig, nil, 0)
+	}
+	if pidfdErr != nil && pidfdErr != unix.ESRCH {
+		_ = unix.Kill(target.PID, sig) // gone is all it could say
+	}
+}
+
+// CloseOnExec keeps children from inheriting this process's descriptors above standard error.
+func CloseOnExec() {
+	if unix.CloseRange(3, math.MaxInt32, unix.CLOSE_RANGE_CLOEXEC) == nil { // from Linux 5.11 on
+		return
+	}
+	entries, _ := os.ReadDir("/proc/self/fd")
+	for _, entry := range entries {
+		if fd, _ := strconv.Atoi(entry.Name()); fd > 2 {
+			unix.CloseOnExec(fd)
+		}
+	}
 }
 
 // HasVariable reports whether a process was started with one of the marks, each NAME=value.
