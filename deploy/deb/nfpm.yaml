@@ -13,7 +13,7 @@ description: |
   Controller, agent and command line in one program. Jobs are kept in a
   Raft log, and plugins in a sandbox decide which one starts where.
 depends:
-  - libc6
+  - libc6 ${LIBC_VERSION}
   - passwd
 # For "rowel pmix-helper", which builds the PMIx helper against the node's own libpmix.
 suggests:
