@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/usergroups"
 )
 
 // Directories such as LDAP answer slowly, so their answers are kept for a while.
@@ -40,7 +42,7 @@ func (a *accounts) inGroup(uid, gid uint32) bool {
 		if err != nil {
 			return nil
 		}
-		groups, _ := account.GroupIds() // none after an error
+		groups, _ := usergroups.IDs(account) // none after an error
 		return groups
 	})
 	return slices.Contains(groups, strconv.FormatUint(uint64(gid), 10))

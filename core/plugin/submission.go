@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/usergroups"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -61,7 +62,7 @@ func AdmissionContext(spec *core.JobSpec, inputs []string, now time.Time) *abi.A
 func groupNames(uid, gid uint32) []string {
 	groups := []string{strconv.FormatUint(uint64(gid), 10)}
 	if account, err := user.LookupId(strconv.FormatUint(uint64(uid), 10)); err == nil {
-		others, _ := account.GroupIds() // on failure, the job's group is all that is known
+		others, _ := usergroups.IDs(account) // on failure, the job's group is all that is known
 		groups = append(groups, slices.DeleteFunc(others, func(id string) bool { return id == groups[0] })...)
 	}
 	for i, id := range groups {

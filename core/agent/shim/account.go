@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/usergroups"
 )
 
 // account is whom a job runs as.
@@ -75,7 +76,7 @@ func awaitAccount(spec *core.JobSpec) (account, error) {
 }
 
 func groupsOf(u *user.User) ([]uint32, error) {
-	ids, err := u.GroupIds()
+	ids, err := usergroups.IDs(u)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/internal/usergroups"
 )
 
 // runGroup runs cmd and kills its process group when ctx is done, and unless detach is set also when it exits.
@@ -63,7 +65,7 @@ func lookupUser(name string) (*user.User, *syscall.Credential, error) {
 	if os.Geteuid() != 0 {
 		return nil, nil, fmt.Errorf("running as user %s requires a daemon that runs as root", name)
 	}
-	groups, err := account.GroupIds()
+	groups, err := usergroups.IDs(account)
 	if err != nil {
 		return nil, nil, err
 	}
