@@ -120,11 +120,29 @@ func visibleID(share *wire.Share, gpu *wire.Device) string {
 	return strconv.Itoa(slices.Index(own, gpu))
 }
 
+// VendorIDs translates the node's numbers of a job's GPUs into the names that one vendor's variable has for them outside
+// the job. It drops other vendors' GPUs.
+func VendorIDs(environment map[string]string, variable string, numbers []string) (ids []string) {
+	share, err := decodeShare(environment[shareVariable])
+	if err != nil || len(gpusOf(share)) == 0 {
+		return numbers
+	}
+	for _, gpu := range gpusOf(share) {
+		number := strconv.Itoa(int(gpu.GetIndex()))
+		if slices.Contains(numbers, number) && slices.Contains(namesOf(gpu.GetVendor()), variable) {
+			ids = append(ids, cmp.Or(gpu.GetVisibleId(), number))
+		}
+	}
+	return ids
+}
+
 // recorded completes a list of vendor variables.
 func recorded(variables []string) []string {
 	all := append(slices.Clone(variables), visibleVariable+"="+strings.Join(variables, " "))
 	if _, cuda := lookup(variables, "CUDA_VISIBLE_DEVICES"); cuda {
 		all = append(all, "CUDA_DEVICE_ORDER=PCI_BUS_ID")
+	} else if _, intel := lookup(variables, "ZE_AFFINITY_MASK"); intel { // by default, each stack of a card has a number
+		all = append(all, "ZE_FLAT_DEVICE_HIERARCHY=COMPOSITE", "ZE_ENABLE_PCI_ID_DEVICE_ORDER=1")
 	}
 	return all
 }

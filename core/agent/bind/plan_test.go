@@ -215,7 +215,7 @@ func TestOnlyTheVendorsVariablesAreSet(t *testing.T) {
 		{JobVariables(nil), ""},
 		{JobVariables(&wire.Share{HidesGpus: true, Strict: true}), ""},
 		{JobVariables(job("amd", "", false)), "SLURM_JOB_GPUS=3 ROCR_VISIBLE_DEVICES=3"},
-		{JobVariables(job("intel", "", false)), "SLURM_JOB_GPUS=3 ZE_AFFINITY_MASK=3"},
+		{JobVariables(job("intel", "", false)), "SLURM_JOB_GPUS=3 ZE_AFFINITY_MASK=3 ZE_FLAT_DEVICE_HIERARCHY=COMPOSITE ZE_ENABLE_PCI_ID_DEVICE_ORDER=1"},
 		{JobVariables(job("nvidia", "3", true)), "SLURM_JOB_GPUS=3 CUDA_VISIBLE_DEVICES=0"},
 		{HookVariables(job("nvidia", "3", true)), "SLURM_JOB_GPUS=3 CUDA_VISIBLE_DEVICES=3"},
 		{JobVariables(job("nvidia", "MIG-aa", true)), "SLURM_JOB_GPUS=3 CUDA_VISIBLE_DEVICES=MIG-aa"},
@@ -227,6 +227,16 @@ func TestOnlyTheVendorsVariablesAreSet(t *testing.T) {
 		if strings.Join(got, " ") != test.want {
 			t.Errorf("got %s, want %s", got, test.want)
 		}
+	}
+}
+
+func TestVendorIDsCountEachVendorFromZero(t *testing.T) {
+	encoded, _ := lookup(JobVariables(&wire.Share{Isolated: true, Devices: []*wire.Device{
+		{Name: "gpu", Index: 0, Vendor: "amd", VisibleId: "0"}, {Name: "gpu", Index: 2, Vendor: "nvidia", VisibleId: "1"},
+	}}), shareVariable)
+	got := VendorIDs(map[string]string{shareVariable: encoded}, "CUDA_VISIBLE_DEVICES", []string{"0", "2"})
+	if !slices.Equal(got, []string{"1"}) {
+		t.Errorf("got %v, want 1", got)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 	"tags.cncf.io/container-device-interface/pkg/cdi"
+
+	binding "github.com/rowelhq/rowel/core/agent/bind"
 )
 
 // cdiDirs is the variable that replaces the default directories of CDI specifications, as a colon-separated list.
@@ -23,7 +25,7 @@ var gpuKinds = [][2]string{
 }
 
 // gpuNames returns the CDI names of a job's or task's GPUs of one vendor. Numbers in the vendor's variable may be
-// relative to the job, so only its UUIDs are used.
+// relative to the job, and the node's numbers count the GPUs of all vendors.
 func gpuNames(asked map[string]string, variable string) []string {
 	indices, visible := asked["SLURM_JOB_GPUS"], asked[variable]
 	if _, inStep := asked["SLURM_STEP_ID"]; inStep {
@@ -35,7 +37,7 @@ func gpuNames(asked map[string]string, variable string) []string {
 	case strings.HasPrefix(visible, "GPU-") || strings.HasPrefix(visible, "MIG-"):
 		return strings.Split(visible, ",")
 	}
-	return strings.Split(indices, ",")
+	return binding.VendorIDs(asked, variable, strings.Split(indices, ","))
 }
 
 // gpuEdits returns the mounts, hooks and variables that the node's CDI specifications give for the container's GPUs.
@@ -63,6 +65,9 @@ func gpuEdits(asked map[string]string, warnings io.Writer) (*specs.Spec, error) 
 		names := gpuNames(asked, kind[1])
 		if slices.ContainsFunc(known, func(device string) bool { return strings.HasPrefix(device, kind[0]+"=") }) {
 			for _, name := range names {
+				if strings.HasPrefix(name, "GPU-") && !slices.Contains(known, kind[0]+"="+name) && slices.Contains(known, kind[0]+"=all") {
+					name = "all" // the specification has only numbers; the vendor's variable still selects the GPU
+				}
 				devices = append(devices, kind[0]+"="+name)
 			}
 		} else if names != nil && kind[0] == nvidiaKind { // the other vendors' images bring their own libraries

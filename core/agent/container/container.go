@@ -72,6 +72,7 @@ func Exec(argv, environment []string, script bool) error {
 	if err != nil {
 		return err
 	}
+	wrapHooks(spec)
 	text, err := json.Marshal(spec)
 	if err == nil {
 		err = os.WriteFile(filepath.Join(bundle, "config.json"), text, 0o600)

@@ -50,7 +50,9 @@ func shellImage(t *testing.T, root string) {
 		}
 	}
 	put(t, root+"/etc/ld.so.cache", "")
-	put(t, root+"/opt/lib/other", "")
+	for _, file := range []string{"/opt/lib/other", "/opt/gbm/b", "/etc/ld.so.conf.d/libc.conf", "/run/utmp"} {
+		put(t, root+file, "")
+	}
 	must(t, os.Symlink("/opt/lib", root+"/drivers"))
 	must(t, os.Symlink("../run/resolve/stub.conf", root+"/etc/resolv.conf"))
 }
@@ -61,14 +63,17 @@ const pretendCDI = `{"cdiVersion": "0.5.0", "kind": "nvidia.com/gpu",
     {"name": "1", "containerEdits": {"env": ["GPU1=yes"], "deviceNodes": [{"path": "/dev/null"}]}}],
   "containerEdits": {
     "mounts": [{"hostPath": "DIR/libcuda", "containerPath": "/drivers/libcuda", "options": ["ro", "nosuid", "bind"]}],
-    "hooks": [{"hookName": "createContainer", "path": "DIR/hook"}]}}`
+    "hooks": [{"hookName": "createContainer", "path": "DIR/hook", "args": ["hook", "--link", "a::/opt/gbm/b"]}]}}`
 
-// pretendHook finds the root as NVIDIA's hooks do, and replaces the linker's cache.
+// pretendHook finds the root as NVIDIA's hooks do, needs the same privileges, and writes to the same places.
 const pretendHook = `#!/bin/sh
 set -e
 PATH=/usr/bin:/bin
 bundle=$(tr -d '\n' | sed 's/.*"bundle": *"\([^"]*\)".*/\1/')
 root=$(sed 's/.*"root":{"path":"\([^"]*\)".*/\1/' "$bundle/config.json")
+unshare --mount --pid --net --fork sh -c 'cd "$0" && PATH=/usr/sbin:/sbin pivot_root . .' "$root"
+touch "$root/etc/ld.so.conf.d/$$.conf" "$root/run/$$"
+ln -sf a "$root/opt/gbm/b"
 echo hooked >"$root/etc/cache.$$"
 mv "$root/etc/cache.$$" "$root/etc/ld.so.cache"
 `
@@ -129,6 +134,17 @@ func TestContainerHasResolverUserDriverAndPMI(t *testing.T) {
 	}
 	if _, err := os.Lstat(dir + "/root/proc"); err == nil {
 		t.Error("the directory image was written to")
+	}
+}
+
+// Only crun runs a container without a root, and it requires cgroup v2.
+func TestContainerUnderCrun(t *testing.T) {
+	testenv.Root(t, "mount cgroup v2 in a private mount namespace")
+	testenv.Program(t, "crun", "crun")
+	const script = `mount -nt tmpfs none /sys/fs/cgroup && mount -nt cgroup2 none /sys/fs/cgroup && exec "$0" -test.run=TestContainerHas`
+	// A new cgroup namespace keeps the mount from changing the options of the machine's hierarchy.
+	if output, err := exec.Command("unshare", "--mount", "--cgroup", "sh", "-c", script, os.Args[0]).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, output)
 	}
 }
 

@@ -12,8 +12,10 @@ import (
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 )
 
-// linkerCache is replaced by the hooks of GPU drivers.
-const linkerCache = "/etc/ld.so.cache"
+// changedByHooks reports whether the hooks of GPU drivers replace or extend a file.
+func changedByHooks(name string) bool {
+	return name == "/etc/ld.so.cache" || strings.HasPrefix(name, "/etc/ld-musl-") || strings.HasPrefix(name, "/etc/nvidia/")
+}
 
 // resolve follows the image's symbolic links in a path, which need not exist.
 func resolve(root, name string) (string, error) {
@@ -47,7 +49,9 @@ func useSkeleton(spec *specs.Spec, dir string) error {
 		}
 	}
 	if spec.Hooks != nil {
-		s.ownParents(linkerCache)
+		if err := s.ownHookPaths(spec.Hooks); err != nil {
+			return err
+		}
 	}
 	if len(s.own) == 0 {
 		return nil
@@ -57,6 +61,28 @@ func useSkeleton(spec *specs.Spec, dir string) error {
 	}
 	spec.Root.Path, spec.Mounts = dir, append(s.mounts, spec.Mounts...)
 	spec.Root.Readonly = spec.Hooks == nil // crun makes the root read-only before it runs hooks
+	return nil
+}
+
+// ownHookPaths makes the places writable that hooks write to.
+func (s *skeleton) ownHookPaths(hooks *specs.Hooks) error {
+	for _, name := range hookDirs(hooks) {
+		dir, err := resolve(s.image, name)
+		if err != nil {
+			return err
+		}
+		s.own[dir] = true
+		s.ownParents(dir)
+	}
+	for _, link := range hookLinks(hooks) {
+		dir, err := resolve(s.image, path.Dir(link))
+		if err != nil {
+			return err
+		}
+		link = path.Join(dir, path.Base(link))
+		s.covered[link] = true
+		s.ownParents(link)
+	}
 	return nil
 }
 
@@ -95,7 +121,7 @@ func (s *skeleton) add(name string, entry fs.DirEntry) error {
 			return err
 		}
 		return os.Symlink(target, to)
-	case name == linkerCache: // a mounted file could not be replaced
+	case entry.Type().IsRegular() && changedByHooks(name): // a mounted file could not be replaced
 		content, err := os.ReadFile(from)
 		if err != nil {
 			return err
