@@ -21,7 +21,7 @@ import (
 var source string
 
 // ErrNoToolchain means that the C compiler or libpmix's development files are missing.
-var ErrNoToolchain = errors.New("a C compiler and libpmix 4.1 or later are required (Debian: gcc, libpmix-dev)")
+var ErrNoToolchain = errors.New("a C compiler and libpmix 2.2 or later are required (Debian: gcc, libpmix-dev)")
 
 // toolchain is a compiler with the options that find libpmix.
 type toolchain struct {

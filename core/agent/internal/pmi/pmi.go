@@ -71,7 +71,7 @@ func Types(environment []string) []string {
 }
 
 // WithoutInherited returns the environment without the variables that tie a process to the Server of another step.
-// A task that runs srun would otherwise pass them on to the new step.
+// A task that runs srun would otherwise pass them on to the new step. It also drops one that ties it to Slurm.
 func WithoutInherited(environment []string) []string {
 	return slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
 		name, value, _ := strings.Cut(variable, "=")
@@ -80,6 +80,8 @@ func WithoutInherited(environment []string) []string {
 			"PMIX_NAMESPACE", "PMIX_RANK", "PMIX_HOSTNAME", "PMIX_SECURITY_MODE", "PMIX_GDS_MODULE",
 			"PMIX_BFROP_BUFFER_TYPE":
 			return true
+		case "I_MPI_PMI_LIBRARY": // without it, Intel MPI uses descriptor 3
+			return callsSlurm(value)
 		case shmVariable:
 			return strings.Contains(value, "/"+shmPrefix)
 		}

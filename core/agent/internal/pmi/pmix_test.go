@@ -251,3 +251,18 @@ func TestExitWaitsForTheHelpersReports(t *testing.T) {
 	_ = theirs.Close()
 	server.Exited(0)
 }
+
+func TestOnlySlurmsLibPMIIsRemoved(t *testing.T) {
+	for _, test := range []struct {
+		name, needs string
+		kept        int
+	}{{"libpmi.so.0", "libslurm_pmi.so", 0}, {"libpmi.so", "libpmix.so", 1}, {"libpmi2.so", "libslurm_pmi.so", 1}} {
+		path := filepath.Join(t.TempDir(), test.name)
+		if err := os.WriteFile(path, []byte(test.needs), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if got := WithoutInherited([]string{"I_MPI_PMI_LIBRARY=" + path}); len(got) != test.kept {
+			t.Errorf("%+v: got %v", test, got)
+		}
+	}
+}

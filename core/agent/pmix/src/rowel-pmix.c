@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <pmix.h>
 #include <pmix_server.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,8 +22,13 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#if PMIX_NUMERIC_VERSION < 0x00040100
-#error rowel-pmix requires libpmix 4.1 or later
+#if PMIX_VERSION_MAJOR < 2 || (PMIX_VERSION_MAJOR == 2 && PMIX_VERSION_MINOR < 2)
+#error rowel-pmix requires libpmix 2.2 or later
+#endif
+#ifndef PMIX_REGEX
+#define LAYOUT_TYPE PMIX_STRING
+#else
+#define LAYOUT_TYPE PMIX_REGEX
 #endif
 
 #define PROTOCOL "1" /* pmix.Protocol */
@@ -240,12 +246,39 @@ static pmix_data_array_t *attributes(field list) {
         } else if (is(type, "nodes") || is(type, "ranks")) {
             char *name = string_of(key), *plain = string_of(value), *map;
             check(name, is(type, "nodes") ? PMIx_generate_regex(plain, &map) : PMIx_generate_ppn(plain, &map));
-            PMIX_INFO_LOAD(info, name, map, PMIX_REGEX);
+            PMIX_INFO_LOAD(info, name, map, LAYOUT_TYPE);
         } else {
             fail("unknown attribute type", string_of(type));
         }
     }
     return array;
+}
+
+/*
+ * libpmix 3 files these values under the node, but a client that does not know the server's exact version looks under
+ * the job. This repeats them there, in the array's spare element.
+ */
+static void repeat_node_values(pmix_data_array_t *job) {
+    pmix_info_t *all = job->array, *values = allocate(job->size, sizeof *values);
+    pmix_data_array_t *array = allocate(1, sizeof *array);
+    *array = (pmix_data_array_t){.type = PMIX_INFO, .size = 1, .array = values};
+    values[0] = (pmix_info_t){PMIX_RANK, .value = {PMIX_PROC_RANK, {.rank = PMIX_RANK_WILDCARD}}};
+    for (size_t i = 0; i < job->size; i++)
+        if (!strcmp(all[i].key, PMIX_LOCAL_PEERS) || !strcmp(all[i].key, PMIX_LOCAL_SIZE)) values[array->size++] = all[i];
+    all[job->size++] = (pmix_info_t){"pmix.pdata", .value = {PMIX_DATA_ARRAY, {.darray = array}}};
+}
+
+/* Older versions of libpmix do not wait for a registration that has no callback. */
+static sem_t registered;
+
+static void on_registered(pmix_status_t status, void *context) {
+    check("register the step and its tasks", status);
+    sem_post(&registered);
+}
+
+static void await(const char *what, pmix_status_t status) {
+    check(what, status);
+    while (status == PMIX_SUCCESS && sem_wait(&registered)) continue;
 }
 
 /* start handles the first message: the server's attributes, the step's name and attributes, and the local ranks. */
@@ -258,13 +291,15 @@ static void start(field message) {
     check("start libpmix", PMIx_server_init(&callbacks, server->array, server->size));
     snprintf(step, sizeof step, "%s", string_of(next(&message)));
     pmix_data_array_t *job = attributes(next(&message));
+    if (PMIX_VERSION_MAJOR == 3) repeat_node_values(job);
     int local = 0;
     for (field rest = message; rest.size; local++) next(&rest);
-    check("register the step", PMIx_server_register_nspace(step, local, job->array, job->size, NULL, NULL));
+    sem_init(&registered, 0, 0);
+    await("register the step", PMIx_server_register_nspace(step, local, job->array, job->size, on_registered, NULL));
     pmix_proc_t proc = {0};
     while (message.size) {
         proc = task(next(&message));
-        check("register a task", PMIx_server_register_client(&proc, geteuid(), getegid(), NULL, NULL, NULL));
+        await("register a task", PMIx_server_register_client(&proc, geteuid(), getegid(), NULL, on_registered, NULL));
     }
     char **variables = NULL;
     check("read libpmix's address", PMIx_server_setup_fork(&proc, &variables));
