@@ -49,6 +49,16 @@ var samples = []struct{ config, output, want string }{
 	{"", nvidia(tag("clocks_throttle_reason_hw_slowdown", "Active")), "GPU B: hardware throttling"},
 	{"", nvidia(tag("clocks_event_reason_sw_thermal_slowdown", "Active")), "GPU B: thermal throttling"},
 	{"", nvidia(tag("clocks_event_reason_sw_power_cap", "Active")), ""},
+	{`{"kernel_log":"tool"}`, "NVRM: Xid (PCI:0:1): 143, x", "GPU 0:1: Xid 143"},
+	{`{"kernel_log":"tool"}`, "NVRM: Xid (PCI:0:1): 92, x", ""},
+	{`{"kernel_log":"tool"}`, "NVRM: Xid (PCI:0:1): 149, NETIR  Fatal   XC0", "GPU 0:1: Xid 149"},
+	{`{"kernel_log":"tool"}`, "NVRM: Xid (PCI:0:1): 145, RLW Nonfatal XC0", ""},
+	{`{"kernel_log":"tool"}`, "NVRM: Xid (PCI:0:1): 154, changed from 0x0 (None) to 0x2 (Node Reboot Required)", "GPU 0:1: Xid 154"},
+	{`{"kernel_log":"tool"}`, "NVRM: Xid (PCI:0:1): 154, changed from 0x1 (GPU Reset Required) to 0x0 (None)", ""},
+	{`{"kernel_log":"tool"}`, "nvidia-nvswitch1: SXid (PCI:0:6): 20034, Fatal, Link 4", "NVSwitch 0:6: SXid 20034"},
+	{`{"kernel_log":"tool"}`, "nvidia-nvswitch1: SXid (PCI:0:6): 12028, Non-fatal, Link 4", ""},
+	{`{"kernel_log":"tool"}`, "NVRM: GPU 0:29:00.0: GPU has fallen off the bus.", "GPU 0:29:00: fallen off the bus"},
+	{`{"kernel_log":"tool"}`, "NVRM: The NVIDIA GPU 0:18:00.0\nNVRM: has\nNVRM: fallen off the bus and", "GPU 0:18:00: fallen off the bus"},
 	{"", nvlink, "GPU 0: 1 active NVLinks, expected 2"},
 	{`{"min_nvlinks":1}`, nvlink, ""},
 	{`{"kernel_log":"tool"}`, kernel, "GPU 0000:3b:00: Xid 79; GPU 0000:01:00: Xid 48"},
@@ -90,7 +100,7 @@ func FuzzOutput(f *testing.F) {
 		if got := reason(t, "", abi.CommandResult{Stdout: output}); got == "" && !strings.Contains(strings.ToLower(output), "gpu") && !strings.Contains(output, "{") {
 			t.Error("healthy without a GPU")
 		}
-		if got := reason(t, "", abi.CommandResult{Name: "dmesg", Stdout: output}); got != "" && !strings.Contains(output, "Xid") {
+		if got := reason(t, "", abi.CommandResult{Name: "dmesg", Stdout: output}); got != "" && !strings.Contains(output, "Xid") && !strings.Contains(output, "fallen") {
 			t.Errorf("got %q without an Xid", got)
 		}
 	})

@@ -86,28 +86,3 @@ func nvlinkFaults(output string) (problems []string) {
 	}
 	return problems
 }
-
-// xidFaults finds lines such as "NVRM: Xid (PCI:0000:3b:00): 79, ..." in a kernel log. The default codes leave out
-// those that a faulty application causes, such as 13, 31 and 43.
-func xidFaults(log string) (problems []string) {
-	codes := []uint64{48, 62, 64, 74, 79, 92, 95, 119, 120, 140}
-	if configured := settings.Get("xids"); configured.Exists() {
-		codes = nil
-		for _, code := range configured.Items() {
-			codes = append(codes, code.Uint(0))
-		}
-	}
-	seen := map[string]bool{}
-	for line := range strings.Lines(log) {
-		_, rest, _ := strings.Cut(line, "NVRM: Xid (")
-		address, rest, _ := strings.Cut(rest, "): ")
-		code := strings.TrimSuffix(rest, strings.TrimLeft(rest, "0123456789"))
-		if code == "" || !slices.Contains(codes, count(code)) {
-			continue
-		}
-		if problem := "GPU " + strings.TrimPrefix(address, "PCI:") + ": Xid " + code; !seen[problem] {
-			seen[problem], problems = true, append(problems, problem)
-		}
-	}
-	return problems
-}

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"slices"
+	"strings"
+)
+
+// xidLost is the code of a GPU that has fallen off the bus. Newer drivers report that without a code.
+const xidLost = 79
+
+// xidFaults finds lines such as "NVRM: Xid (PCI:0000:3b:00): 79, ..." in a kernel log.
+func xidFaults(log string) (problems []string) {
+	seen, gpu := map[string]bool{}, "GPU"
+	for line := range strings.Lines(log) {
+		for _, prefix := range []string{"NVRM: GPU ", "NVRM: GPU at ", "NVRM: The NVIDIA GPU "} { // the last spans lines
+			_, rest, _ := strings.Cut(line, prefix)
+			if address := leading(rest, "0123456789abcdefABCDEF:"); strings.Contains(address, ":") {
+				gpu = "GPU " + address
+			}
+		}
+		if problem := lineFault(line, gpu); problem != "" && !seen[problem] {
+			seen[problem], problems = true, append(problems, problem)
+		}
+	}
+	return problems
+}
+
+// lineFault returns the fault in one line, or "". gpu is the one that the driver has last named.
+func lineFault(line, gpu string) string {
+	if address, code, text := parseXid(line, "NVRM: Xid ("); code != "" {
+		if drains(count(code), text) {
+			return "GPU " + address + ": Xid " + code
+		}
+		return ""
+	}
+	if address, code, text := parseXid(line, ": SXid ("); code != "" && strings.HasPrefix(text, ", Fatal") {
+		return "NVSwitch " + address + ": SXid " + code
+	}
+	if strings.Contains(line, "NVRM: ") && strings.Contains(line, "fallen off the bus") && drains(xidLost, "") {
+		return gpu + ": fallen off the bus"
+	}
+	return ""
+}
+
+func parseXid(line, prefix string) (address, code, text string) {
+	_, rest, _ := strings.Cut(line, prefix)
+	address, rest, _ = strings.Cut(rest, "): ")
+	code = leading(rest, "0123456789")
+	return strings.TrimPrefix(address, "PCI:"), code, rest[len(code):]
+}
+
+func leading(text, characters string) string {
+	return strings.TrimSuffix(text, strings.TrimLeft(text, characters))
+}
+
+// drains reports whether an Xid makes a node unhealthy. The defaults are those after which NVIDIA's catalogue asks for
+// a reset. They leave out those that a faulty application causes, such as 13, 31 and 43.
+func drains(code uint64, text string) bool {
+	if configured := settings.Get("xids"); configured.Exists() {
+		for _, item := range configured.Items() {
+			if item.Uint(0) == code {
+				return true
+			}
+		}
+		return false
+	}
+	switch {
+	case code >= 144 && code <= 150: // NVLink 5
+		return strings.Contains(text, " Fatal ") && !strings.Contains(text, " Nonfatal ")
+	case code == 154: // the recovery action has changed
+		return !strings.Contains(text, "to 0x0 ")
+	}
+	return slices.Contains([]uint64{48, 62, 64, 74, xidLost, 95, 109, 110, 119, 120, 136, 140, 143, 155, 156, 158}, code)
+}
