@@ -156,3 +156,12 @@ func TestIsolatedJobOpensOnlyItsOwnGPU(t *testing.T) {
 		{"--gres=gpu:2", script, "0: 0,1 0,1 zero full"},
 	})
 }
+
+func TestHybridCPUOffersAllItsCores(t *testing.T) {
+	t.Parallel()
+	tree := testenv.NewTree(t, 1, 4, 2)
+	tree.Write("sys/devices/system/cpu/online", "0-5,4000") // two cores with two threads, and two with one
+	hardwareCluster(t, tree, `reserved_cpus = "4000"`).runHardwareCases([]hardwareCase{
+		{"-c4 --hint=nomultithread", "srun -c4 --cpu-bind=threads $masks", "0: 0xF"},
+	})
+}

@@ -115,7 +115,7 @@ type jsonManual struct {
 
 func loadOutputTypes(t *testing.T) *jsonManual {
 	m := &jsonManual{t: t, types: map[string]*outputType{}}
-	for _, dir := range []string{"internal/*", "../../core", "../../core/cluster", "../../core/activation"} {
+	for _, dir := range []string{"internal/*", "../../core", "../../core/cluster", "../../core/activation", "../../core/agent"} {
 		paths, _ := filepath.Glob(dir + "/*.go")
 		for _, path := range paths {
 			if strings.HasSuffix(path, "_test.go") {

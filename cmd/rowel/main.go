@@ -82,7 +82,7 @@ func newApp(now command.Clock) *cli.App {
 		jobcmd.History(now),
 
 		clustercmd.Nodes(),
-		clustercmd.Node(now),
+		clustercmd.Node(now, daemoncmd.NodeInspect()),
 		clustercmd.Partition(),
 		clustercmd.Reservation(now),
 		speccmd.Apply(),

@@ -10,14 +10,26 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/gpu"
+	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 )
 
-func measureMemory() (mib uint64, err error) {
-	meminfo, err := os.ReadFile("/proc/meminfo")
-	if err != nil {
-		return 0, err
+// measureMemory returns the memory of the CPUs, and that of the GPUs which the kernel counts with it.
+func measureMemory(root *sysfs.Root) (mib, gpuMiB uint64, err error) {
+	meminfo := root.Read("proc/meminfo")
+	if meminfo == "" && root.Dir != "/" {
+		return measureMemory(sysfs.Open("/"))
 	}
-	return memTotalMiB(meminfo)
+	for _, node := range gpu.MemoryNodes(root) {
+		text := root.Read(fmt.Sprintf("sys/devices/system/node/node%d/meminfo", node))
+		size, _ := memTotalMiB([]byte(strings.ReplaceAll(text, fmt.Sprintf("Node %d ", node), ""))) // 0 while it is offline
+		gpuMiB += size
+	}
+	if mib, err = memTotalMiB([]byte(meminfo)); gpuMiB >= mib { // CPUs and GPU have one memory
+		return mib, 0, err
+	}
+	return mib - gpuMiB, gpuMiB, nil
 }
 
 // tmpMiB returns the size of the file system of /tmp.

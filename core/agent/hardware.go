@@ -11,7 +11,9 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/internal/gpu"
+	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 	"github.com/rowelhq/rowel/core/agent/internal/topology"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // Hardware says how the agent finds and divides the node's CPUs, memory and GPUs.
@@ -21,6 +23,7 @@ type Hardware struct {
 	ReservedMemoryMiB uint64 // subtracted from the memory that is offered
 	GPUVendor         string // "nvidia", "amd" or "intel"; empty: detected
 	IsolateGPUs       bool   // block other jobs' GPUs with the devices cgroup
+	GPUUUIDs          bool   // name GPUs by UUID in the vendors' variables
 }
 
 // machine is what the agent found and offers.
@@ -33,18 +36,23 @@ type machine struct {
 	simulated bool          // cpus are not this machine's
 	devices   *gpu.Inventory
 	lacks     []string
+
+	files        *sysfs.Root // used only during detection
+	hybrid       bool        // cores differ in their threads, and the scheduler counts one for each
+	gpuMemoryMiB uint64      // that the kernel counts as memory
 }
 
-// inspect measures what was not configured.
+// inspect measures what was not configured. After an error, only the files of its result are valid.
 func inspect(cfg Config) (*machine, error) {
 	m := &machine{Hardware: cfg.Hardware, capacity: cfg.Capacity, labels: map[string]string{}}
 	maps.Copy(m.labels, cfg.Labels)
 	m.Root = cmp.Or(m.Root, "/")
+	m.files = sysfs.Open(m.Root)
 	if err := m.inspectCPUs(); err != nil {
-		return nil, err
+		return m, err
 	}
 	if err := m.inspectMemory(); err != nil {
-		return nil, err
+		return m, err
 	}
 	if mib, known := tmpMiB(); known {
 		m.label(core.LabelTmp, mib)
@@ -64,15 +72,13 @@ func (m *machine) inspectCPUs() error {
 	if err != nil {
 		return err
 	}
-	ids := topology.Allowed()
-	if m.Root != "/" {
-		allowed := ids
-		if ids, err = topology.Online(m.Root); err != nil {
-			return core.Errorf(core.Invalid, "invalid agent.hardware_root: %w", err)
-		}
-		m.simulated = slices.ContainsFunc(ids, func(id uint32) bool { return !slices.Contains(allowed, id) })
+	ids, err := topology.Usable(m.files)
+	if err != nil {
+		return core.Errorf(core.Invalid, "invalid agent.hardware_root: %w", err)
 	}
-	cpus := topology.Read(m.Root, slices.DeleteFunc(ids, func(id uint32) bool { return slices.Contains(reserved, id) }))
+	allowed := topology.Allowed()
+	m.simulated = slices.ContainsFunc(ids, func(id uint32) bool { return !slices.Contains(allowed, id) })
+	cpus := topology.Read(m.files, slices.DeleteFunc(ids, func(id uint32) bool { return slices.Contains(reserved, id) }))
 	if len(cpus) == 0 {
 		return core.Errorf(core.Invalid, "no CPUs left for jobs: reduce agent.reserved_cpus (%q)", m.ReservedCPUs)
 	}
@@ -82,6 +88,11 @@ func (m *machine) inspectCPUs() error {
 		cpus = cpus.Regroup(threads)
 	} else if threads == 1 && int(m.capacity.CPUs) <= len(cores) {
 		cpus = cores // each CPU that is offered is a whole core
+	}
+	// The scheduler takes all cores to be equally wide. By the widest, it would count too few.
+	if m.hybrid = topology.Hybrid(m.files) && node.ThreadsPerCore() == 1; m.hybrid {
+		m.label(core.LabelThreads, 1)
+		m.label(core.LabelCores, uint64(max(1, min(len(cpus.FirstThreads()), int(m.capacity.CPUs))/cpus.Sockets())))
 	}
 	m.label(core.LabelThreads, uint64(cpus.ThreadsPerCore()))
 	m.label(core.LabelSockets, uint64(cpus.Sockets()))
@@ -97,11 +108,13 @@ func (m *machine) inspectCPUs() error {
 	return nil
 }
 
-func (m *machine) inspectMemory() (err error) {
+func (m *machine) inspectMemory() error {
+	mib, gpuMiB, err := measureMemory(m.files)
 	if m.capacity.MemoryMiB == 0 {
-		if m.capacity.MemoryMiB, err = measureMemory(); err != nil {
+		if err != nil {
 			return fmt.Errorf("measure memory: %w", err)
 		}
+		m.capacity.MemoryMiB, m.gpuMemoryMiB = mib, gpuMiB
 	}
 	if m.ReservedMemoryMiB >= m.capacity.MemoryMiB {
 		return core.Errorf(core.Invalid, "no memory left for jobs: agent.reserved_memory is %d MiB of the node's %d MiB",
@@ -112,19 +125,54 @@ func (m *machine) inspectMemory() (err error) {
 }
 
 func (m *machine) inspectGPUs(offerNone bool) error {
-	found, err := gpu.Find(m.Root, m.GPUVendor)
-	if err != nil {
-		m.lacks = append(m.lacks, fmt.Sprintf("MIG instances not detected, whole cards are offered: %v", err))
+	found, warnings := gpu.Find(m.files, m.GPUVendor)
+	if !offerNone {
+		m.lacks = append(m.lacks, warnings...)
 	}
-	if m.capacity.Gres == "" && !offerNone {
-		m.capacity.Gres = gpu.Gres(found)
+	if gres := m.capacity.Gres; !offerNone && (gres == "" || gres.Count(core.GresShard) > 0 && gres.Count(core.GresGPU) == 0) {
+		m.capacity.Gres = gres.Plus(gpu.Gres(found))
 	}
 	m.devices = gpu.NewInventory(m.capacity.Gres, found, m.GPUVendor)
+	if m.GPUUUIDs {
+		m.devices.NameByUUID()
+	}
+	m.divideGPUs()
+	m.withdraw(m.devices.Faulty)
 	if m.IsolateGPUs && !m.devices.CanIsolate() {
 		return core.Errorf(core.Invalid, "agent.isolate_gpus requires the device files of all GPUs (%d offered, %d detected): "+
 			"load the driver before the agent starts", m.capacity.Gres.Count("gpu"), len(found))
 	}
 	return nil
+}
+
+// divideGPUs spreads the shards over the GPUs. They are then no devices of their own.
+func (m *machine) divideGPUs() {
+	configured := m.capacity.Gres.Count(core.GresShard)
+	if m.capacity = m.capacity.Divided(); m.capacity.Shards == "" {
+		if configured > 0 && m.capacity.Gres.Count(core.GresGPU) > 0 {
+			m.lacks = append(m.lacks, "shards give no access to GPUs: agent.gres needs at least one for each GPU of their type")
+		}
+		return
+	}
+	m.devices.Devices = slices.DeleteFunc(m.devices.Devices, func(d *wire.Device) bool { return d.GetName() == core.GresShard })
+	if left := configured - m.capacity.Gres.Count(core.GresShard); left > 0 {
+		m.lacks = append(m.lacks, fmt.Sprintf("%d of %d shards are not offered: use a multiple of the number of GPUs in agent.gres",
+			left, configured))
+	}
+}
+
+// withdraw takes GPUs out of the capacity, with their shards.
+func (m *machine) withdraw(gpus core.Gres) {
+	for _, item := range gpus.Items() {
+		for _, layout := range m.capacity.Shards.Items() {
+			if layout.Type == item.Type {
+				one, _ := core.ParseGres(strings.TrimSuffix(core.GresShard+":"+item.Type, ":") + ":1") // a GPU has this type
+				gpus = gpus.Plus(one.Times(item.Count * uint32(layout.PerGPU)))
+			}
+		}
+	}
+	m.capacity.Gres = m.capacity.Gres.Minus(gpus)
+	m.capacity = m.capacity.Divided()
 }
 
 // tryIsolation checks that cgroups can block GPUs, if that is configured.
@@ -135,9 +183,13 @@ func (a *Agent) tryIsolation() error {
 	if !a.groups {
 		return core.Errorf(core.Invalid, "agent.isolate_gpus requires cgroups: %s", a.lacks[0])
 	}
-	host, err := cgroup.Open(a.spool.Dir())
+	return a.shares.tryDeviceFilter(a.spool.Dir())
+}
+
+func (m *machine) tryDeviceFilter(spoolDir string) error {
+	host, err := cgroup.Open(spoolDir)
 	if err == nil {
-		err = host.TryLimits(cgroup.Limits{DeniedDevices: strings.Join(a.shares.devices.Denied(nil), ",")})
+		err = host.TryLimits(cgroup.Limits{DeniedDevices: strings.Join(m.devices.Denied(nil), ",")})
 	}
 	if err != nil {
 		return core.Errorf(core.Invalid, "agent.isolate_gpus requires the devices cgroup: %w", err)

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/checkup"
 	"github.com/rowelhq/rowel/core/agent/facts"
 	"github.com/rowelhq/rowel/core/agent/internal/gpu"
+	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -70,7 +71,7 @@ func (a *Agent) measure(ctx context.Context) abi.Facts {
 		return v.last
 	}
 	measured := v.gauge.Measure(ctx)
-	gpus := uint32(len(gpu.Cards(a.shares.Root, a.shares.GPUVendor)))
+	gpus := uint32(gpu.CountCards(sysfs.Open(a.shares.Root), a.shares.GPUVendor))
 	measured.GPUs, measured.CPUs, measured.Jobs = &gpus, a.capacity.CPUs, uint32(len(a.registry.jobs()))
 	measured.Running = a.runningJobs()
 	measured.BootID, measured.Version, measured.Labels = a.boot, a.cfg.Version, a.cfg.Labels

@@ -70,3 +70,9 @@ func (tree *Tree) NVIDIA(minor, numaNode int) {
 		"Model: \t\t NVIDIA A100\nIRQ:   \t\t 90\nGPU UUID: \t GPU-%d\nBus Location: \t %s\nDevice Minor: \t %[1]d",
 		minor, address))
 }
+
+// KFD adds a GPU to the topology of AMD's compute driver. location is its PCI bus times 256, plus its partition.
+func (tree *Tree) KFD(node, location, renderMinor int, moreProperties string) {
+	tree.Write(fmt.Sprintf("sys/class/kfd/kfd/topology/nodes/%d/properties", node), fmt.Sprintf(
+		"cpu_cores_count 0\nsimd_count 152\nlocation_id %d\ndomain 0\ndrm_render_minor %d\n%s", location, renderMinor, moreProperties))
+}

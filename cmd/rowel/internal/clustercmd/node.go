@@ -29,13 +29,13 @@ type nodeShowOutput struct {
 	Checks      []checkOutput `json:"checks"`             // latest health check results, in check order
 }
 
-// Node returns the command "rowel node".
-func Node(now command.Clock) *cli.Command {
+// Node returns the command "rowel node", with further subcommands that need more than a client.
+func Node(now command.Clock, local ...*cli.Command) *cli.Command {
 	return &cli.Command{
 		Name:     "node",
 		Category: command.CategoryCluster,
-		Usage:    "show, drain, resume, reboot and remove nodes",
-		Subcommands: []*cli.Command{
+		Usage:    "show, inspect, drain, resume, reboot and remove nodes",
+		Subcommands: append([]*cli.Command{
 			{
 				Name:      "show",
 				Usage:     "show the details of nodes",
@@ -47,7 +47,7 @@ NODES is required and each node is one JSON document.`,
 				Action: func(c *cli.Context) error { return nodeShow(c, now()) },
 			},
 			nodeDrainCommand(), nodeResumeCommand(), nodeRebootCommand(), nodeRemoveCommand(),
-		},
+		}, local...),
 	}
 }
 

@@ -108,7 +108,7 @@ func newAgent(
 	c *config.Config, version string, controllers []string, endJobs bool, startSocket func() (func(), error),
 	logger hclog.Logger, options ...api.Option,
 ) (*agent.Agent, error) {
-	gres, err := core.ParseGres(c.Agent.Gres)
+	capacity, err := capacityOf(c)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func newAgent(
 		Controllers: controllers,
 		Labels:      c.Agent.Labels,
 		SpoolDir:    c.Spool(),
-		Capacity:    core.Resources{CPUs: uint32(c.Agent.CPUs), MemoryMiB: uint64(c.Agent.Memory / config.MiB), Gres: gres},
+		Capacity:    capacity,
 		NoGres:      c.Agent.Gres == "none",
 		TmpDir:      c.Agent.TmpDir,
 		Groups:      agent.GroupUse(c.Agent.Groups),
@@ -155,11 +155,20 @@ func newAgent(
 
 		UnkillableTimeout: c.Agent.UnkillableTimeout,
 		DirectLinks:       agent.DirectLinks{Enabled: c.Agent.DirectLinks, Listen: c.Agent.Listen, Advertise: c.Agent.Advertise},
-		Hardware: agent.Hardware{
-			Root: c.Agent.HardwareRoot, GPUVendor: c.Agent.GPUVendor, IsolateGPUs: c.Agent.IsolateGPUs,
-			ReservedCPUs: c.Agent.ReservedCPUs, ReservedMemoryMiB: uint64((c.Agent.ReservedMemory + config.MiB - 1) / config.MiB),
-		},
+		Hardware:          hardwareOf(c),
 	}, api.AgentDialer(options...), logger.Named("agent"))
+}
+
+func capacityOf(c *config.Config) (core.Resources, error) {
+	gres, err := core.ParseGres(c.Agent.Gres)
+	return core.Resources{CPUs: uint32(c.Agent.CPUs), MemoryMiB: uint64(c.Agent.Memory / config.MiB), Gres: gres}, err
+}
+
+func hardwareOf(c *config.Config) agent.Hardware {
+	return agent.Hardware{
+		Root: c.Agent.HardwareRoot, GPUVendor: c.Agent.GPUVendor, IsolateGPUs: c.Agent.IsolateGPUs,
+		ReservedCPUs: c.Agent.ReservedCPUs, ReservedMemoryMiB: uint64((c.Agent.ReservedMemory + config.MiB - 1) / config.MiB),
+	}
 }
 
 // leanShim returns the source of shim commands that use rowel-lite, or nil. The file stays open until the process

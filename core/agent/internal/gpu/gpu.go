@@ -2,12 +2,14 @@
 package gpu
 
 import (
-	"os"
+	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 )
 
 // Vendors of GPUs.
@@ -17,80 +19,108 @@ const (
 	Intel  = "intel"
 )
 
-// GPU is a whole card or a MIG instance.
-type GPU struct {
-	Vendor string
-	Type   string // as a generic resource; empty: unknown
-	UUID   string // of NVIDIA's
-	MIG    bool
-	NUMA   []uint32 // empty: unknown
-	Files  []string // MAJOR:MINOR of the character devices that give access to it
+const pciDevices = "sys/bus/pci/devices"
 
-	minor string // of NVIDIA's card
+// GPU is a whole card, a partition of an AMD card or a MIG instance.
+type GPU struct {
+	Vendor  string
+	Type    string // as a generic resource; empty: unknown
+	Address string // of its card on the PCI bus
+	UUID    string // empty: unknown; the partitions of an AMD card may share one
+	MIG     bool
+	NUMA    []uint32 // empty: unknown
+	Files   []string // MAJOR:MINOR of the character devices that give access to it
+
+	Fault    string // why it cannot compute; empty: it can
+	Optional string // why it is offered only if the configuration asks for it
+
+	minor      string // of NVIDIA's card
+	partition  int    // within AMD's card
+	integrated bool
 }
 
-// Find returns the Cards, with MIG instances in the place of divided ones. If it cannot list the instances, it returns
-// the whole cards together with the error.
-func Find(root, vendor string) ([]GPU, error) { return expandMIG(root, Cards(root, vendor), nvidiaSMI) }
+// Find returns the GPUs by their numbers on the node, and warnings. Those that are not to be offered keep their places,
+// so that a fault renumbers no other. A vendor restricts the search; Intel's GPUs, mostly integrated, require it.
+func Find(root *sysfs.Root, vendor string) (gpus []GPU, warnings []string) {
+	if gpus = scan(root, vendor); slices.ContainsFunc(gpus, usableNVIDIA) {
+		list, err := root.Run("nvidia-smi", "-L") // with a lost GPU it fails, but lists the others
+		if err != nil {
+			warnings = append(warnings, fmt.Sprintf("NVIDIA GPUs are not fully checked: %v", err))
+		}
+		gpus = scan(root, vendor) // nvidia-smi has initialised the cards
+		markUnlisted(gpus, list)
+		gpus = expandMIG(root, gpus, list)
+	}
+	discrete := slices.ContainsFunc(gpus, func(g GPU) bool { return !g.integrated })
+	for i, g := range gpus {
+		if g.integrated && discrete {
+			gpus[i].Optional = "integrated graphics beside a discrete GPU"
+		}
+		if g.Fault != "" {
+			warnings = append(warnings, fmt.Sprintf("GPU %s is not offered: %s", g.Address, g.Fault))
+		}
+	}
+	if slices.ContainsFunc(gpus, func(g GPU) bool { return g.Vendor == AMD && g.Optional == "" }) && root.List(kfdNodes) == nil {
+		warnings = append(warnings, "AMD GPUs are unchecked and numbered in bus order: /"+kfdNodes+" is missing, and ROCm requires it")
+	}
+	return gpus, slices.Compact(warnings)
+}
 
-// Cards returns the GPUs in PCI bus order, as CUDA_DEVICE_ORDER=PCI_BUS_ID numbers them. root is the directory that
-// contains sys and proc. A vendor restricts the search; Intel's GPUs, which are mostly integrated, require it.
-func Cards(root, vendor string) (gpus []GPU) {
-	bus := filepath.Join(root, "sys/bus/pci/devices")
-	addresses, _ := os.ReadDir(bus)
-	for _, address := range addresses {
-		dir := filepath.Join(bus, address.Name())
-		driver, _ := os.Readlink(filepath.Join(dir, "driver"))
-		var gpu GPU
-		switch filepath.Base(driver) {
-		case "nvidia":
-			gpu = nvidiaCard(root, address.Name())
-		case "amdgpu": // only data centre cards have a product name
-			gpu = GPU{Vendor: AMD, Type: typeName(read(dir, "product_name")), Files: drmFiles(dir)}
-		case "i915", "xe":
-			gpu = GPU{Vendor: Intel, Files: drmFiles(dir)}
-		default:
-			continue
+// CountCards returns the number of cards in which the kernel shows no fault. It runs no program.
+func CountCards(root *sysfs.Root, vendor string) int {
+	gpus := scan(root, vendor)
+	markUnlisted(gpus, "")
+	return len(slices.DeleteFunc(gpus, func(g GPU) bool { return g.Fault != "" || g.partition > 0 }))
+}
+
+func scan(root *sysfs.Root, vendor string) (gpus []GPU) {
+	for _, address := range root.List(pciDevices) {
+		if card := cardAt(root, address); considered(card.Vendor, vendor) {
+			// A device that does not answer reads as all ones. So do the first four bytes of a virtual function.
+			if root.Head(16, pciDevices, address, "config") == strings.Repeat("\xff", 16) {
+				card.Fault = "fallen off the PCI bus"
+			}
+			gpus = append(gpus, card)
 		}
-		if node, err := strconv.ParseUint(read(dir, "numa_node"), 10, 32); err == nil { // -1: unknown
-			gpu.NUMA = []uint32{uint32(node)}
-		}
-		if gpu.Vendor == vendor || vendor == "" && gpu.Vendor != Intel {
-			gpus = append(gpus, gpu)
-		}
+	}
+	if considered(AMD, vendor) {
+		return withKFD(root, gpus)
 	}
 	return gpus
 }
 
-// nvidiaMajor is the fixed major number of /dev/nvidiaN.
-const nvidiaMajor = "195"
+func considered(vendor, configured string) bool {
+	return vendor != "" && (vendor == configured || configured == "" && vendor != Intel)
+}
 
-func nvidiaCard(root, address string) GPU {
-	information := read(root, "proc/driver/nvidia/gpus", address, "information")
-	gpu := GPU{
-		Vendor: NVIDIA, Type: typeName(field(information, "Model")),
-		UUID: field(information, "GPU UUID"), minor: field(information, "Device Minor"),
+// cardAt describes a PCI device. It has no vendor unless a GPU's compute driver is bound to it.
+func cardAt(root *sysfs.Root, address string) (gpu GPU) {
+	dir := filepath.Join(pciDevices, address)
+	switch root.Link(dir, "driver") {
+	case "nvidia":
+		gpu = nvidiaCard(root, address)
+	case "amdgpu": // only data centre cards have a product name
+		gpu = GPU{Vendor: AMD, Type: typeName(root.Read(dir, "product_name")), Files: drmFiles(root, dir)}
+	case "i915", "xe":
+		gpu = GPU{Vendor: Intel, Files: drmFiles(root, dir)}
+	default:
+		return gpu
 	}
-	if gpu.minor != "" {
-		gpu.Files = []string{nvidiaMajor + ":" + gpu.minor}
+	if node, err := strconv.ParseUint(root.Read(dir, "numa_node"), 10, 32); err == nil { // -1: unknown
+		gpu.NUMA = []uint32{uint32(node)}
 	}
+	gpu.Address = address
 	return gpu
 }
 
-// drmFiles returns the device numbers of a PCI device's /dev/dri/cardN and /dev/dri/renderDN.
-func drmFiles(dir string) (files []string) {
-	nodes, _ := os.ReadDir(filepath.Join(dir, "drm"))
-	for _, node := range nodes {
-		if number := read(dir, "drm", node.Name(), "dev"); number != "" {
+// drmFiles returns the device numbers of a device's /dev/dri/cardN and /dev/dri/renderDN.
+func drmFiles(root *sysfs.Root, dir string) (files []string) {
+	for _, node := range root.List(dir, "drm") {
+		if number := root.Read(dir, "drm", node, "dev"); number != "" {
 			files = append(files, number)
 		}
 	}
 	return files
-}
-
-func read(path ...string) string {
-	text, _ := os.ReadFile(filepath.Join(path...))
-	return strings.TrimSpace(string(text))
 }
 
 // field returns the value of a "Name: value" line.
@@ -114,10 +144,10 @@ func typeName(model string) string {
 	}, strings.ToLower(model))
 }
 
-// Gres counts GPUs by type.
+// Gres counts the GPUs that are offered by default, by type.
 func Gres(gpus []GPU) (gres core.Gres) {
 	for _, gpu := range gpus {
-		if one, err := core.ParseGres(strings.TrimSuffix("gpu:"+gpu.Type, ":")); err == nil {
+		if one, err := core.ParseGres(strings.TrimSuffix("gpu:"+gpu.Type, ":") + ":1"); err == nil && gpu.Fault+gpu.Optional == "" {
 			gres = gres.Plus(one)
 		}
 	}

@@ -1,13 +1,13 @@
 package gpu
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -52,16 +52,16 @@ func TestGPUsAreFoundAndMatched(t *testing.T) {
 		{AMD, "gpu:2", "0::amd= 1::amd="},
 		{Intel, "", "0::intel=0"},
 	} {
-		found, err := Find(tree.Root, test.vendor)
+		found, _ := Find(sysfs.Open(tree.Root), test.vendor)
 		offered := core.Gres(test.gres)
 		if offered == "" {
 			offered = Gres(found)
 		}
-		if got := describe(NewInventory(offered, found, test.vendor)); err != nil || got != test.want {
-			t.Errorf("%+v: got %s, %v", test, got, err)
+		if got := describe(NewInventory(offered, found, test.vendor)); got != test.want {
+			t.Errorf("%+v: got %s", test, got)
 		}
 	}
-	found, _ := Find(tree.Root, "")
+	found, _ := Find(sysfs.Open(tree.Root), "")
 	if v := NewInventory("gpu:1", found, ""); !slices.Equal(v.Denied(v.Devices), []string{"226:128"}) {
 		t.Errorf("denied %v, want the GPU that is not offered", v.Denied(v.Devices))
 	}
@@ -75,11 +75,11 @@ func TestMIGInstancesReplaceTheirCard(t *testing.T) {
 	for path, minor := range map[string]int{"gi2": 156, "gi2/ci0": 157, "gi9": 219, "gi9/ci0": 220} {
 		tree.Write("proc/driver/nvidia/capabilities/gpu1/mig/"+path+"/access", fmt.Sprint("DeviceFileMinor: ", minor))
 	}
-	found, err := expandMIG(tree.Root, Cards(tree.Root, ""), func(args ...string) ([]byte, error) {
-		return []byte(map[string]string{"-L": smiList, "-q": smiReport}[args[0]]), nil
-	})
-	if want := core.Gres("gpu:nvidia_a100:1,gpu:nvidia_a100_1g.5gb:1,gpu:nvidia_a100_3g.20gb:1"); err != nil || Gres(found) != want {
-		t.Fatalf("found %s, %v; want %s", Gres(found), err, want)
+	tree.Write("rowel-commands/nvidia-smi-L", smiList)
+	tree.Write("rowel-commands/nvidia-smi-q-x", smiReport)
+	found, warnings := Find(sysfs.Open(tree.Root), "")
+	if want := core.Gres("gpu:nvidia_a100:1,gpu:nvidia_a100_1g.5gb:1,gpu:nvidia_a100_3g.20gb:1"); warnings != nil || Gres(found) != want {
+		t.Fatalf("found %s, %v; want %s", Gres(found), warnings, want)
 	}
 	v := NewInventory("gpu:1g.5gb:1,gpu:3g.20gb:1,gpu:a100:1", found, "")
 	if got, want := describe(v), "0:a100:nvidia=GPU-0 1:3g.20gb:nvidia=MIG-aa 2:1g.5gb:nvidia=MIG-bb"; got != want {
@@ -88,9 +88,9 @@ func TestMIGInstancesReplaceTheirCard(t *testing.T) {
 	if got := v.Denied(v.Devices[2:]); !v.CanIsolate() || !slices.Equal(got, []string{"195:0", "508:156", "508:157"}) {
 		t.Errorf("the small instance is denied %v", got)
 	}
-	found, err = expandMIG(tree.Root, Cards(tree.Root, ""), func(...string) ([]byte, error) { return nil, errors.New("missing") })
-	if err == nil || Gres(found) != "gpu:nvidia_a100:2" {
-		t.Errorf("without nvidia-smi: %s, %v", Gres(found), err)
+	tree.Write("rowel-commands/nvidia-smi-q-x", "<log><gpu><uuid>GPU-0</uuid><mig_mode><current_mig>Enabled</current_mig></mig_mode></gpu></log>")
+	if found, _ = Find(sysfs.Open(tree.Root), ""); found[0].Fault == "" {
+		t.Error("a card in MIG mode without instances is offered")
 	}
 }
 

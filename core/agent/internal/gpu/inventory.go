@@ -14,15 +14,18 @@ import (
 type Inventory struct {
 	Devices []*wire.Device // by name and index
 	Vendors []string       // of the offered GPUs
+	Faulty  core.Gres      // configured GPUs that cannot compute, and are not among Devices
 
 	found   []GPU
 	matched bool // a GPU's index is its position in found
 }
 
 // NewInventory matches offered GPUs with those that were found. If fewer were found, the offered ones are numbered
-// from 0 and belong to the given vendor, or else to that of the found ones.
+// from 0 and belong to the given vendor, or else to that of the found ones. But beside a faulty GPU, which a
+// number could name, only those that are known to work are offered.
 func NewInventory(offered core.Gres, found []GPU, vendor string) *Inventory {
-	v := &Inventory{found: found, matched: int(offered.Count("gpu")) <= len(found)}
+	hasFault := slices.ContainsFunc(found, func(g GPU) bool { return g.Fault != "" })
+	v := &Inventory{found: found, matched: hasFault || int(offered.Count("gpu")) <= len(found)}
 	next := map[string]uint32{}
 	var gpus []*wire.Device
 	for _, item := range offered.Items() {
@@ -34,8 +37,9 @@ func NewInventory(offered core.Gres, found []GPU, vendor string) *Inventory {
 			}
 		}
 	}
+	var missing []*wire.Device
 	if v.matched {
-		v.match(gpus)
+		missing = v.match(gpus)
 	} else if vendor == "" && len(found) > 0 && !slices.ContainsFunc(found, func(g GPU) bool { return g.Vendor != AMD }) {
 		vendor = AMD
 	} else if vendor == "" && len(found) > 0 {
@@ -46,25 +50,40 @@ func NewInventory(offered core.Gres, found []GPU, vendor string) *Inventory {
 			v.Vendors = append(v.Vendors, d.Vendor)
 		}
 	}
+	v.Devices = slices.DeleteFunc(v.Devices, func(d *wire.Device) bool {
+		faulty := slices.Contains(missing, d) || v.GPU(d).Fault != ""
+		if faulty {
+			v.Faulty = v.Faulty.Plus(Gres([]GPU{{Type: d.Type}}))
+		}
+		return faulty
+	})
 	slices.SortStableFunc(v.Devices, func(a, b *wire.Device) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(a.Index, b.Index))
 	})
 	return v
 }
 
-// match pairs devices with found GPUs, by ever weaker likeness of their types.
-func (v *Inventory) match(devices []*wire.Device) {
+// match pairs devices with found GPUs, by ever weaker likeness of their types. It returns those that are left.
+func (v *Inventory) match(devices []*wire.Device) []*wire.Device {
 	used, pending := make([]bool, len(v.found)), slices.Clone(devices)
+	order := make([]int, len(v.found))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(i, j int) int { // the usable first, and one partition of every card before a second
+		a, b := v.found[i], v.found[j]
+		return cmp.Or(cmp.Compare(a.Optional, b.Optional), cmp.Compare(a.Fault, b.Fault), cmp.Compare(a.partition, b.partition))
+	})
 	for _, alike := range []func(kind string, g GPU) bool{
 		func(kind string, g GPU) bool { return kind != "" && kind == g.Type },
 		func(kind string, g GPU) bool { return kind != "" && strings.HasSuffix(g.Type, kind) },
 		func(kind string, g GPU) bool { return kind != "" && !g.MIG && strings.Contains(g.Type, kind) },
-		func(_ string, g GPU) bool { return g.Vendor == NVIDIA }, // an AMD GPU beside these is likely integrated
+		func(_ string, g GPU) bool { return usableNVIDIA(g) },
 		func(string, GPU) bool { return true },
 	} {
 		pending = slices.DeleteFunc(pending, func(d *wire.Device) bool {
-			for i, g := range v.found {
-				if !used[i] && alike(d.Type, g) {
+			for _, i := range order {
+				if g := v.found[i]; !used[i] && alike(d.Type, g) {
 					used[i], d.Index, d.Vendor, d.NumaNodes, d.VisibleId = true, uint32(i), g.Vendor, g.NUMA, v.visibleID(i)
 					return true
 				}
@@ -72,17 +91,55 @@ func (v *Inventory) match(devices []*wire.Device) {
 			return false
 		})
 	}
+	return pending
 }
 
-// visibleID returns how the vendor's libraries name a GPU. With MIG on the node, only UUIDs are unambiguous.
+// GPU returns the detected GPU that a device stands for, or the zero value.
+func (v *Inventory) GPU(d *wire.Device) GPU {
+	if !v.matched || d.GetName() != "gpu" || int(d.GetIndex()) >= len(v.found) {
+		return GPU{}
+	}
+	return v.found[d.GetIndex()]
+}
+
+// ToolID returns the number or UUID of a GPU in the output of its vendor's tool. Unlike ROCm's runtime, amd-smi counts
+// in bus order.
+func (v *Inventory) ToolID(d *wire.Device) string {
+	own, number := v.GPU(d), 0
+	if own.Vendor != AMD {
+		return cmp.Or(d.GetVisibleId(), strconv.Itoa(int(d.GetIndex())))
+	}
+	for _, g := range v.found {
+		if g.Vendor == AMD && cmp.Or(cmp.Compare(g.Address, own.Address), cmp.Compare(g.partition, own.partition)) < 0 {
+			number++
+		}
+	}
+	return strconv.Itoa(number)
+}
+
+// NameByUUID names each GPU by its UUID, unless another has the same: ROCm's runtime rejects such a name.
+func (v *Inventory) NameByUUID() {
+	uses := map[string]int{}
+	for _, g := range v.found {
+		uses[g.UUID]++
+	}
+	for _, d := range v.Devices {
+		if uuid := v.GPU(d).UUID; uuid != "" && uses[uuid] == 1 {
+			d.VisibleId = uuid
+		}
+	}
+}
+
+// visibleID returns how the vendor's libraries name a GPU. CUDA's numbers are uncertain beside MIG or a faulty card.
 func (v *Inventory) visibleID(index int) string {
 	gpu := v.found[index]
-	if gpu.UUID != "" && slices.ContainsFunc(v.found, func(g GPU) bool { return g.MIG }) {
+	uncertain := func(g GPU) bool { return g.MIG || g.Vendor == NVIDIA && g.Fault != "" }
+	if gpu.Vendor == NVIDIA && gpu.UUID != "" && slices.ContainsFunc(v.found, uncertain) {
 		return gpu.UUID
 	}
 	ordinal := 0
 	for _, other := range v.found[:index] {
-		if other.Vendor == gpu.Vendor {
+		if other.Vendor == gpu.Vendor && other.Fault != faultExcluded {
 			ordinal++
 		}
 	}
@@ -91,7 +148,7 @@ func (v *Inventory) visibleID(index int) string {
 
 // CanIsolate reports whether the device files of all GPUs are known.
 func (v *Inventory) CanIsolate() bool {
-	return v.matched && !slices.ContainsFunc(v.found, func(g GPU) bool { return len(g.Files) == 0 })
+	return v.matched && !slices.ContainsFunc(v.found, func(g GPU) bool { return len(g.Files) == 0 && g.Fault == "" })
 }
 
 // Denied returns the device files of all found GPUs, except those that these devices need.

@@ -1,30 +1,13 @@
 package gpu
 
 import (
-	"context"
 	"encoding/xml"
-	"fmt"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
+
+	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 )
-
-// smiTimeout bounds one call of nvidia-smi, which hangs on a broken GPU.
-const smiTimeout = 30 * time.Second
-
-func nvidiaSMI(args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), smiTimeout)
-	defer cancel()
-	command := exec.CommandContext(ctx, "nvidia-smi", args...)
-	command.WaitDelay = time.Second
-	output, err := command.Output()
-	if err != nil {
-		return nil, fmt.Errorf("nvidia-smi %s: %w", strings.Join(args, " "), err)
-	}
-	return output, nil
-}
 
 // instance is a MIG device as "nvidia-smi -L" lists it.
 type instance struct{ card, profile, index, uuid string }
@@ -33,6 +16,7 @@ type instance struct{ card, profile, index, uuid string }
 type report struct {
 	Cards []struct {
 		UUID    string `xml:"uuid"`
+		Mode    string `xml:"mig_mode>current_mig"`
 		Devices []struct {
 			Index   string `xml:"index"`
 			GPU     string `xml:"gpu_instance_id"`
@@ -41,28 +25,16 @@ type report struct {
 	} `xml:"gpu"`
 }
 
-// expandMIG replaces each divided card by its instances. It runs nvidia-smi only if the driver shows an instance.
-func expandMIG(root string, cards []GPU, smi func(...string) ([]byte, error)) (gpus []GPU, err error) {
-	capabilities := filepath.Join(root, "proc/driver/nvidia/capabilities")
-	divided, _ := filepath.Glob(filepath.Join(capabilities, "gpu*/mig/gi*/ci*"))
-	if len(divided) == 0 || len(cards) == 0 {
-		return cards, nil
-	}
-	list, err := smi("-L")
-	if err != nil {
-		return cards, err
-	}
-	details, err := smi("-q", "-x")
-	if err != nil {
-		return cards, err
-	}
+// expandMIG replaces each divided card by its instances. list is the output of "nvidia-smi -L".
+func expandMIG(root *sysfs.Root, cards []GPU, list string) (gpus []GPU) {
 	var r report
-	if err := xml.Unmarshal(details, &r); err != nil {
-		return cards, fmt.Errorf("nvidia-smi -q -x: %w", err)
+	if list != "" { // without the report, instances have no known device files and cannot be isolated
+		details, _ := root.Run("nvidia-smi", "-q", "-x")
+		_ = xml.Unmarshal([]byte(details), &r)
 	}
-	instances, major := parseInstances(string(list)), capabilityMajor(root)
+	instances, major := parseInstances(list), capabilityMajor(root)
 	for _, card := range cards {
-		whole := true
+		whole, capabilities := true, filepath.Join("proc/driver/nvidia/capabilities", "gpu"+card.minor)
 		for _, in := range instances {
 			if in.card != card.UUID {
 				continue
@@ -70,14 +42,33 @@ func expandMIG(root string, cards []GPU, smi func(...string) ([]byte, error)) (g
 			gpu := card
 			gpu.Type = strings.TrimPrefix(card.Type+"_"+typeName(in.profile), "_")
 			gpu.UUID, gpu.MIG, whole = in.uuid, true, false
-			gpu.Files = instanceFiles(card, r.accessFiles(in), filepath.Join(capabilities, "gpu"+card.minor), major)
+			gpu.Files = instanceFiles(root, card, r.accessFiles(in), capabilities, major)
 			gpus = append(gpus, gpu)
+		}
+		if whole && usableNVIDIA(card) && (r.enabled(card) || hasInstances(root, capabilities)) {
+			card.Fault = "in MIG mode, but nvidia-smi lists no instance"
 		}
 		if whole {
 			gpus = append(gpus, card)
 		}
 	}
-	return gpus, nil
+	return gpus
+}
+
+func hasInstances(root *sysfs.Root, capabilities string) bool {
+	return slices.ContainsFunc(root.List(capabilities, "mig"), func(name string) bool {
+		return root.Read(capabilities, "mig", name, "access") != ""
+	})
+}
+
+// enabled reports whether a card is in MIG mode, in which only its instances can compute.
+func (r *report) enabled(card GPU) bool {
+	for _, c := range r.Cards {
+		if c.UUID == card.UUID {
+			return c.Mode == "Enabled"
+		}
+	}
+	return false
 }
 
 // parseInstances reads "GPU 0: NVIDIA H200 (UUID: GPU-...)" and below it "MIG 1g.18gb Device 1: (UUID: MIG-...)".
@@ -110,13 +101,13 @@ func (r *report) accessFiles(in instance) []string {
 }
 
 // instanceFiles returns the card's devices and the instance's in /dev/nvidia-caps, or nothing if one is unknown.
-func instanceFiles(card GPU, access []string, dir, major string) []string {
+func instanceFiles(root *sysfs.Root, card GPU, access []string, dir, major string) []string {
 	if len(access) == 0 || major == "" {
 		return nil
 	}
 	files := slices.Clone(card.Files)
 	for _, path := range access {
-		minor := field(read(dir, path), "DeviceFileMinor")
+		minor := field(root.Read(dir, path), "DeviceFileMinor")
 		if minor == "" {
 			return nil
 		}
@@ -125,8 +116,8 @@ func instanceFiles(card GPU, access []string, dir, major string) []string {
 	return files
 }
 
-func capabilityMajor(root string) string {
-	for line := range strings.Lines(read(root, "proc/devices")) {
+func capabilityMajor(root *sysfs.Root) string {
+	for line := range strings.Lines(root.Read("proc/devices")) {
 		if words := strings.Fields(line); len(words) == 2 && words[1] == "nvidia-caps" {
 			return words[0]
 		}

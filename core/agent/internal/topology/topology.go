@@ -4,7 +4,6 @@ package topology
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 )
 
 // CPU is one hardware thread.
@@ -26,18 +26,43 @@ type CPU struct {
 // CPUs is a list of CPUs in which those of a socket, of a NUMA node and of a core are adjacent.
 type CPUs []CPU
 
-// Online returns the IDs of the online CPUs. root is the directory that contains sys.
-func Online(root string) ([]uint32, error) {
-	path := filepath.Join(root, "sys/devices/system/cpu/online")
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	ids, err := core.ParseCPUList(string(text))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+const (
+	system      = "sys/devices/system"
+	allowedFile = "rowel-allowed-cpus" // of a capture: the affinity of the process that made it
+)
+
+// Online returns the IDs of the online CPUs.
+func Online(root *sysfs.Root) ([]uint32, error) {
+	ids := readList(root, system, "cpu/online")
+	if len(ids) == 0 {
+		return nil, fmt.Errorf("%s is missing or is not a list of CPUs", filepath.Join(root.Dir, system, "cpu/online"))
 	}
 	return ids, nil
+}
+
+// Usable returns the IDs of the CPUs that an agent can offer.
+func Usable(root *sysfs.Root) ([]uint32, error) {
+	if root.Dir == "/" {
+		ids := Allowed()
+		root.Record(allowedFile, strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ","))
+		return ids, nil
+	}
+	if ids := readList(root, allowedFile); len(ids) > 0 {
+		return ids, nil
+	}
+	return Online(root)
+}
+
+// Hybrid reports whether the machine has cores with and without SMT. A few offline threads do not make it so.
+func Hybrid(root *sysfs.Root) bool {
+	ids, _ := Online(root)
+	cores, narrow := Read(root, ids).groups(coreOf), 0
+	for _, threads := range cores {
+		if len(threads) == 1 {
+			narrow++
+		}
+	}
+	return narrow < len(cores) && 4*narrow >= len(cores)
 }
 
 // Allowed returns the IDs of the CPUs that this process may use, which excludes offline CPUs and respects a cpuset.
@@ -55,13 +80,11 @@ func Allowed() (ids []uint32) {
 }
 
 // Read describes CPUs. A CPU that sysfs does not describe is a core of its own on socket 0 and NUMA node 0.
-func Read(root string, ids []uint32) CPUs {
-	system := filepath.Join(root, "sys/devices/system")
+func Read(root *sysfs.Root, ids []uint32) CPUs {
 	numa := map[uint32]uint32{}
-	nodes, _ := os.ReadDir(filepath.Join(system, "node"))
-	for _, node := range nodes {
-		if number, err := strconv.ParseUint(strings.TrimPrefix(node.Name(), "node"), 10, 32); err == nil {
-			for _, id := range readList(system, "node", node.Name(), "cpulist") {
+	for _, node := range root.List(system, "node") {
+		if number, err := strconv.ParseUint(strings.TrimPrefix(node, "node"), 10, 32); err == nil {
+			for _, id := range readList(root, system, "node", node, "cpulist") {
 				numa[id] = uint32(number)
 			}
 		}
@@ -70,11 +93,10 @@ func Read(root string, ids []uint32) CPUs {
 	for i, id := range ids {
 		dir := filepath.Join(system, fmt.Sprintf("cpu/cpu%d/topology", id))
 		cpus[i] = CPU{ID: id, Core: id, NUMA: numa[id]}
-		if siblings := readList(dir, "thread_siblings_list"); len(siblings) > 0 {
+		if siblings := readList(root, dir, "thread_siblings_list"); len(siblings) > 0 {
 			cpus[i].Core = siblings[0]
 		}
-		text, _ := os.ReadFile(filepath.Join(dir, "physical_package_id"))
-		if socket, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32); err == nil { // -1: unknown
+		if socket, err := strconv.ParseUint(root.Read(dir, "physical_package_id"), 10, 32); err == nil { // -1: unknown
 			cpus[i].Socket = uint32(socket)
 		}
 	}
@@ -85,9 +107,8 @@ func Read(root string, ids []uint32) CPUs {
 	return cpus
 }
 
-func readList(path ...string) []uint32 {
-	text, _ := os.ReadFile(filepath.Join(path...))
-	ids, _ := core.ParseCPUList(string(text))
+func readList(root *sysfs.Root, path ...string) []uint32 {
+	ids, _ := core.ParseCPUList(root.Read(path...))
 	return ids
 }
 
