@@ -74,6 +74,7 @@ type JobReport struct {
 	Usage    Usage
 
 	SystemTime time.Duration // the part of Usage.CPUTime spent in the kernel
+	GPU        GPUUsage
 
 	// Unstarted means that no part of the job ran. The job is requeued, and held after several such attempts,
 	// unless it was submitted with --no-requeue.
@@ -109,6 +110,7 @@ type NodeUsage struct {
 	Usage   Usage
 
 	SystemTime time.Duration // the part of Usage.CPUTime spent in the kernel
+	GPU        GPUUsage
 }
 
 // RegisterNode registers an agent for a node. If it replaces an earlier registration, the node's attributes

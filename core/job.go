@@ -136,6 +136,7 @@ type Placement struct {
 	// SystemTime is the job's CPU time in the kernel on this node, also on the first. It is recorded from feature
 	// level 4. As a field of Usage it would enlarge every pending job.
 	SystemTime time.Duration `json:"-"`
+	GPU        GPUUsage      `json:"-"` // likewise
 }
 
 // Job is one record of the queue: a job, one started or finished array element, or all unstarted elements of

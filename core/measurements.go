@@ -14,6 +14,7 @@ type JobMeasurement struct {
 	Attempt     uint32
 	CPUTime     time.Duration
 	MemoryBytes uint64 // the highest sample of its resident memory
+	GPU         GPUUsage
 }
 
 // CheckValues holds the numbers that one run of a health check has published. It is shared and must not be changed.

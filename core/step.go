@@ -47,6 +47,7 @@ type Step struct {
 	CPUs      uint32 // on all nodes together, like MemoryMiB and GPUs
 	MemoryMiB uint64 // 0: not limited
 	GPUs      uint32
+	Shards    uint32
 	TimeLimit time.Duration // whole seconds; Unlimited: only the job's limit applies
 
 	StartedAt time.Time
@@ -65,6 +66,9 @@ type StepUsage struct {
 	MaxRSSNode string
 	TotalRSS   uint64 // bytes: the sum of the tasks' peaks
 	Tasks      uint32 // the number of tasks that were measured
+
+	GPUMemory      TaskUsage // MiB
+	GPUUtilization TaskUsage // percent of one GPU
 }
 
 // CPUTime returns the user and system time together.
@@ -78,7 +82,8 @@ func (s *Step) Elapsed(now time.Time) time.Duration {
 // Size estimates the bytes of memory that the record takes. It is the same on every machine.
 func (s *Step) Size() int {
 	const fixed = 256
-	return fixed + len(s.Name) + len(s.Message) + len(s.Nodes) + len(s.Usage.MaxRSSNode)
+	return fixed + len(s.Name) + len(s.Message) + len(s.Nodes) + len(s.Usage.MaxRSSNode) +
+		len(s.Usage.GPUMemory.MaxNode) + len(s.Usage.GPUUtilization.MaxNode)
 }
 
 // RecordSteps passes finished steps to the history of every controller. It is refused as Exhausted while too

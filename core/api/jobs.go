@@ -143,6 +143,9 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if err := checkDeadline(&job.Spec, time.Now()); err != nil {
 			return command, nil, err
 		}
+		if err := checkShards(s.config.View(), &job.Spec); err != nil {
+			return command, nil, err
+		}
 		if job.Spec.On().Priority > 0 && id.Role < core.RoleOperator {
 			return command, nil, core.Errorf(core.Denied, "permission denied: setting a job's priority requires the operator role; use --nice to lower it")
 		}

@@ -117,6 +117,7 @@ func TestMetricsAreThoseOfTheManual(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	runMeasuredJob(t, replica)
 	manual, err := os.ReadFile("../../docs/metrics.md")
 	if err != nil {
 		t.Fatal(err)
@@ -129,6 +130,9 @@ func TestMetricsAreThoseOfTheManual(t *testing.T) {
 	served, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if want := `rowel_job_gpu_utilization{job_id="1"} 1.5`; !strings.Contains(string(served), want) {
+		t.Errorf("the metrics lack %s", want)
 	}
 	names := func(text []byte, pattern string) []string {
 		var found []string
@@ -229,4 +233,20 @@ func TestPortThatIsTakenIsNamedWithItsKey(t *testing.T) {
 	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "probes.listen") || !strings.Contains(err.Error(), c.Probes.Listen) {
 		t.Errorf("got %v, want Unavailable naming probes.listen and the port", err)
 	}
+}
+
+// runMeasuredJob starts job 1, and reports its GPU usage.
+func runMeasuredJob(t *testing.T, c *Controller) {
+	spec := core.JobSpec{Name: "j", User: "ann", WorkDir: "/", Nodes: 1, Tasks: 1, CPUsPerTask: 1}
+	for _, command := range []core.Command{
+		core.RegisterNode{Name: "n1", Agent: "a", Capacity: core.Resources{CPUs: 1, MemoryMiB: 1024}},
+		core.SubmitJobs{RequestKey: "k", Jobs: []core.Submission{{Spec: spec, Payload: core.Payload{Argv: []string{"true"}}}}},
+		core.ApplyPlan{Plan: core.Plan{Starts: []core.Start{{Job: 1, Nodes: []string{"n1"}}}}},
+	} {
+		if _, err := c.member.Propose(t.Context(), command); err != nil {
+			t.Fatal(err)
+		}
+	}
+	used := core.GPUUsage{Percent: 150, HasPercent: true, HasMemory: true}
+	c.health.Heard("n1", "a", core.Vitals{Measured: &core.Measurements{Jobs: []core.JobMeasurement{{Job: 1, Attempt: 1, GPU: used}}}})
 }

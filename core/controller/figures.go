@@ -197,3 +197,23 @@ func ofPlugins(figure func(activation.Standing) float64) func(*Controller) map[s
 		return values
 	}
 }
+
+// ofGPUJobs gives a figure for each running job that has it, and none where this controller does not lead.
+func ofGPUJobs(figure func(core.GPUUsage) (float64, bool)) func(*Controller) map[string]float64 {
+	return func(c *Controller) map[string]float64 {
+		values := make(map[string]float64)
+		if !c.leading() {
+			return values
+		}
+		for job, usage := range c.health.GPUUsage() {
+			if value, known := figure(usage); known {
+				values[job.ID.String()] = value
+			}
+		}
+		return values
+	}
+}
+
+func busyGPUs(u core.GPUUsage) (float64, bool) { return float64(u.Percent) / 100, u.HasPercent }
+
+func gpuMemory(u core.GPUUsage) (float64, bool) { return float64(u.MemoryMiB) * (1 << 20), u.HasMemory }

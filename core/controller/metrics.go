@@ -132,6 +132,8 @@ func newMetrics(c *Controller) *metrics {
 	gauge("queue_limit", "The usage at which submissions are refused; 0: unlimited.", "of", queueLimits)
 	gauge("nodes", "Nodes by state.", "state", nodesByState)
 	gauge("cpus", "Total and allocated CPUs of the nodes that are up.", "of", cpus)
+	gauge("job_gpu_utilization", "GPU utilization of a running job; each busy GPU adds 1.", "job_id", ofGPUJobs(busyGPUs))
+	gauge("job_gpu_memory_bytes", "GPU memory that a running job uses.", "job_id", ofGPUJobs(gpuMemory))
 	gauge("disk_free_bytes", "Free disk space under the data directory.", "", func(c *Controller) map[string]float64 { return one(float64(c.space.size())) })
 	gauge("certificate_expiry_timestamp_seconds", "When this controller's certificate expires, in Unix time; 0 without TLS.", "", certificateExpiry)
 	gauge("agent_certificate_expiry_timestamp_seconds", "When the first unrevoked agent certificate expires, in Unix time; 0 if there is none.", "", agentCertificateExpiry)

@@ -74,6 +74,9 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	if _, err := s.tenure.proposer.Propose(register, registration); err != nil {
 		return core.Errorf(core.KindOf(err), "register node %s: %w", s.node, err)
 	}
+	if node := s.tenure.view().Node(s.node); node != nil {
+		s.undivided = node.Capacity.Shards != registration.Capacity.Shards
+	}
 	s.tenure.steps.nodes.announce(registration, hello.GetSteps())
 	s.setsTimeLimits = hello.GetTimeLimits() != nil
 	s.tenure.timeLimits.Store(s.node, hello.GetTimeLimits())

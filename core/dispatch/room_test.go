@@ -25,6 +25,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // room is a Dispatch over a real state store whose log is the test itself.
 type room struct {
+	gres core.Gres // of the agents that dial
+
 	*dispatch.Dispatch
 	t     testing.TB
 	store *state.Store
@@ -105,7 +107,7 @@ func (r *room) Propose(ctx context.Context, command core.Command) (core.Result, 
 			}
 		}
 	}
-	data, err := wire.EncodeCommand(command)
+	data, err := wire.EncodeCommandFor(command, r.store.View().Level())
 	if err != nil {
 		return nil, err
 	}
@@ -278,8 +280,10 @@ func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agen
 		a.ended <- err
 		close(a.ended)
 	}()
+	hello := registration(node, incarnation)
+	hello.Capacity = hello.Capacity.Plus(core.Resources{Gres: r.gres}).Divided()
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{
-		Node: wire.FromRegisterNode(registration(node, incarnation)), Running: running, TimeLimits: r.timeLimits,
+		Node: wire.FromRegisterNode(hello), Running: running, TimeLimits: r.timeLimits,
 		StepQueries: r.stepQueries,
 	}}})
 	return a

@@ -48,12 +48,17 @@ type session struct {
 
 	removed bool // the node was missing at the last tick; only serve's goroutine
 
+	undivided bool // the feature level was too low to register the node's shards; only serve's goroutine
+
 	hasEpilog bool // set before admit
 
 	settings       *wire.AgentSettings // likewise; nil: an older agent
 	evenOnly       bool                // the agent is too old for unequal shares; set before admit
 	setsTimeLimits bool                // the agent obeys SetTimeLimit; set before the router gets the session
 }
+
+// levelOfShards is the feature level from which a registration keeps core.Shards.
+const levelOfShards = 5
 
 func newSession(t *tenure, address string, stream Stream) *session {
 	return &session{
@@ -225,6 +230,9 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		s.tenure.heart.Heard(s.node, s.agent, vitals(kind.Heartbeat))
 		if kind.Heartbeat.GetAskTime() {
 			s.push(leaderTime(kind.Heartbeat))
+		}
+		if s.undivided && s.tenure.view().Level() >= levelOfShards {
+			return core.Errorf(core.Unavailable, "the cluster now supports shards: node %s must register again", s.node)
 		}
 		return nil
 	case *wire.AgentMessage_Outcome:

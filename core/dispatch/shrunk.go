@@ -25,8 +25,12 @@ func (t *tenure) drainIfShrunk(ctx context.Context, registration core.RegisterNo
 }
 
 // hasShrunk allows a loss of 2% of the memory, which the kernel's own share can cause, and renamed types.
+// Shards of GPUs are configuration, not hardware.
 func hasShrunk(before, now core.Resources) bool {
 	for _, item := range before.Gres.Items() {
+		if item.Name == core.GresShard && (before.Shards != "" || now.Shards != "") {
+			continue
+		}
 		if now.Gres.Count(item.Name) < before.Gres.Count(item.Name) {
 			return true
 		}

@@ -35,7 +35,11 @@ func (m *Monitor) MeasureJob(job *core.Job) (at time.Time, cpu time.Duration, me
 		if at.IsZero() || measured.At.Before(at) {
 			at = measured.At
 		}
-		for name, value := range m.jobValues(view, checks, job, placement.Node, now) {
+		here := m.jobValues(view, checks, job, placement.Node, now)
+		if found >= 0 {
+			here = merged(here, gpuValues(measured.Jobs[found].GPU, placement.Resources))
+		}
+		for name, value := range here {
 			if values == nil {
 				values = map[string]float64{}
 			}

@@ -49,3 +49,14 @@ func TestJobIsMeasuredOnceAllItsNodesHaveReported(t *testing.T) {
 		t.Errorf("values %v of a check that has stopped", got)
 	}
 }
+
+func TestGPUUtilizationIsRelativeToTheShards(t *testing.T) {
+	w := newWorld(t, "a")
+	held := core.Resources{Gres: "shard:1"}.From(core.Resources{Gres: "gpu:1,shard:4"}.Divided())
+	job := &core.Job{ID: 7, Placements: []core.Placement{{Node: "a", Resources: held}}}
+	used := core.GPUUsage{Percent: 20, MemoryMiB: 9, HasPercent: true, HasMemory: true}
+	w.monitor.Heard("a", "agent-1", core.Vitals{Measured: &core.Measurements{At: time.Now(), Jobs: []core.JobMeasurement{{Job: 7, GPU: used}}}})
+	if _, _, _, values := w.monitor.MeasureJob(job); values["gpu_utilization"] != 80 || values["gpu_memory_mib"] != 9 {
+		t.Errorf("got %v", values)
+	}
+}

@@ -66,6 +66,18 @@ func busyAtLevel5(t *testing.T) *replica {
 	}})
 	r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: ids[0], Attempt: 1, State: core.JobFailed, Completing: true}}})
 	wantState(r, ids[0], core.JobCompleting)
+
+	r.accepted(core.RegisterNode{Name: "shared", Capacity: core.Resources{CPUs: 4, Gres: "gpu:a:2,shard:8"}.Divided()})
+	shards := job(func(s *core.JobSpec) { s.Gres = "shard:3" })
+	ids = r.submit(shards, shards)
+	for _, id := range ids {
+		r.apply(core.ApplyPlan{Plan: core.Plan{Starts: []core.Start{{Job: id, Nodes: []string{"shared"}}}}})
+	}
+	used := core.GPUUsage{Percent: 70, MeanPercent: 40, HasPercent: true, HasMemory: true}
+	r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: ids[0], Attempt: 1, State: core.JobCompleted, GPU: used}}})
+	want(t, "GPU usage", r.View().Job(ids[0]).GPUUsage(), used)
+	want(t, "shards in use", r.View().Node("shared").Allocated.Shards, "a:4:2:3")
+
 	r.addAutomationRecords()
 	r.edit(func(s *core.ClusterSpec) { s.Nodes = append(s.Nodes, core.NodeSpec{Nodes: "spare", Weight: 2}) })
 	r.addNode("spare", 1, 0)

@@ -114,9 +114,9 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 		job.FailedStarts = min(job.FailedStarts, 254) + 1
 	}
 	report.EndedAt = e.backdate(job, report)
-	if report.SystemTime != 0 {
+	if report.SystemTime != 0 || report.GPU != (core.GPUUsage{}) {
 		job.Placements = slices.Clone(job.Placements) // the last view has the old ones
-		job.Placements[0].SystemTime = report.SystemTime
+		job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
 	}
 	switch {
 	case job.State == core.JobCompleting && job.Paused().PreemptedBy != 0:

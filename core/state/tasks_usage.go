@@ -36,7 +36,7 @@ func addUsage(job *core.Job, on core.NodeUsage) {
 	there := &job.Placements[placeOf(job, on.Node)]
 	job.Usage.CPUTime += on.Usage.CPUTime - there.Usage.CPUTime
 	job.Usage.MaxRSS = max(job.Usage.MaxRSS, on.Usage.MaxRSS)
-	there.Usage, there.SystemTime = on.Usage, on.SystemTime
+	there.Usage, there.SystemTime, there.GPU = on.Usage, on.SystemTime, on.GPU
 }
 
 // usageWith adds to what a job used where its script ran what is known of its other nodes.

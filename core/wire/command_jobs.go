@@ -158,7 +158,7 @@ func fromReportUsage(c core.ReportUsage) *ReportUsage {
 	m := &ReportUsage{}
 	for _, on := range c.Nodes {
 		m.Nodes = append(m.Nodes, &NodeUsage{
-			Job: uint64(on.Job), Attempt: on.Attempt, Node: on.Node, Usage: fromUsage(on.Usage, on.SystemTime),
+			Job: uint64(on.Job), Attempt: on.Attempt, Node: on.Node, Usage: fromUsage(on.Usage, on.SystemTime, on.GPU),
 		})
 	}
 	return m
@@ -170,6 +170,7 @@ func toReportUsage(m *ReportUsage) core.Command {
 		c.Nodes = append(c.Nodes, core.NodeUsage{
 			Job: core.JobID(on.GetJob()), Attempt: on.GetAttempt(), Node: on.GetNode(),
 			Usage: toUsage(on.GetUsage()), SystemTime: toSystemTime(on.GetUsage()),
+			GPU: toGPUUsage(on.GetUsage().GetGpu()),
 		})
 	}
 	return c

@@ -52,7 +52,7 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 		ArrayFailed:  j.ArrayFailed,
 		RequeuedBy:   j.RequeuedBy,
 		Awaits:       fromAwaits(j.Awaits),
-		Usage:        fromUsage(j.Usage, 0),
+		Usage:        fromUsage(j.Usage, 0, core.GPUUsage{}),
 
 		PreemptedBy:          uint64(pause.PreemptedBy),
 		SuspendedAt:          FromTime(pause.Since),
@@ -67,12 +67,13 @@ func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
 	return m
 }
 
-func fromUsage(u core.Usage, system time.Duration) *Usage {
-	if u == (core.Usage{}) && system == 0 {
+func fromUsage(u core.Usage, system time.Duration, gpu core.GPUUsage) *Usage {
+	if u == (core.Usage{}) && system == 0 && gpu == (core.GPUUsage{}) {
 		return nil
 	}
 	return &Usage{
 		CpuMilliseconds: uint64(u.CPUTime.Milliseconds()), SystemMilliseconds: uint64(system.Milliseconds()),
+		Gpu:    fromGPUUsage(gpu),
 		MaxRss: u.MaxRSS,
 	}
 }
@@ -193,7 +194,7 @@ func fromPlacements(placements []core.Placement) []*Placement {
 	var messages []*Placement
 	for _, p := range placements {
 		messages = append(messages, &Placement{
-			Node: p.Node, Resources: FromResources(p.Resources), Usage: fromUsage(p.Usage, p.SystemTime), Tasks: p.Tasks,
+			Node: p.Node, Resources: FromResources(p.Resources), Usage: fromUsage(p.Usage, p.SystemTime, p.GPU), Tasks: p.Tasks,
 		})
 	}
 	return messages
@@ -205,6 +206,7 @@ func toPlacements(messages []*Placement) []core.Placement {
 		placements = append(placements, core.Placement{
 			Node: m.GetNode(), Resources: ToResources(m.GetResources()), Tasks: m.GetTasks(),
 			Usage: toUsage(m.GetUsage()), SystemTime: toSystemTime(m.GetUsage()),
+			GPU: toGPUUsage(m.GetUsage().GetGpu()),
 		})
 	}
 	return placements
@@ -241,7 +243,7 @@ func FromReport(r core.JobReport) *JobReport {
 
 		Unstarted: r.Unstarted,
 		Drain:     ValidText(r.Drain),
-		Usage:     fromUsage(r.Usage, r.SystemTime),
+		Usage:     fromUsage(r.Usage, r.SystemTime, r.GPU),
 
 		FaultyNode:     r.FaultyNode,
 		UnknownUser:    r.UnknownUser,
@@ -275,6 +277,7 @@ func ToReport(m *JobReport) (core.JobReport, error) {
 		Usage:     toUsage(m.GetUsage()),
 
 		SystemTime:  toSystemTime(m.GetUsage()),
+		GPU:         toGPUUsage(m.GetUsage().GetGpu()),
 		FaultyNode:  m.GetFaultyNode(),
 		UnknownUser: m.GetUnknownUser(),
 		EndedAt:     endedAt,

@@ -59,6 +59,10 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.JobSpec.omitted":        true, // the job keeps the defaults of its first partition
 
 	"rowel.v1.Usage.system_milliseconds": true, // all CPU time counts as user time
+	"rowel.v1.Usage.gpu":                 true, // without these three, GPU usage is not recorded
+	"rowel.v1.StepUsage.gpu_memory":      true,
+	"rowel.v1.StepUsage.gpu_utilization": true,
+	"rowel.v1.StepRecord.shards":         true,
 
 	"rowel.v1.JobReport.faulty_node":     true, // the job is requeued at once, and held at its third start
 	"rowel.v1.JobReport.ended_at":        true, // without these three, a job ends when its end is committed

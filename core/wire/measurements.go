@@ -17,6 +17,7 @@ func FromMeasurements(measured *core.Measurements, now time.Time) *Measurements 
 	for _, j := range measured.Jobs {
 		m.Jobs = append(m.Jobs, &JobMeasurement{
 			Job: uint64(j.Job), Attempt: j.Attempt, CpuMilliseconds: j.CPUTime.Milliseconds(), MemoryBytes: j.MemoryBytes,
+			Gpu: fromGPUUsage(j.GPU),
 		})
 	}
 	return m
@@ -32,6 +33,7 @@ func ToMeasurements(m *Measurements, now time.Time) *core.Measurements {
 		measured.Jobs = append(measured.Jobs, core.JobMeasurement{
 			Job: core.JobID(j.GetJob()), Attempt: j.GetAttempt(),
 			CPUTime: time.Duration(j.GetCpuMilliseconds()) * time.Millisecond, MemoryBytes: j.GetMemoryBytes(),
+			GPU: toGPUUsage(j.GetGpu()),
 		})
 	}
 	return measured

@@ -13,13 +13,14 @@ func FromStep(s *core.Step) *StepRecord {
 		Job: uint64(s.Job), Attempt: s.Attempt, Step: uint32(s.ID), JobSubmittedAt: FromTime(s.JobSubmittedAt),
 		Name: s.Name, State: FromState(s.State), Message: s.Message,
 		Nodes: s.Nodes, NodeCount: s.NodeCount, Tasks: s.Tasks, Cpus: s.CPUs, MemoryMib: s.MemoryMiB, Gpus: s.GPUs,
-		TimeLimitSeconds: uint32(s.TimeLimit / time.Second),
-		StartedAt:        FromTime(s.StartedAt), EndedAt: FromTime(s.EndedAt), ExitCode: s.ExitCode, Signal: s.Signal,
+		TimeLimitSeconds: uint32(s.TimeLimit / time.Second), Shards: s.Shards,
+		StartedAt: FromTime(s.StartedAt), EndedAt: FromTime(s.EndedAt), ExitCode: s.ExitCode, Signal: s.Signal,
 	}
 	if u := s.Usage; u != (core.StepUsage{}) {
 		m.Usage = &StepUsage{
 			UserMicroseconds: uint64(u.UserTime.Microseconds()), SystemMicroseconds: uint64(u.SystemTime.Microseconds()),
 			MaxRss: u.MaxRSS, MaxRssTask: u.MaxRSSTask, MaxRssNode: u.MaxRSSNode, TotalRss: u.TotalRSS, Tasks: u.Tasks,
+			GpuMemory: FromTaskUsage(u.GPUMemory), GpuUtilization: FromTaskUsage(u.GPUUtilization),
 		}
 	}
 	return m
@@ -32,13 +33,14 @@ func ToStep(m *StepRecord) (s core.Step, err error) {
 		StepKey: core.StepKey{Job: core.JobID(m.GetJob()), Attempt: m.GetAttempt(), ID: core.StepID(m.GetStep())},
 		Name:    m.GetName(), Message: m.GetMessage(),
 		Nodes: m.GetNodes(), NodeCount: m.GetNodeCount(), Tasks: m.GetTasks(),
-		CPUs: m.GetCpus(), MemoryMiB: m.GetMemoryMib(), GPUs: m.GetGpus(),
+		CPUs: m.GetCpus(), MemoryMiB: m.GetMemoryMib(), GPUs: m.GetGpus(), Shards: m.GetShards(),
 		TimeLimit: time.Duration(m.GetTimeLimitSeconds()) * time.Second,
 		ExitCode:  m.GetExitCode(), Signal: m.GetSignal(),
 		Usage: core.StepUsage{
 			UserTime: toCPUTime(u.GetUserMicroseconds()), SystemTime: toCPUTime(u.GetSystemMicroseconds()),
 			MaxRSS: u.GetMaxRss(), MaxRSSTask: u.GetMaxRssTask(), MaxRSSNode: u.GetMaxRssNode(),
 			TotalRSS: u.GetTotalRss(), Tasks: u.GetTasks(),
+			GPUMemory: ToTaskUsage(u.GetGpuMemory()), GPUUtilization: ToTaskUsage(u.GetGpuUtilization()),
 		},
 	}
 	if s.State, err = ToState(m.GetState()); err != nil {
