@@ -58,6 +58,7 @@ type Agent struct {
 	records  *stepOutbox
 	relay    *relay
 	vitals   vitals
+	gpuMeter gpuMeter
 	commands commandRuns
 
 	// unreadable holds the attempts whose record could not be read. Filled by Run before
@@ -212,6 +213,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	tasks.Go(func() { a.keepSwept(ctx) })
 	tasks.Go(func() { a.keepMeasured(ctx) })
 	tasks.Go(func() { a.keepUsageMeasured(ctx) })
+	tasks.Go(func() { a.keepGPUsMeasured(ctx) })
 	tasks.Go(func() { a.vitals.checkup.Run(ctx) })
 	<-ctx.Done()
 	adoptable := a.partFromJobs()

@@ -51,6 +51,9 @@ type Config struct {
 
 	Commands []checkup.Command // that health checks and automations can be granted
 
+	GPUUsage         []string      // the names of the Commands that measure GPUs
+	GPUUsageInterval time.Duration // 0: ten seconds
+
 	Limits  plugin.Limits // of the checks that are asked here
 	Trusted plugin.Trust  // whose plugins are run
 	// Feeds supplies the data feeds of checks; nil: there are none.

@@ -34,7 +34,7 @@ func (a *Agent) keepUsageMeasured(ctx context.Context) {
 	v := &a.vitals
 	for {
 		var due <-chan time.Time
-		if v.usageWanted.Load() {
+		if v.usageWanted.Load() || len(a.cfg.GPUUsage) > 0 { // the metrics show GPU usage
 			meters, due = a.measureUsage(meters), time.After(a.pace.usage)
 		} else {
 			meters = nil
@@ -72,6 +72,7 @@ func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter) map[spool.Att
 			tree = append(tree, process.PID)
 		}
 		started[i].add(procfs.Measure(tree[1:])) // the shim's own figures include its earlier jobs
+		started[i].measured.GPU = a.gpuMeter.of(attempt).Latest
 		measured.Jobs = append(measured.Jobs, started[i].measured)
 	}
 	a.vitals.usage.Store(measured)

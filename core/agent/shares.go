@@ -53,6 +53,9 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 		Confined: s.confined || s.simulated, Simulated: s.simulated, Strict: d.strict, Isolated: s.IsolateGPUs,
 		Remote: d.remote, SharesCpus: d.shared,
 	}
+	for _, held := range d.Shards.Items() {
+		share.Shards, share.SharedGpu = uint32(held.Count), uint32(held.Device)
+	}
 	if s.IsolateGPUs {
 		share.DeniedDevices = s.devices.Denied(share.Devices)
 	}
@@ -66,7 +69,11 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 }
 
 func (s *shares) pickDevices(d demand) (chosen []*wire.Device) {
-	for _, item := range d.Gres.Items() {
+	for _, item := range s.devicesFor(d) {
+		if shared, _ := s.sharedGPU(d); shared != nil && item.Name == core.GresGPU {
+			chosen = append(chosen, shared)
+			continue
+		}
 		free := slices.DeleteFunc(slices.Clone(s.devices.Devices), func(device *wire.Device) bool {
 			return device.GetName() != item.Name || device.GetType() != item.Type || s.isHeld(device)
 		})

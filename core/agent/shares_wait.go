@@ -47,11 +47,12 @@ func (s *shares) fits(d demand, suspended map[spool.Attempt]bool) bool {
 			free -= len(share.GetCpus())
 		}
 	}
-	return (len(s.cpus) == 0 || free >= int(d.CPUs)) && len(s.pickDevices(d)) == deviceCount(d.Gres)
+	_, full := s.sharedGPU(d)
+	return !full && (len(s.cpus) == 0 || free >= int(d.CPUs)) && len(s.pickDevices(d)) == deviceCount(s.devicesFor(d))
 }
 
-func deviceCount(gres core.Gres) (count int) {
-	for _, item := range gres.Items() {
+func deviceCount(items []core.GresItem) (count int) {
+	for _, item := range items {
 		count += int(item.Count)
 	}
 	return count

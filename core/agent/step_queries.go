@@ -48,9 +48,14 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 	answer.Steps = append(answer.Steps, running...)
 	if query.GetBatch() {
 		if r, err := a.spool.Read(attempt); err == nil && r.Process != nil && r.End == nil {
+			usage, gpus := scriptUsage(r.Process.PID, a.cfg.NodeName), a.gpuMeter.of(attempt)
+			if usage != nil {
+				memory, utilization := gpus.Peak.OfTask(gpus.Latest, 0, a.cfg.NodeName)
+				usage.GpuMemory, usage.GpuUtilization = wire.FromTaskUsage(memory), wire.FromTaskUsage(utilization)
+			}
 			answer.Steps = append(answer.Steps, &wire.StepRecord{
 				Step: uint32(core.BatchStep), State: wire.FromState(core.JobRunning),
-				Usage: scriptUsage(r.Process.PID, a.cfg.NodeName),
+				Usage: usage,
 			})
 		}
 	}

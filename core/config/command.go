@@ -21,6 +21,7 @@ type Command struct {
 }
 
 func (k *checker) commands() {
+	k.gpuUsage()
 	for _, c := range k.Commands {
 		key := "command." + c.Name
 		if !k.sound(key) {
@@ -43,5 +44,17 @@ func (k *checker) commands() {
 				k.addf(key+".env", "invalid variable name %.80q", name)
 			}
 		}
+	}
+}
+
+func (k *checker) gpuUsage() {
+	for _, name := range k.Agent.GPUUsage {
+		if !slices.ContainsFunc(k.Commands, func(c Command) bool { return c.Name == name }) {
+			k.addf("agent.gpu_usage", "command %.80q is not defined: add a command block with that name", name)
+		}
+	}
+	const key = "agent.gpu_usage_interval"
+	if _, set := k.source.keys[key]; set && k.sound(key) {
+		k.atLeast(key, k.Agent.GPUUsageInterval, 100*time.Millisecond)
 	}
 }

@@ -152,6 +152,9 @@ type Agent struct {
 	IsolateGPUs    bool   `hcl:"isolate_gpus"`
 	HardwareRoot   string `hcl:"hardware_root"` // contains sys and proc; empty: /
 
+	GPUUsage         []string      `hcl:"gpu_usage"`          // names of commands
+	GPUUsageInterval time.Duration `hcl:"gpu_usage_interval"` // 0: the agent's default
+
 	DirectLinks bool   `hcl:"direct_links"` // false: step traffic uses the relay through the leader
 	Listen      string `hcl:"listen"`       // for direct links; empty: automatic
 	Advertise   string `hcl:"advertise"`    // empty: the listener's address

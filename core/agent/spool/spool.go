@@ -161,7 +161,7 @@ func (s *Spool) Read(a Attempt) (Record, error) {
 
 // Forget drops an attempt's record and script.
 func (s *Spool) Forget(a Attempt) error {
-	if err := dropFile(s.scriptPath(a)); err != nil { // first: the record is what leads to it
+	if err := errors.Join(dropFile(s.scriptPath(a)), dropFile(gpuUsagePath(s.RecordPath(a)))); err != nil { // first: the record is what leads to it
 		return err
 	}
 	return dropFile(s.RecordPath(a))
@@ -169,7 +169,7 @@ func (s *Spool) Forget(a Attempt) error {
 
 // SetAside keeps an unreadable record under another name.
 func (s *Spool) SetAside(a Attempt) error {
-	if err := dropFile(s.scriptPath(a)); err != nil {
+	if err := errors.Join(dropFile(s.scriptPath(a)), dropFile(gpuUsagePath(s.RecordPath(a)))); err != nil {
 		return err
 	}
 	return os.Rename(s.RecordPath(a), s.RecordPath(a)+Unreadable)

@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
+	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -38,6 +39,7 @@ type task struct {
 	exited    bool
 	groupGone bool // its process group's ID may be another's by now
 	used      procfs.Usage
+	gpus      spool.GPUUsage
 }
 
 // execError is a failure to find or execute a task's program.

@@ -56,6 +56,7 @@ func (c *crew) sample() (pids []int, rss uint64) {
 		now[tree[0]] = procfs.Measure(tree)
 		rss += now[tree[0]].RSS
 	}
+	c.sampleGPUs(trees)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, t := range c.tasks {
@@ -83,7 +84,9 @@ func (t *task) noteFinalUsage(used *unix.Rusage) {
 func (c *crew) usage() *wire.StepUsage {
 	sum := &wire.StepUsage{}
 	for _, t := range c.tasks {
+		memory, utilization := t.gpuUsage(c.node())
 		addUsage(sum, &wire.StepUsage{
+			GpuMemory: memory, GpuUtilization: utilization,
 			UserMicroseconds: uint64(t.used.User.Microseconds()), SystemMicroseconds: uint64(t.used.System.Microseconds()),
 			MaxRss: t.used.RSS, MaxRssTask: t.rank, MaxRssNode: c.node(), TotalRss: t.used.RSS, Tasks: 1,
 		})
@@ -96,6 +99,8 @@ func addUsage(sum, part *wire.StepUsage) {
 	sum.SystemMicroseconds += part.GetSystemMicroseconds()
 	sum.TotalRss += part.GetTotalRss()
 	sum.Tasks += part.GetTasks()
+	sum.GpuMemory = sumOfTasks(sum.GetGpuMemory(), part.GetGpuMemory())
+	sum.GpuUtilization = sumOfTasks(sum.GetGpuUtilization(), part.GetGpuUtilization())
 	if part.GetMaxRss() > sum.GetMaxRss() || sum.GetMaxRssNode() == "" {
 		sum.MaxRss, sum.MaxRssTask, sum.MaxRssNode = part.GetMaxRss(), part.GetMaxRssTask(), part.GetMaxRssNode()
 	}

@@ -63,7 +63,11 @@ func (o *offer) measure(tasks, stepGPUs uint32) (part Part, err error) {
 	if err := o.takeCPUs(&part, tasks); err != nil {
 		return part, err
 	}
-	return part, o.takeMemory(&part)
+	err = o.takeMemory(&part)
+	if part.Shards > 0 { // last, because amounts per GPU do not apply
+		part.GPUs, part.ownGPUs = []uint32{0}, false
+	}
+	return part, err
 }
 
 func (o *offer) takeGres(part *Part, tasks, stepGPUs uint32) error {
@@ -72,9 +76,19 @@ func (o *offer) takeGres(part *Part, tasks, stepGPUs uint32) error {
 	if o.respect {
 		free = free.Minus(o.heldOther)
 	}
+	other := d.other
+	allShards := o.Shards != "" && d.allGPUs && other.Count(core.GresShard) == 0
+	if allShards && o.strict {
+		other = other.Plus(shardsOf(o.other))
+	}
 	var fits bool
-	if part.other, fits = d.other.From(free); !fits {
-		return o.lacksGres(d.other)
+	if part.other, fits = other.From(free); !fits {
+		return o.lacksGres(other)
+	}
+	if allShards {
+		part.Shards = o.other.Count(core.GresShard)
+	} else if o.Shards != "" {
+		part.Shards = other.Count(core.GresShard)
 	}
 	wanted := slices.Clone(d.perNode)
 	switch perGPU := d.shape.GetTasksPerGpu(); {

@@ -215,7 +215,7 @@ func (d *Demand) assignRanks(chosen []*offer, parts []Part) {
 func Nodes(parts []Part, limitMemory bool) []*wire.StepNode {
 	nodes := make([]*wire.StepNode, len(parts))
 	for i, part := range parts {
-		share := &wire.StepShare{Cpus: part.CPUs, Gpus: part.GPUs}
+		share := &wire.StepShare{Cpus: part.CPUs, Gpus: part.GPUs, Shards: part.Shards}
 		if limitMemory && part.MemoryMiB != part.node.MemoryMiB {
 			share.MemoryMib = part.MemoryMiB
 		}

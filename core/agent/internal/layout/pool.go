@@ -71,6 +71,15 @@ func splitGres(list core.Gres) (gpus []core.GresItem, other core.Gres) {
 	return gpus, other
 }
 
+func shardsOf(list core.Gres) (shards core.Gres) {
+	for _, item := range list.Items() {
+		if item.Name == core.GresShard {
+			shards = shards.Plus(gresOf(item))
+		}
+	}
+	return shards
+}
+
 func gresOf(item core.GresItem) core.Gres {
 	if item.Type == "" {
 		return core.Gres(fmt.Sprintf("%s:%d", item.Name, item.Count))
@@ -114,6 +123,7 @@ type Part struct {
 	Ranks       []uint32
 	CPUs, GPUs  []uint32 // ascending positions in the job's share
 	GPUsPerTask uint32
+	Shards      uint32 // of the one GPU in GPUs
 	MemoryMiB   uint64 // the job's, unless OwnMemory
 	OwnMemory   bool
 

@@ -64,7 +64,9 @@ func (s *step) begin(job *core.Job, id uint32) {
 		names[i] = part.Node
 		r.Tasks += uint32(len(part.Ranks))
 		r.Cpus += uint32(len(part.CPUs))
-		r.Gpus += uint32(len(part.GPUs))
+		if r.Shards += part.Shards; part.Shards == 0 {
+			r.Gpus += uint32(len(part.GPUs))
+		}
 		r.MemoryMib += part.MemoryMiB
 	}
 	r.Nodes = core.FoldHosts(names)
@@ -112,7 +114,14 @@ func checkedUsage(u *wire.StepUsage) *wire.StepUsage {
 	return &wire.StepUsage{
 		UserMicroseconds: u.GetUserMicroseconds(), SystemMicroseconds: u.GetSystemMicroseconds(), Tasks: u.GetTasks(),
 		MaxRss: u.GetMaxRss(), MaxRssTask: u.GetMaxRssTask(), MaxRssNode: clip(u.GetMaxRssNode()), TotalRss: u.GetTotalRss(),
+		GpuMemory: checkedTasks(u.GetGpuMemory()), GpuUtilization: checkedTasks(u.GetGpuUtilization()),
 	}
+}
+
+func checkedTasks(m *wire.TaskUsage) *wire.TaskUsage {
+	u := wire.ToTaskUsage(m)
+	u.MaxNode = clip(u.MaxNode)
+	return wire.FromTaskUsage(u)
 }
 
 // clip bounds a user's text for a record.

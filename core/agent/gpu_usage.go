@@ -1,0 +1,136 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/adopt"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/internal/smi"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/program"
+)
+
+const defaultGPUUsageInterval = 10 * time.Second
+
+// gpuMeter holds the GPU usage of the running jobs.
+type gpuMeter struct {
+	busy atomic.Bool // a command has not exited; those that hang in the driver must not pile up
+
+	mu   sync.Mutex // guards jobs, and keeps a file from being written after its job's end
+	jobs map[spool.Attempt]spool.GPUUsage
+}
+
+func (m *gpuMeter) of(attempt spool.Attempt) spool.GPUUsage {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.jobs[attempt]
+}
+
+// keepGPUsMeasured samples the jobs' GPUs until ctx is done.
+func (a *Agent) keepGPUsMeasured(ctx context.Context) {
+	for failing := false; len(a.cfg.GPUUsage) > 0; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(cmp.Or(a.cfg.GPUUsageInterval, defaultGPUUsageInterval)):
+		}
+		err := a.measureGPUs(ctx)
+		if err != nil && !failing && ctx.Err() == nil {
+			a.logger.Warn("GPU usage not measured", "error", err)
+		}
+		failing = err != nil
+	}
+}
+
+func (a *Agent) measureGPUs(ctx context.Context) error {
+	attempts, jobs := a.gpuJobs() // first: a job that starts later must not get its predecessor's usage
+	if len(jobs) == 0 {
+		return nil
+	}
+	sample, err := a.sampleGPUs(ctx)
+	m := &a.gpuMeter
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.jobs == nil {
+		m.jobs = map[spool.Attempt]spool.GPUUsage{}
+	}
+	for i, now := range sample.Attribute(jobs) {
+		if attempt := attempts[i]; a.shares.of(attempt) != nil {
+			usage := a.gpuUsageSoFar(attempt)
+			usage.Add(now.Total)
+			usage.Processes, usage.Unlisted = now.Processes, now.Unlisted
+			m.jobs[attempt], err = usage, errors.Join(err, a.spool.WriteGPUUsage(attempt, usage))
+		}
+	}
+	return err
+}
+
+// gpuUsageSoFar includes what an earlier agent process measured; the caller holds the meter's mu.
+func (a *Agent) gpuUsageSoFar(attempt spool.Attempt) spool.GPUUsage {
+	if usage, known := a.gpuMeter.jobs[attempt]; known || len(a.cfg.GPUUsage) == 0 {
+		return usage
+	}
+	return spool.ReadGPUUsage(a.spool.RecordPath(attempt))
+}
+
+// finalGPUUsage returns the record of an attempt that has released its share.
+func (a *Agent) finalGPUUsage(attempt spool.Attempt) core.GPUUsage {
+	a.gpuMeter.mu.Lock()
+	defer a.gpuMeter.mu.Unlock()
+	defer delete(a.gpuMeter.jobs, attempt)
+	return a.gpuUsageSoFar(attempt).Peak
+}
+
+// gpuJobs lists the attempts that have GPUs and processes.
+func (a *Agent) gpuJobs() (attempts []spool.Attempt, jobs []smi.Job) {
+	var shims []int
+	for _, running := range a.runningJobs() {
+		attempt, job := spool.Attempt{Job: core.JobID(running.ID), Number: running.Attempt}, smi.Job{}
+		for _, device := range a.shares.of(attempt).GetDevices() {
+			if next := len(job.GPUs); device.GetName() == core.GresGPU && next < len(running.GPUs) {
+				job.GPUs = append(job.GPUs, smi.GPU{Vendor: device.GetVendor(), ID: running.GPUs[next]})
+			}
+		}
+		if len(job.GPUs) == 0 {
+			continue
+		}
+		if shim := a.shimOf(attempt); shim != 0 {
+			attempts, jobs, shims = append(attempts, attempt), append(jobs, job), append(shims, shim)
+		}
+	}
+	for i, tree := range procfs.Trees(shims) {
+		for _, process := range adopt.Load(a.spool, attempts[i], a.boot).Processes() {
+			tree = append(tree, process.PID)
+		}
+		jobs[i].PIDs = tree
+	}
+	return attempts, jobs
+}
+
+// sampleGPUs runs the commands. After an error, the sample has the figures of the others.
+func (a *Agent) sampleGPUs(ctx context.Context) (sample smi.Sample, failures error) {
+	for _, c := range a.cfg.Commands {
+		if !slices.Contains(a.cfg.GPUUsage, c.Name) {
+			continue
+		}
+		if a.gpuMeter.busy.Swap(true) {
+			return sample, errors.Join(failures, fmt.Errorf("command %s not started: an earlier run has not exited", c.Name))
+		}
+		command := program.Command(c)
+		result := command.Run(ctx, program.Call{Finally: func() { a.gpuMeter.busy.Store(false) }})
+		if failure := result.Failure(); failure != "" {
+			failures = errors.Join(failures, fmt.Errorf("command %s: %s", c.Name, failure))
+		} else if err := sample.Add(result.Stdout); err != nil {
+			failures = errors.Join(failures, fmt.Errorf("command %s: %w", c.Name, err))
+		}
+	}
+	return sample, failures
+}
