@@ -16,7 +16,7 @@ import (
 // with -seeds the test confirms that, and with -record it writes them.
 func TestAdministration(t *testing.T) {
 	testenv.Slow(t)
-	for _, name := range []string{"accounts", "limits", "scontrol"} {
+	for _, name := range []string{"accounts", "limits", "scontrol", "shards"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			path, err := filepath.Abs("testdata/admin/" + name + ".txt")
@@ -29,11 +29,24 @@ func TestAdministration(t *testing.T) {
 	}
 }
 
+// TestGPUUsage follows the figures of a stand-in for nvidia-smi through a cluster. Slurm 22.05 does not measure GPUs, so
+// this transcript is not its recording.
+func TestGPUUsage(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	path, err := filepath.Abs("testdata/admin/gpu-usage.txt")
+	must(t, err)
+	administer(t, "rowel", path, "ROWEL="+testenv.Binary(t))
+}
+
 func administer(t *testing.T, system, path, variable string) {
 	dir := prepare(t, &scenario{})
 	defer os.RemoveAll(dir)
 	must(t, os.Remove(dir+"/site.conf"))
 	must(t, os.CopyFS(dir, os.DirFS("testdata/admin/site")))
+	if site, err := os.ReadFile(strings.TrimSuffix(path, ".txt") + ".conf"); err == nil {
+		writeFile(t, dir+"/site.conf", string(site))
+	}
 	testguest.LinkCodeCache(t, dir+"/ctl/cache")
 	runScript(t, dir, system, &scenario{}, variable, "SCRIPT="+path, "PLAYER="+filepath.Dir(path)+"/../administer.sh")
 	got := readFile(t, dir+"/transcript.txt")

@@ -38,6 +38,7 @@ AccountingStorageTRES=gres/gpu
 EnforcePartLimits=ALL
 GresTypes=gpu
 END
+if grep -q shard: site.conf; then sed -i -E 's,=((gres/)?)gpu$,&\,\1shard,' slurm.conf; fi
 echo "PartitionName=down Nodes=ALL State=DOWN" >>slurm.conf
 sed -i -E 's/^NodeName=n([0-9]) /&NodeHostname=site Port=1700\1 /' slurm.conf
 

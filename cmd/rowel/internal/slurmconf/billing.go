@@ -33,6 +33,8 @@ func ParseBilling(items []string) (b core.Billing, others []string, valid bool) 
 			b.GiB = thousandths(power - 3)
 		case "gres/gpu":
 			b.GPU = thousandths(power)
+		case "gres/shard":
+			b.Shard = thousandths(power)
 		default:
 			others = append(others, item)
 		}

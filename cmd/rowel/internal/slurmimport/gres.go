@@ -126,12 +126,16 @@ func (im *importer) applyDevices(n *node) {
 		gres = gres.Plus(own)
 	}
 	n.gres = gres
+	im.convertShards(n)
 	im.checkDeviceFiles(n)
 }
 
 // checkDeviceFiles reports device files unless they are the first NVIDIA GPUs, which an agent picks by itself.
 func (im *importer) checkDeviceFiles(n *node) {
 	for _, d := range n.devices {
+		if d.name == core.GresShard { // its files are those of GPUs
+			continue
+		}
 		if d.name == "gpu" {
 			n.gpuVendor = cmp.Or(n.gpuVendor, d.vendor)
 		}

@@ -158,8 +158,8 @@ func (im *importer) nodeGres(s *setting) (all core.Gres) {
 		parts[0] = strings.ToLower(parts[0])
 		gres, err := core.ParseGres(fmt.Sprintf("%s:%d", strings.Join(parts, ":"), count))
 		switch {
-		case parts[0] == "mps" || parts[0] == "shard":
-			im.note(Unsupported, s, "%s is left out: Rowel allocates whole GPUs or MIG instances", parts[0])
+		case parts[0] == "mps":
+			im.note(Unsupported, s, "%s is left out: Rowel allocates whole GPUs, MIG instances or shards", parts[0])
 		case strings.EqualFold(parts[len(parts)-1], "no_consume"):
 			im.note(Unsupported, s, "%s is left out: use a feature for a resource that jobs do not consume", parts[0])
 		case err != nil:

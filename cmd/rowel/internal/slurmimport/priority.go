@@ -51,7 +51,7 @@ func (im *importer) billing(s *setting) core.Billing {
 		im.invalid(s, "a list such as CPU=1.0,Mem=0.25G,GRES/gpu=2.0")
 	}
 	for _, item := range others {
-		im.note(Unsupported, s, "%s is left out: Rowel bills CPUs, memory and GPUs of any type", item)
+		im.note(Unsupported, s, "%s is left out: Rowel bills CPUs, memory, and GPUs and shards of any type", item)
 	}
 	if b == (core.Billing{}) {
 		im.note(Changed, s, "no weight is left, so a CPU counts 1")

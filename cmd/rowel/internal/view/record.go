@@ -68,7 +68,7 @@ func batchStep(job *core.Job) *core.Step {
 	step := &core.Step{
 		StepKey: core.StepKey{Job: job.ID, Attempt: job.Attempt, ID: core.BatchStep}, JobSubmittedAt: job.SubmittedAt,
 		Name: "batch", State: batchState(job), Nodes: on.Node, NodeCount: 1, Tasks: 1,
-		CPUs: on.CPUs, MemoryMiB: on.MemoryMiB, GPUs: on.Gres.Count("gpu"),
+		CPUs: on.CPUs, MemoryMiB: on.MemoryMiB, GPUs: on.Gres.Count("gpu"), Shards: on.Gres.Count(core.GresShard),
 		StartedAt: job.StartedAt, EndedAt: job.EndedAt, ExitCode: job.ExitCode, Signal: job.Signal,
 	}
 	if u := job.Usage; u != (core.Usage{}) && job.State.Terminal() {
@@ -76,6 +76,7 @@ func batchStep(job *core.Job) *core.Step {
 			UserTime: max(u.CPUTime-job.SystemTime(), 0), SystemTime: job.SystemTime(),
 			MaxRSS: u.MaxRSS, MaxRSSNode: on.Node, TotalRSS: u.MaxRSS, Tasks: 1,
 		}
+		step.Usage.GPUMemory, step.Usage.GPUUtilization = on.GPU.OfTask(on.GPU, 0, on.Node)
 	}
 	return step
 }

@@ -141,6 +141,6 @@ func NodeList(j *core.Job) string {
 // StepTRES returns the resources of a step.
 func StepTRES(s *core.Step) slurmfmt.TRES {
 	return slurmfmt.TRES{
-		CPUs: uint64(s.CPUs), MemoryMiB: s.MemoryMiB, Nodes: uint64(s.NodeCount), Gres: core.Gres("gpu:1").Times(s.GPUs),
+		CPUs: uint64(s.CPUs), MemoryMiB: s.MemoryMiB, Nodes: uint64(s.NodeCount), Gres: slurmfmt.StepGres(s),
 	}
 }

@@ -25,8 +25,12 @@ func (o *Options) usage() []definition {
 	maxTask := func(u usage) string { return view.Decimal(u.MaxRSSTask) }
 	meanCPU := func(u usage) string { return notation.Duration(u.CPUTime() / time.Duration(u.Tasks)) }
 	meanRSS := func(u usage) string { return o.size(u.TotalRSS / uint64(u.Tasks)) }
-	mean := func(u usage) string { return "cpu=" + meanCPU(u) + ",mem=" + meanRSS(u) }
-	total := func(u usage) string { return "cpu=" + notation.Duration(u.CPUTime()) + ",mem=" + o.size(u.TotalRSS) }
+	mean := func(u usage) string {
+		return "cpu=" + meanCPU(u) + "," + o.gpuAmounts(u, gpuTotal, u.Tasks) + "mem=" + meanRSS(u)
+	}
+	total := func(u usage) string {
+		return "cpu=" + notation.Duration(u.CPUTime()) + "," + o.gpuAmounts(u, gpuTotal, 1) + "mem=" + o.size(u.TotalRSS)
+	}
 	jobRSS := func(j job) string {
 		if j.Usage.MaxRSS == 0 {
 			return ""
@@ -43,9 +47,9 @@ func (o *Options) usage() []definition {
 		{"AveRSS", 10, word, nil, measured(meanRSS)},
 		{"AveCPU", 10, word, nil, measured(meanCPU)},
 		{"TRESUsageInAve", 14, word, nil, measured(mean)},
-		{"TRESUsageInMax", 14, word, nil, measured(func(u usage) string { return "mem=" + maxRSS(u) })},
-		{"TRESUsageInMaxNode", 18, word, nil, measured(func(u usage) string { return "mem=" + u.MaxRSSNode })},
-		{"TRESUsageInMaxTask", 18, word, nil, measured(func(u usage) string { return "mem=" + maxTask(u) })},
+		{"TRESUsageInMax", 14, word, nil, measured(func(u usage) string { return o.gpuAmounts(u, gpuMax, 1) + "mem=" + maxRSS(u) })},
+		{"TRESUsageInMaxNode", 18, word, nil, measured(func(u usage) string { return gpuItems(u, gpuNode, gpuNode) + "mem=" + u.MaxRSSNode })},
+		{"TRESUsageInMaxTask", 18, word, nil, measured(func(u usage) string { return gpuItems(u, gpuTask, gpuTask) + "mem=" + maxTask(u) })},
 		{"TRESUsageInTot", 14, word, nil, measured(total)},
 	}
 }

@@ -120,8 +120,24 @@ func usageJSON(u core.StepUsage) object {
 		peak["task"], peak["node"] = u.MaxRSSTask, u.MaxRSSNode
 		usage["max"] = []object{peak}
 		usage["average"], usage["total"] = both(cpu/tasks, u.TotalRSS/tasks), both(cpu, u.TotalRSS)
+		addGPUUsage(usage, object{"type": "gres", "name": "gpumem", "id": 1002}, u.GPUMemory, 1<<20, tasks)
+		addGPUUsage(usage, object{"type": "gres", "name": "gpuutil", "id": 1003}, u.GPUUtilization, 1, tasks)
 	}
 	return usage
+}
+
+func addGPUUsage(usage, tres object, u core.TaskUsage, unit, tasks uint64) {
+	if u.MaxNode == "" {
+		return
+	}
+	for list, item := range map[string]object{
+		"max":     {"count": uint64(u.Max) * unit, "task": u.MaxTask, "node": u.MaxNode},
+		"average": {"count": u.Total * unit / tasks},
+		"total":   {"count": u.Total * unit},
+	} {
+		maps.Copy(item, tres)
+		usage[list] = append(usage[list].([]object), item)
+	}
 }
 
 func timesJSON(r view.Record, o *acctfields.Options) object {

@@ -181,7 +181,7 @@ func setOversubscribe(rules *core.JobRules, value string) error {
 func parseBilling(text string) (core.Billing, error) {
 	weights, others, valid := slurmconf.ParseBilling(command.SplitList(text))
 	if !valid || len(others) > 0 {
-		return weights, errors.New("use a list such as CPU=1.0,Mem=0.25G,GRES/gpu=2.0; Rowel bills nothing else")
+		return weights, errors.New("use a list such as CPU=1.0,Mem=0.25G,GRES/gpu=2.0,GRES/shard=0.5; Rowel bills nothing else")
 	}
 	return weights, nil
 }

@@ -219,7 +219,7 @@ func showSteps(s *session, args []string) error {
 				{"ResvPorts", null},
 				{"CPUFreqReq", "Default"},
 				{"SrunHost:Pid", null + ":0"},
-				{"TresPerStep", ifSet(slurmjob.PerGPU(step.GPUs))},
+				{"TresPerStep", ifSet(slurmjob.GresRequest(slurmfmt.StepGres(step)))},
 			}
 		}
 		return s.writeRecords("job steps", records)

@@ -140,8 +140,27 @@ Memory Efficiency: %.2f%% of %s (%s)
 `, notation.Duration(e.cpuTime), percent(e.cpuTime, coreTime), notation.Duration(coreTime),
 		notation.Duration(e.elapsed),
 		size(e.usedMemory), percent(e.usedMemory, e.allocatedMemory), size(e.allocatedMemory), share)
+	text += gpuUsage(e.job)
 	if !e.job.State.Terminal() {
 		text += "WARNING: the job has not finished, so its usage is incomplete.\n"
+	}
+	return text
+}
+
+// gpuUsage returns the lines about a job's GPUs, if they were measured.
+func gpuUsage(job *core.Job) (text string) {
+	var milliGPUs uint64
+	for i, on := range job.Placements {
+		if unused := i > 0 && on.Usage == (core.Usage{}); on.GPU.HasPercent || unused {
+			milliGPUs += on.MilliGPUs()
+		}
+	}
+	used := job.GPUUsage()
+	if used.HasPercent {
+		text = fmt.Sprintf("GPU Efficiency: %.2f%% of %g GPUs\n", percent(10*uint64(used.MeanPercent), milliGPUs), float64(milliGPUs)/1000)
+	}
+	if used.HasMemory {
+		text += "GPU Memory Utilized: " + size(uint64(used.MemoryMiB)<<20) + "\n"
 	}
 	return text
 }

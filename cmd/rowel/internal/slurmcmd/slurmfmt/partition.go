@@ -87,7 +87,11 @@ func BillingWeights(b core.Billing) string {
 	if b == (core.Billing{}) {
 		return ""
 	}
-	return fmt.Sprintf("CPU=%g,Mem=%gG,GRES/gpu=%g", float64(b.CPU)/1000, float64(b.GiB)/1000, float64(b.GPU)/1000)
+	weights := fmt.Sprintf("CPU=%g,Mem=%gG,GRES/gpu=%g", float64(b.CPU)/1000, float64(b.GiB)/1000, float64(b.GPU)/1000)
+	if b.Shard > 0 {
+		weights += fmt.Sprintf(",GRES/shard=%g", float64(b.Shard)/1000)
+	}
+	return weights
 }
 
 // OverSubscribe returns a partition's value of that key.

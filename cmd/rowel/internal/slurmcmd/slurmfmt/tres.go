@@ -117,3 +117,8 @@ func (t TRES) JSON() []Object {
 	}
 	return list
 }
+
+// StepGres returns the GPUs and shards of a step.
+func StepGres(s *core.Step) core.Gres {
+	return core.Gres("gpu:1").Times(s.GPUs).Plus(core.Gres("shard:1").Times(s.Shards))
+}

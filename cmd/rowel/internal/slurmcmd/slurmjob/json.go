@@ -164,7 +164,7 @@ func StepsJSON(records []view.Record, cluster string, now time.Time) []object {
 			"partition": r.Job.Spec.Partition, "user": r.Job.Spec.User, "nodes": s.Nodes,
 			"number_cpus": s.CPUs, "number_tasks": s.Tasks, "start_time": slurmfmt.Timestamp(s.StartedAt),
 			"time_limit": slurmfmt.Limit(s.TimeLimit), "run_time": r.Elapsed(now) / time.Second,
-			"tres": object{"allocation": StepTRES(s), "per": object{"step": PerGPU(s.GPUs)}},
+			"tres": object{"allocation": StepTRES(s), "per": object{"step": GresRequest(slurmfmt.StepGres(s))}},
 		}
 	}
 	return steps
@@ -173,6 +173,6 @@ func StepsJSON(records []view.Record, cluster string, now time.Time) []object {
 // StepTRES formats the resources of a step.
 func StepTRES(s *core.Step) string {
 	t := slurmfmt.TRES{CPUs: uint64(s.CPUs), MemoryMiB: s.MemoryMiB, Nodes: uint64(s.NodeCount)}
-	t.Gres = core.Gres("gpu:1").Times(s.GPUs)
+	t.Gres = slurmfmt.StepGres(s)
 	return t.Format(slurmfmt.Units{})
 }

@@ -88,7 +88,7 @@ func StepFields(now time.Time, cluster *string) []columns.Field[view.Record] {
 		number("NumTasks TASKS A", func(r step) uint32 { return r.Step.Tasks }),
 		number("NumCPUs NUM_CPUS", func(r step) uint32 { return r.Step.CPUs }),
 		optional("tres-per-step,tres-per-job TRES_PER_STEP b", null, func(r step) string {
-			return slurmjob.PerGPU(r.Step.GPUs)
+			return slurmjob.GresRequest(slurmfmt.StepGres(r.Step))
 		}),
 		field("tres-alloc TRES_ALLOC", func(r step) string { return slurmjob.StepTRES(r.Step) }),
 		duration("TimeLimit TIME_LIMIT l", func(r step) time.Duration { return cmp.Or(r.Step.TimeLimit, forever) }),
