@@ -31,11 +31,18 @@ func (c *Cycle) openGPUs() {
 	}
 	c.gpus = make([]GPUs, c.Nodes.Len())
 	free := slices.Clone(c.Devices.Free)
-	for row, n := range c.Devices.Node {
-		if c.gpus[n].c == nil {
-			c.gpus[n] = GPUs{First: row, c: c, node: n}
+	nodes, counts := c.Devices.Node, make([]uint32, len(c.gpus))
+	for _, device := range c.DeviceUses.Device {
+		counts[nodes[device]]++
+	}
+	uses := make([]GPUUse, len(c.DeviceUses.Device)) // one allocation for all nodes
+	for first, end := 0, 0; first < len(nodes); first = end {
+		n := nodes[first]
+		for end < len(nodes) && nodes[end] == n {
+			end++
 		}
-		c.gpus[n].Free = free[c.gpus[n].First : row+1]
+		c.gpus[n] = GPUs{First: first, Free: free[first:end], Uses: uses[:0:counts[n]], c: c, node: n}
+		uses = uses[counts[n]:]
 	}
 	for i, row := range c.DeviceUses.Running {
 		g := &c.gpus[c.Running.Node[row]]

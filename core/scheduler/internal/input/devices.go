@@ -13,6 +13,15 @@ type deviceTable struct {
 	uses    map[core.Resources][]deviceUse
 	rows    []device // as in the columns
 	first   []int    // by node, and one more; nil: no node has shards
+
+	// The last cycle's answers by row, which spare most lookups in the maps.
+	byNode    []cached[device]
+	byRunning []cached[deviceUse]
+}
+
+type cached[T any] struct {
+	of   *core.Resources // part of a record, which never changes
+	list []T
 }
 
 // device is one GPU.
@@ -37,6 +46,7 @@ func (t *deviceTable) begin(p *abi.Picture, nodes []*core.Node, gres *gresTable,
 		*t, p.Devices, p.DeviceUses = deviceTable{}, abi.DeviceColumns{}, abi.DeviceUseColumns{}
 	} else if rebuilt || len(t.layouts)+len(t.uses) > maxParsed {
 		*t = deviceTable{layouts: map[core.Resources][]device{}, uses: map[core.Resources][]deviceUse{}, first: make([]int, len(nodes)+1)}
+		t.byNode = make([]cached[device], len(nodes))
 	}
 	if t.first == nil {
 		return
@@ -45,7 +55,10 @@ func (t *deviceTable) begin(p *abi.Picture, nodes []*core.Node, gres *gresTable,
 	c.Node, c.Kind, c.ShardKind, c.Shards, t.rows = c.Node[:0], c.Kind[:0], c.ShardKind[:0], c.Shards[:0], t.rows[:0]
 	u.Running, u.Device, u.Shards = u.Running[:0], u.Device[:0], u.Shards[:0]
 	for row, node := range nodes {
-		for _, d := range t.layout(node, gres) {
+		if t.byNode[row].of != &node.Allocated {
+			t.byNode[row] = cached[device]{&node.Allocated, t.layout(node, gres)}
+		}
+		for _, d := range t.byNode[row].list {
 			c.Node, c.Kind, t.rows = append(c.Node, uint32(row)), append(c.Kind, d.kind), append(t.rows, d)
 			c.ShardKind, c.Shards = append(c.ShardKind, d.shardKind), append(c.Shards, d.shards)
 		}
@@ -92,7 +105,14 @@ func (t *deviceTable) add(p *abi.Picture, node uint32, held *core.Resources, gre
 		return
 	}
 	c, u := &p.Devices, &p.DeviceUses
-	for _, use := range t.usesOf(core.Resources{Gres: held.Gres, Shards: held.Shards}, gres) {
+	for len(t.byRunning) < p.Running.Len() {
+		t.byRunning = append(t.byRunning, cached[deviceUse]{})
+	}
+	last := &t.byRunning[p.Running.Len()-1]
+	if last.of != held {
+		*last = cached[deviceUse]{held, t.usesOf(core.Resources{Gres: held.Gres, Shards: held.Shards}, gres)}
+	}
+	for _, use := range last.list {
 		for row := t.first[node]; row < t.first[node+1]; row++ {
 			if d := t.rows[row]; d.kind != use.kind || d.number != use.number || c.Free[row] == 0 {
 				continue
