@@ -40,7 +40,7 @@ type Job struct {
 	User     string
 	Waited   time.Duration // since it was submitted, default 0
 
-	Gres      string            // per node, such as "gpu:2" or "gpu:a100:1,nic:1"
+	Gres      string            // per node, such as "gpu:2", "shard:3" or "gpu:a100:1,nic:1"
 	Exclusive bool              // the job shares its nodes with no other job
 	Takes     map[string]uint64 // the amount that it uses of each limit, by name
 	Tier      uint32            // partition tier; it can preempt jobs of a lower tier if their Preempt allows

@@ -30,10 +30,11 @@ func items(list string) []item {
 	return all
 }
 
-// Offer adds generic resources to nodes, such as "gpu:a100:4", with one type per resource.
+// Offer adds generic resources to nodes, such as "gpu:a100:4", with one type per resource. "gpu:2,shard:8"
+// divides each GPU into four shards, which jobs request as "shard:N".
 func (c *Cluster) Offer(gres string, nodes ...int) *Cluster {
 	for _, n := range nodes {
-		c.offers[n] = append(c.offers[n], items(gres)...)
+		c.offers[n] = divided(append(c.offers[n], items(gres)...))
 	}
 	return c
 }
@@ -89,6 +90,7 @@ func (c *Cluster) addGres(p *abi.Picture) {
 			p.Gres.Free[at] -= held
 		}
 	}
+	c.addDevices(p, names)
 	p.Demands = abi.DemandColumns{Whole: []uint8{0}, Gres: make([]uint32, len(names))}
 	known := map[string]uint32{"": 0}
 	demand := func(j Job) uint32 {
