@@ -82,3 +82,17 @@ func TestFairReclaimsWithinOneBlock(t *testing.T) {
 	wide.Nodes = 2
 	propose(t, c.Queue(wide), fair.Part(), `{"topology": {"mode": "block"}, `+quotas+"}").Preempts(5, []uint64{2, 4}, 1, 3)
 }
+
+func TestFairCountsShardsAsPartsOfAGPU(t *testing.T) {
+	cluster := func() *sdktest.Cluster {
+		return sdktest.New().Nodes(1, 64, 0).Offer("gpu:a100:2,shard:6", 0).Run(job{ID: 9, User: "ada", Gres: "shard:1"}, 0).
+			Queue(job{ID: 1, User: "ada", Gres: "shard:1", Count: 9})
+	}
+	r := propose(t, cluster(), fair.Part(), `{"users": {"ada": {"max": {"gpus": 1}}}}`)
+	wantStarts(t, r, 1, 1)
+	if !slices.Equal(r.Plan.Reasons, []string{"user ada would exceed its maximum of 1 GPUs"}) {
+		t.Errorf("got the reasons %q", r.Plan.Reasons)
+	}
+	c := cluster().Run(job{ID: 8, User: "bob", Gres: "gpu:1"}, 0).Queue(job{ID: 2, User: "bob", Gres: "shard:1", Priority: 9})
+	wantStarts(t, propose(t, c, fair.Part(), `{}`), 1, 1)
+}

@@ -23,8 +23,13 @@ const (
 
 const unlimited = math.MaxInt64
 
-// amounts has a quantity of each resource; memory is in MiB.
+// amounts has a quantity of each resource; memory is in MiB, and a GPU counts as wholeGPU.
 type amounts [resources]int64
+
+const wholeGPU = 1_000_000
+
+// units converts the configuration to amounts.
+var units = amounts{cpus: 1, memory: 1, gpus: wholeGPU}
 
 var resourceKeys = [resources]string{"cpus", "memory_mib", "gpus"}
 
@@ -93,7 +98,7 @@ func readEntitlements(kind string, v json.Value) (map[string]*entitlement, error
 		own := v.Get(name)
 		e := &entitlement{name: kind + " " + name, weight: own.Get("weight").Float(0)}
 		for r, key := range resourceKeys {
-			e.quota[r], e.maximum[r] = own.Get("quota").Get(key).Int(unlimited), own.Get("max").Get(key).Int(unlimited)
+			e.quota[r], e.maximum[r] = readLimit(own.Get("quota").Get(key), units[r]), readLimit(own.Get("max").Get(key), units[r])
 			if e.quota[r] == unlimited {
 				continue
 			}
@@ -105,4 +110,11 @@ func readEntitlements(kind string, v json.Value) (map[string]*entitlement, error
 		all[name] = e
 	}
 	return all, nil
+}
+
+func readLimit(v json.Value, unit int64) int64 {
+	if limit := v.Int(unlimited); limit < unlimited/unit {
+		return limit * unit
+	}
+	return unlimited
 }

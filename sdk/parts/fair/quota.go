@@ -46,7 +46,7 @@ func (t *tenant) overMaximum(job *amounts) string {
 			}
 			if b.reasons[r] == "" {
 				unit := [resources]string{" CPUs", " MiB", " GPUs"}[r]
-				b.reasons[r] = b.name + " would exceed its maximum of " + strconv.FormatInt(b.maximum[r], 10) + unit
+				b.reasons[r] = b.name + " would exceed its maximum of " + strconv.FormatInt(b.maximum[r]/units[r], 10) + unit
 			}
 			return b.reasons[r]
 		}

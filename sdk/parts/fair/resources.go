@@ -13,7 +13,7 @@ func (t *tree) shapeOf(job uint32) shape {
 func (t *tree) nodeSize(n uint32) amounts {
 	size := amounts{cpus: int64(t.c.Nodes.CPUs[n]), memory: int64(t.c.Nodes.Memory[n])}
 	if t.gpu >= 0 {
-		size[gpus] = int64(t.c.Gres.Total[int(n)*t.c.Gres.Len()+t.gpu])
+		size[gpus] = wholeGPU * int64(t.c.Gres.Total[int(n)*t.c.Gres.Len()+t.gpu])
 	}
 	return size
 }
@@ -27,8 +27,10 @@ func (t *tree) addHeld(sum *amounts, row uint32) {
 	case demand == 0 || t.gpu < 0:
 	case t.c.Whole(demand):
 		sum[gpus] += t.nodeSize(running.Node[row])[gpus]
+	case t.shards != nil && t.shards.held[row] > 0:
+		sum[gpus] += t.shards.held[row]
 	default:
-		sum[gpus] += int64(t.c.Needs(demand, running.Node[row], t.gpu))
+		sum[gpus] += wholeGPU * int64(t.c.Needs(demand, running.Node[row], t.gpu))
 	}
 }
 
@@ -37,7 +39,7 @@ func (t *tree) requested(job uint32) (total amounts) {
 	jobs := &t.c.Jobs
 	each := amounts{cpus: int64(jobs.CPUs[job]), memory: int64(jobs.Memory[job])}
 	if t.gpu >= 0 {
-		each[gpus] = int64(t.c.Demands.Gres[int(jobs.Demand[job])*t.c.Gres.Len()+t.gpu])
+		each[gpus] = t.requestedShards(job) + wholeGPU*int64(t.c.Demands.Gres[int(jobs.Demand[job])*t.c.Gres.Len()+t.gpu])
 	}
 	if t.c.Whole(jobs.Demand[job]) {
 		smallest := t.smallestNode(jobs.Set[job])

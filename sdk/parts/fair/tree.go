@@ -48,6 +48,7 @@ type tree struct {
 	capacity amounts
 	gpu      int                // the row in Gres; -1: none
 	whole    map[uint32]amounts // caches smallestNode
+	shards   *shards            // nil: the GPUs are not divided
 }
 
 func newTree(c *sdk.Cycle, cfg *config) *tree {
@@ -67,6 +68,7 @@ func newTree(c *sdk.Cycle, cfg *config) *tree {
 			t.addUser(u.User[row], u.Account[row], u.Shares[row])
 		}
 	}
+	t.countShards()
 	t.chargeRunning()
 	return t
 }
