@@ -51,3 +51,11 @@ func TestPredictEvictsUsersFromAFullState(t *testing.T) {
 		t.Error("the last user has no history")
 	}
 }
+
+func TestPredictBackfillsWithoutTimeLimits(t *testing.T) {
+	for waited, want := range map[time.Duration][]uint64{30 * time.Hour: {5}, 48 * time.Hour: nil} {
+		c := sdktest.New().Nodes(4, 1, 0).Data(trained(t)).Run(job{ID: 9}, 0).Queue(
+			job{ID: 3, Nodes: 4, Waited: waited}, job{ID: 4, User: "new"}, job{ID: 5, User: "ada"})
+		wantStarts(t, propose(t, c, predict.Part(), `{}`), want...)
+	}
+}

@@ -42,8 +42,23 @@ func configure(v json.Value) (parts.Apply, error) {
 	}
 	return func(c *sdk.Cycle, o *backfill.Options) {
 		horizon := max(learn(c, maxAge/ageAt), minAge/ageAt)
+		if mostlyUnlimited(c) {
+			horizon = maxAge / ageAt
+		}
 		setHooks(c, o, predictions(c), horizon)
 	}, nil
+}
+
+// mostlyUnlimited reports whether most running jobs have no time limit. Reservations then have no start time, so a job
+// that ages early idles its nodes indefinitely, and past waits do not tell for how long.
+func mostlyUnlimited(c *sdk.Cycle) bool {
+	unlimited := 0
+	for _, end := range c.Running.End {
+		if end == abi.Never {
+			unlimited++
+		}
+	}
+	return 2*unlimited > c.Running.Len()
 }
 
 // setHooks schedules by predicted run times. They and the horizon are in seconds.
@@ -70,7 +85,11 @@ func setHooks(c *sdk.Cycle, o *backfill.Options, predicted []uint32, horizon flo
 		return limit <= expressLimit*horizon && waited+limit <= expressUntil*horizon
 	}
 	o.Estimate = func(c *sdk.Cycle, job uint32) uint32 {
-		if waited+float64(c.Jobs.Limit[job]) <= trustUntil*horizon {
+		longest := c.Jobs.Limit[job]
+		if longest == abi.NoLimit { // it could otherwise never backfill
+			longest = predicted[job]
+		}
+		if waited+float64(longest) <= trustUntil*horizon {
 			return predicted[job]
 		}
 		return c.Jobs.Limit[job]
