@@ -8,7 +8,7 @@ import "embed"
 // be created offline. It is not compiled into guests.
 //
 //go:embed *.go abi/*.go backfill/*.go cycle/*.go json/*.go plancheck/*.go sdktest/*.go synthetic/*.go
-//go:embed parts/*.go parts/*/*.go
+//go:embed parts/*.go parts/*/*.go parts/internal/*/*.go
 var Source embed.FS
 
 // RustSource is the Rust SDK, in the directory rust.

@@ -48,6 +48,11 @@ type Options struct {
 	// when that node's free resources change. Score takes precedence.
 	NodeScore func(c *cycle.Cycle, node uint32) int64
 
+	// ScoreLimit bounds the cost of a policy that sets both Score and NodeScore. If it is positive, Score places jobs
+	// until it has been called this many times in the cycle. NodeScore places the rest, and ranks the nodes for
+	// reservations, preemption, unequal shares and Select.
+	ScoreLimit int
+
 	// Select chooses the node set of a multi-node job: to start it, to reserve nodes for it and to preempt for it.
 	// It reads the node count from Jobs.Nodes, which differs between calls for a job with unequal shares.
 	// nil: Candidates.Best of all candidates.

@@ -99,8 +99,9 @@ type scheduler struct {
 	impossible failures // nor the whole set with every job ended
 	scattering scattering
 
-	runTimes []uint32    // by job: the estimate, or else the time limit
-	selector *selector   // nil without Select and NodeScore
+	runTimes []uint32  // by job: the estimate, or else the time limit
+	selector *selector // nil without Select and NodeScore
+	limited  limitedScore
 	peers    *peerSearch // nil until it is needed
 
 	last   cursor
@@ -113,7 +114,8 @@ func newScheduler(c *cycle.Cycle, o Options) *scheduler {
 	if o.Reservations == 0 {
 		o.Reservations = DefaultReservations
 	}
-	if score := o.NodeScore; score != nil && o.Score == nil {
+	limited := limitedScore{o.Score, o.ScoreLimit}
+	if score := o.NodeScore; score != nil && (o.Score == nil || o.ScoreLimit > 0) {
 		o.Score = func(c *cycle.Cycle, _, node uint32) int64 { return score(c, node) }
 	} else {
 		o.NodeScore = nil
@@ -125,7 +127,7 @@ func newScheduler(c *cycle.Cycle, o Options) *scheduler {
 	sets := len(c.Sets) / c.SetWords()
 	return &scheduler{
 		c: c, o: o, nodes: newIndex(c, o.Placement), chooses: o.Filter != nil || o.ranks(),
-		releases: releasesOf(c), blocked: newBlockade(sets), awake: awake,
+		releases: releasesOf(c), blocked: newBlockade(sets), awake: awake, limited: limited,
 		unmet: newFailures(sets), unmetSpare: newFailures(sets), impossible: newFailures(sets),
 		scattering: newScattering(c.Free.CPUs, sets),
 		picked:     make([]uint32, 0, 64), above: levelsAbove(c), runTimes: runTimesOf(c, o), selector: newSelector(c, o),

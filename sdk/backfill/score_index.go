@@ -51,3 +51,29 @@ func (x *scoreIndex) best(set []uint64, count int, list []uint32) []uint32 {
 		}
 	}
 }
+
+// limitedScore is the policy's Score, and what is left of its ScoreLimit.
+type limitedScore struct {
+	score func(c *cycle.Cycle, job, node uint32) int64
+	left  int
+}
+
+// bestScored returns the best nodes of a set, which must have enough. It overwrites the set and s.picked.
+func (s *scheduler) bestScored(job uint32, set []uint64, count uint32) []uint32 {
+	best := s.picked[:0]
+	if s.limited.score == nil || s.limited.left <= 0 {
+		if s.selector.scores == nil {
+			s.selector.scores = newScoreIndex(s.c, s.o.NodeScore)
+		}
+		return s.selector.scores.best(set, int(count), best)
+	}
+	s.ranked = s.ranked[:0]
+	for n := range members(set) {
+		s.ranked = append(s.ranked, pair{descending(s.limited.score(s.c, job, n)), s.tie(n)})
+	}
+	s.limited.left -= len(s.ranked)
+	for _, at := range leastOf(s.ranked, count) {
+		best = append(best, uint32(at.second))
+	}
+	return best
+}

@@ -59,7 +59,7 @@ type selector struct {
 	suited             map[uint32]*suited // by demand
 	changed            []uint32           // the nodes of every allocation so far
 	set                []uint64           // reused by withRoom
-	scores             *scoreIndex        // nil without NodeScore
+	scores             *scoreIndex        // nil until NodeScore is needed
 
 	job    uint32 // the last job that Select refused, plus 1
 	reason string
@@ -75,13 +75,9 @@ func newSelector(c *cycle.Cycle, o Options) *selector {
 	if o.Select == nil && o.NodeScore == nil {
 		return nil
 	}
-	x := &selector{
+	return &selector{
 		c: c, cpus: newBitSlices(c.Free.CPUs), memory: newBitSlices(c.Free.Memory), suited: map[uint32]*suited{},
 	}
-	if o.NodeScore != nil {
-		x.scores = newScoreIndex(c, o.NodeScore)
-	}
-	return x
 }
 
 func (x *selector) shrink(n uint32) {
@@ -182,7 +178,7 @@ func (s *scheduler) selectNow(job uint32, r request, passed int) bool {
 		}
 	}
 	if !s.selects(r) {
-		s.picked = s.selector.scores.best(set, int(r.nodes), s.picked[:0])
+		s.picked = s.bestScored(job, set, r.nodes)
 		return true
 	}
 	rank := s.ranking(job, r)

@@ -4,9 +4,14 @@ import (
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/json"
+	"github.com/rowelhq/rowel/sdk/parts/internal/fragment"
 )
 
-// PackGPU fills GPU nodes one at a time, and places jobs without GPUs on other nodes while those have room.
+// packScoreLimit bounds the pairs of job and node that one cycle scores for fragmentation.
+const packScoreLimit = 20_000
+
+// PackGPU fills GPU nodes one at a time, and places jobs without GPUs on other nodes while those have room. In a
+// cluster with shared GPUs it places each job where the least usable GPU capacity is lost.
 func PackGPU() Part {
 	return Part{
 		Name: "pack-gpu", Scores: true, Configure: configurePack,
@@ -20,6 +25,9 @@ func configurePack(v json.Value) (Apply, error) {
 		for kind, name := range c.Gres.Kind {
 			if c.String(name) == gres {
 				o.NodeScore = func(c *sdk.Cycle, node uint32) int64 { return packScore(c, node, kind) }
+				if gres == "gpu" && c.Devices.Len() > 0 && o.Score == nil {
+					o.Score, o.ScoreLimit = fragment.Score(c, kind), packScoreLimit
+				}
 			}
 		}
 	}, nil

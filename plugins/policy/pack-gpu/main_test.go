@@ -49,3 +49,27 @@ func TestGapsAreFilledAsConfigured(t *testing.T) {
 	sdktest.Propose(t, c, policy, `{}`).Reserves(2, time.Hour, 0, 1).Starts(3, 1)
 	sdktest.Propose(t, c, policy, `{"backfill":"none"}`).Waits(3, abi.BecausePriority)
 }
+
+func TestShardsLeaveRemaindersThatJobsCanUse(t *testing.T) {
+	c := sdktest.New().Nodes(2, 64, 0).Offer("gpu:1,shard:10", 0, 1).
+		Run(sdktest.Job{ID: 1, Gres: "shard:5"}, 0). // best fit, which would strand two shards
+		Run(sdktest.Job{ID: 2, Gres: "shard:2"}, 1).
+		Queue(sdktest.Job{ID: 3, Priority: 9, Gres: "shard:3"}, sdktest.Job{ID: 4, Gres: "shard:5"}, sdktest.Job{ID: 5, Gres: "shard:5"})
+	sdktest.Propose(t, c, policy, `{}`).Starts(3, 1).Starts(4, 1).Starts(5, 0)
+}
+
+func TestCPUJobsDoNotStrandGPUs(t *testing.T) {
+	c := sdktest.New().Nodes(1, 16, 0).Nodes(1, 64, 0).Offer("gpu:2,shard:4", 0).Offer("gpu:2", 1).
+		Run(sdktest.Job{ID: 1, CPUs: 8, Gres: "gpu:1"}, 0).Queue(sdktest.Job{ID: 2, CPUs: 8})
+	sdktest.Propose(t, c, policy, `{}`).Starts(2, 1)
+}
+
+func TestJobsBeyondTheScoreLimitStillStart(t *testing.T) {
+	c := sdktest.New().Nodes(200, 8, 0).Queue(sdktest.Job{ID: 1, Gres: "shard:2", Count: 900})
+	for n := range 200 {
+		c.Offer("gpu:2,shard:10", n)
+	}
+	if got := len(sdktest.Propose(t, c, policy, `{}`).Started()); got != 800 {
+		t.Errorf("started %d jobs, want two on each of 400 GPUs", got)
+	}
+}
