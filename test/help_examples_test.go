@@ -54,7 +54,7 @@ var exampleSteps = []exampleStep{
 	{command: "node resume"},
 
 	{command: "import slurm", before: slurmSite, after: `rowel config check --role agent imported/agent-n001.hcl`},
-	{command: "simulate", before: slurmSite},
+	{command: "simulate", before: slurmSite + `; cp "$site"/podfile/testdata/*.csv .`, replace: []string{"--runs 10", "--runs 2"}},
 	{command: "plugin install", after: `rowel plugin install disk.wasm`},
 	{command: "plugin shadow"},
 	{command: "plugin activate"},

@@ -73,3 +73,27 @@ func TestCodeCacheVariableNamesTheCacheDirectory(t *testing.T) {
 	t.Setenv("ROWEL_CODE_CACHE", module)
 	rowel(t, "plugin", "check", module).fails(t, core.ExitUsage, "ROWEL_CODE_CACHE: ")
 }
+
+func TestSimulateRunsAndPacksAPodList(t *testing.T) {
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
+	args := []string{"simulate", "--trace", "internal/podfile/testdata/pods.csv", "--inventory", "internal/podfile/testdata/nodes.csv"}
+	// Best fit puts the first pod on the only T4, which the other two require.
+	if text := rowel(t, args...).ok(t); !strings.Contains(strings.Join(strings.Fields(text), " "), "GPU allocation 15.00%") {
+		t.Errorf("want 225 of 1500 GPU-seconds:\n%s", text)
+	}
+	var told struct {
+		GPUs    int
+		Packing []struct {
+			Runs []struct{ Seed, Placed, Dropped int }
+		}
+	}
+	if err := json.Unmarshal([]byte(rowel(t, append(args, "--fill=1.3", "--seed=7", "--runs=2", "--json")...).ok(t)), &told); err != nil {
+		t.Fatal(err)
+	}
+	if last := told.Packing[0].Runs[1]; told.GPUs != 5 || last.Seed != 8 || last.Placed == 0 || last.Dropped == 0 {
+		t.Errorf("got %+v", told)
+	}
+	rowel(t, "simulate", "--runs=2").fails(t, core.ExitUsage, "requires --fill")
+	rowel(t, "simulate", "--fill=130").fails(t, core.ExitUsage, "such as 1.3")
+	rowel(t, "simulate", "--fill=1").fails(t, core.ExitBadInput, "no GPUs to pack")
+}

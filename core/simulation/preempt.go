@@ -7,11 +7,11 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// allowPeerPreemption lets a policy that declares the input "peers" requeue running jobs.
-func (s *simulation) allowPeerPreemption() error {
+// setPeerPreemption says whether a policy that declares the input "peers" may requeue running jobs.
+func (s *simulation) setPeerPreemption(allowed bool) error {
 	spec, index := s.store.View().Spec()
 	spec.Partitions = slices.Clone(spec.Partitions)
-	spec.Partitions[0].Preempt, spec.Partitions[0].PreemptPeers = core.PreemptRequeue, true
+	spec.Partitions[0].Preempt, spec.Partitions[0].PreemptPeers = core.PreemptRequeue, allowed
 	_, err := s.apply(core.ReplaceSpec{Spec: spec, Seen: index, By: "simulation"})
 	return err
 }

@@ -33,6 +33,8 @@ type Result struct {
 	Preemptions int // the lost work does not count toward Busy, and a job waits until its last start
 
 	Operations *OperationsResult // nil without Config.Operations
+
+	GPUs GPUResult // averaged over the makespan
 }
 
 // Utilisation returns which part of the CPUs was in use over the makespan.
@@ -70,6 +72,7 @@ type account struct {
 	last       time.Duration // the end of the last job
 	backfilled int
 	curve      Curve
+	gpus       gpuMeter
 
 	preemptions int
 }
@@ -93,7 +96,8 @@ type share struct {
 	wait, run time.Duration
 }
 
-func (a *account) begin(*simulation) {
+func (a *account) begin(s *simulation) {
+	a.gpus.begin(s)
 	a.started, a.users, a.userWaits = map[core.JobID]share{}, map[string]*User{}, map[string]durationSum{}
 }
 
@@ -129,8 +133,9 @@ func (a *account) end(s *simulation, id core.JobID) {
 	user.Slowdown += slowdown
 }
 
-// note adds a point to the curve.
+// note measures the GPUs and adds a point to the curve.
 func (a *account) note(s *simulation) {
+	a.gpus.note(s)
 	a.curve.add(s.now.Sub(epoch), float64(a.busy), float64(s.waiting()))
 }
 
@@ -139,6 +144,7 @@ func (a *account) result(s *simulation, policy *observed, stats scheduler.Stats)
 		Policy: policy.Name(), Jobs: len(a.waits), Unfit: len(s.indices), Makespan: a.last, Busy: a.busyTotal, Wait: spreadOf(a.waits),
 		Slowdown: a.slowdowns / float64(max(len(a.waits), 1)), Backfilled: a.backfilled, Preemptions: a.preemptions,
 		Cycles: stats.Cycles, Fallbacks: stats.Fallbacks, PolicyTime: policy.took, Fuel: policy.fuel, Curve: a.curve,
+		GPUs: a.gpus.result(a.gpus.untilLastEnd, a.last),
 	}
 	for _, nodes := range s.config.Nodes {
 		r.CPUs += uint64(nodes.Count) * uint64(nodes.Capacity.CPUs)

@@ -157,7 +157,7 @@ func (s *simulation) register() error {
 			}
 		}
 	}
-	if err := s.allowPeerPreemption(); err != nil {
+	if err := s.setPeerPreemption(true); err != nil {
 		return err
 	}
 	return s.beginOperations()

@@ -33,6 +33,9 @@ type Job struct {
 	Account     string
 	Gres        core.Gres   // on each node
 	Terms       *core.Terms // policy hints and further GPU requests; nil: none
+
+	// MilliGPU is how many thousandths the job needs of the one GPU in Gres; 0: all. AdaptGres turns it into shards.
+	MilliGPU uint32
 }
 
 // sort puts the jobs in the order in which they came: archives are written as jobs end.

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/podfile"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/sacctfile"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -32,11 +33,13 @@ func Simulate() *cli.Command {
 		Category: command.CategoryCluster,
 		Usage:    "simulate a scheduling policy on a workload",
 		Description: command.Manual(`Runs a job trace through the controller's scheduler on a simulated clock, and prints wait times,
-utilisation and fairness. --trace reads the output of Slurm's "sacct -P" or the Standard Workload Format, and --from-history
+utilisation and fairness. --trace reads the output of Slurm's "sacct -P", the Standard Workload Format or a pod list, and --from-history
 takes the jobs and nodes of a Rowel cluster. Without either, the workload is synthetic. --against runs a second policy on the
-same trace. --automation and --faults add automations and node faults, and report useful work and powered node-hours.`,
+same trace. --automation and --faults add automations and node faults, and report useful work and powered node-hours.
+--fill runs a GPU packing test instead: jobs arrive in random order, none ends, and those that do not start are dropped.`,
 			`rowel simulate --policy strict.wasm --against backfill --trace CTC-SP2-1996-3.1-cln.swf.gz --plot ctc.svg
 			rowel simulate --trace sacct.txt --slurm-conf /etc/slurm/slurm.conf
+			rowel simulate --policy pack-gpu --trace pods.csv --inventory nodes.csv --fill 1.3 --runs 10
 			rowel simulate --policy strict.wasm --from-history --nodes 200x64x256G`,
 			command.ExitDone, command.ExitUsage,
 			"65 an input file is invalid, or a policy refuses its configuration",
@@ -59,7 +62,7 @@ same trace. --automation and --faults add automations and node faults, and repor
 			feedFlag(),
 			&cli.StringFlag{
 				Name:  "trace",
-				Usage: "`FILE` output of sacct -P, or an SWF trace; may be compressed with gzip (default: a synthetic workload)",
+				Usage: "`FILE` output of sacct -P, an SWF trace, or a pod list in CSV; may be compressed with gzip (default: a synthetic workload)",
 			},
 			&cli.BoolFlag{Name: "from-history", Usage: "use the cluster's nodes and up to 100000 of its latest jobs"},
 			&cli.StringFlag{
@@ -79,7 +82,10 @@ same trace. --automation and --faults add automations and node faults, and repor
 				Name: "load", Value: 0.9,
 				Usage: "`PART` offered load of a synthetic workload, as a fraction of capacity (default: 0.9)",
 			},
-			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload (default: 1)"},
+			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload, or of the first packing test (default: 1)"},
+			&cli.StringFlag{Name: "inventory", Usage: "`FILE.csv` take the nodes, with their GPUs, from this node list (default: none)"},
+			&cli.Float64Flag{Name: "fill", Usage: "`PART` run a packing test with jobs that request this multiple of the GPUs, such as 1.3 (default: none)"},
+			&cli.IntFlag{Name: "runs", Value: 1, Usage: "`N` number of packing tests, with consecutive seeds (default: 1)"},
 			&cli.StringFlag{Name: "plot", Usage: "`FILE.svg` write a plot of utilisation and queue length over time (default: none)"},
 			command.JSONFlag(),
 		}, operationsFlags()...)...),
@@ -89,6 +95,9 @@ same trace. --automation and --faults add automations and node faults, and repor
 }
 
 func simulate(c *cli.Context) error {
+	if err := checkPackingFlags(c); err != nil {
+		return err
+	}
 	s, err := openSimulation(c)
 	if err != nil {
 		return err
@@ -99,6 +108,9 @@ func simulate(c *cli.Context) error {
 	policies := [][2]string{{c.String("policy"), c.String("config")}}
 	if c.IsSet("against") {
 		policies = append(policies, [2]string{c.String("against"), c.String("against-config")})
+	}
+	if c.IsSet("fill") {
+		return s.pack(c, policies)
 	}
 	results, err := s.run(c, policies)
 	if err != nil {
@@ -141,6 +153,14 @@ func openSimulation(c *cli.Context) (*workload, error) {
 			return nil, command.UsageErrorf("%s: --nodes and --slurm-conf are mutually exclusive: give one of them", command.Name(c))
 		}
 		if err := s.readSlurmNodes(c.String("slurm-conf")); err != nil {
+			return nil, err
+		}
+	}
+	if c.IsSet("inventory") {
+		if s.nodes != nil {
+			return nil, command.UsageErrorf("%s: --inventory, --nodes and --slurm-conf are mutually exclusive: give one of them", command.Name(c))
+		}
+		if err := s.readInventory(c.String("inventory")); err != nil {
 			return nil, err
 		}
 	}
@@ -188,6 +208,17 @@ const (
 	maxTraceNodes = 1 << 20
 )
 
+// uncompressed returns the text of a file that may be compressed with gzip.
+func uncompressed(file io.Reader) (_ *bufio.Reader, err error) {
+	plain := io.Reader(bufio.NewReader(file))
+	if magic, _ := plain.(*bufio.Reader).Peek(2); string(magic) == "\x1f\x8b" {
+		if plain, err = gzip.NewReader(plain); err != nil {
+			return nil, err
+		}
+	}
+	return bufio.NewReaderSize(inputfile.Limit(plain, "uncompressed", maxTraceBytes), 64<<10), nil
+}
+
 // read loads a trace file. The nodes default to those in its header.
 func (s *workload) read(c *cli.Context, path string) error {
 	file, err := os.Open(path)
@@ -195,17 +226,17 @@ func (s *workload) read(c *cli.Context, path string) error {
 		return core.Errorf(core.Invalid, "read the trace: %w", command.TrimPathError(err))
 	}
 	defer file.Close()
-	plain := io.Reader(bufio.NewReader(file))
-	if magic, _ := plain.(*bufio.Reader).Peek(2); string(magic) == "\x1f\x8b" {
-		if plain, err = gzip.NewReader(plain); err != nil {
-			return core.Errorf(core.Invalid, "%s: %w", path, err)
-		}
+	text, err := uncompressed(file)
+	if err != nil {
+		return core.Errorf(core.Invalid, "%s: %w", path, err)
 	}
 	s.title = path
-	text := bufio.NewReaderSize(inputfile.Limit(plain, "uncompressed", maxTraceBytes), 64<<10)
 	start, err := text.Peek(text.Size())
 	if err != nil && err != io.EOF {
 		return core.Errorf(core.Invalid, "%s: %w", path, err)
+	}
+	if podfile.Recognize(start) {
+		return s.readPods(c, text)
 	}
 	if sacctfile.Recognize(start) {
 		return s.readSacct(c, text)
@@ -246,7 +277,7 @@ func (s *workload) fetch(c *cli.Context) error {
 			return core.Errorf(core.NotFound, "the cluster's history has no finished job that ran")
 		}
 		if s.nodes != nil {
-			s.ignoreMissingGres()
+			command.WarnAll(c.App.ErrWriter, s.trace.AdaptGres(s.nodes))
 			return nil
 		}
 		nodes, err := client.Nodes(c.Context, false)
@@ -282,17 +313,26 @@ func (s *workload) generate(c *cli.Context) error {
 	return nil
 }
 
+// openSimulationHost returns a plugin host with a temporary code cache, so that each module is compiled once.
+func openSimulationHost(c *cli.Context) (host *plugin.Host, remove func(), err error) {
+	cache, err := os.MkdirTemp("", "rowel-simulate-")
+	if err != nil {
+		return nil, nil, &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+	}
+	remove = func() { _ = os.RemoveAll(cache) }
+	if host, err = openHost(c.Context, cache, nil); err != nil {
+		remove()
+	}
+	return host, remove, err
+}
+
 // run simulates the trace with all policies concurrently.
 func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Result, error) {
-	cache, err := os.MkdirTemp("", "rowel-simulate-") // every run needs the built-in policy: compile it once
-	if err != nil {
-		return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: err}
-	}
-	defer os.RemoveAll(cache)
-	host, err := openHost(c.Context, cache, nil)
+	host, remove, err := openSimulationHost(c)
 	if err != nil {
 		return nil, err
 	}
+	defer remove()
 	loader := policyLoader{c: c, host: host}
 	defer loader.close()
 	configs, err := loader.loadAll(policies)

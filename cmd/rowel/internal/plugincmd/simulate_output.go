@@ -3,9 +3,11 @@ package plugincmd
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/simulation"
 )
 
@@ -16,7 +18,10 @@ type simulateOutput struct {
 	LeftOut  int               `json:"left_out"` // trace jobs skipped: cancelled while pending, or without a size
 	Nodes    int               `json:"nodes"`    // number of simulated nodes
 	CPUs     uint64            `json:"cpus"`     // total CPUs
-	Policies []simulatedOutput `json:"policies"` // results of --policy, then of --against
+	Policies []simulatedOutput `json:"policies"` // results of --policy, then of --against; empty with --fill
+
+	GPUs    uint64          `json:"gpus"`              // total GPUs
+	Packing []packingOutput `json:"packing,omitempty"` // with --fill: results of --policy, then of --against
 }
 
 type simulatedOutput struct {
@@ -40,6 +45,9 @@ type simulatedOutput struct {
 	Fuel               int64                 `json:"fuel"`                 // total fuel
 	Users              []simulatedUserOutput `json:"users"`                // results by user, highest usage first
 
+	GPUAllocation    float64 `json:"gpu_allocation"`    // fraction of GPU time allocated, from 0 to 1
+	GPUFragmentation float64 `json:"gpu_fragmentation"` // fraction of GPU time free but unusable, from 0 to 1
+
 	Operations *operationsOutput `json:"operations,omitempty"` // with automations, faults, checkpoints or preempting users
 }
 
@@ -53,8 +61,11 @@ type simulatedUserOutput struct {
 
 func (s *workload) output(results []*simulation.Result) simulateOutput {
 	out := simulateOutput{
-		Workload: s.title, Jobs: len(s.trace.Jobs), LeftOut: s.trace.LeftOut, CPUs: results[0].CPUs,
-		Nodes: s.size(),
+		Workload: s.title, Jobs: len(s.trace.Jobs), LeftOut: s.trace.LeftOut, Nodes: s.size(), Policies: []simulatedOutput{},
+	}
+	for _, group := range s.nodes {
+		out.CPUs += uint64(group.Count) * uint64(group.Capacity.CPUs)
+		out.GPUs += uint64(group.Count) * uint64(group.Capacity.Gres.Count(core.GresGPU))
 	}
 	for _, r := range results {
 		item := simulatedOutput{
@@ -66,6 +77,7 @@ func (s *workload) output(results []*simulation.Result) simulateOutput {
 			BoundedSlowdown: r.Slowdown, Backfilled: r.Backfilled, Preemptions: r.Preemptions,
 			Fairness: r.Fairness, Cycles: r.Cycles, Fallbacks: r.Fallbacks, PolicySeconds: r.PolicyTime.Seconds(),
 			Fuel: r.Fuel, Users: []simulatedUserOutput{}, Operations: operationsOf(r),
+			GPUAllocation: r.GPUs.Allocation, GPUFragmentation: r.GPUs.Fragmentation,
 		}
 		for _, user := range r.Users {
 			item.Users = append(item.Users,
@@ -102,6 +114,8 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 		{"jobs that never started", func(r *simulation.Result) string { return fmt.Sprint(r.Unfit) }},
 		{"makespan", func(r *simulation.Result) string { return view.Duration(r.Makespan) }},
 		{"utilisation", func(r *simulation.Result) string { return fmt.Sprintf("%.1f%%", 100*r.Utilisation()) }},
+		{"GPU allocation", func(r *simulation.Result) string { return gpuPercent(r.GPUs.Allocation) }},
+		{"GPU fragmentation", func(r *simulation.Result) string { return gpuPercent(r.GPUs.Fragmentation) }},
 		{"wait, mean", func(r *simulation.Result) string { return view.Duration(r.Wait.Mean) }},
 		{"wait, median", func(r *simulation.Result) string { return view.Duration(r.Wait.Median) }},
 		{"wait, p95", func(r *simulation.Result) string { return view.Duration(r.Wait.P95) }},
@@ -117,6 +131,9 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 			return fmt.Sprint(roundTime(r.PolicyTime / time.Duration(max(r.Cycles, 1))))
 		}},
 	} {
+		if results[0].GPUs.Count == 0 && strings.HasPrefix(line.name, "GPU") {
+			continue
+		}
 		cells := []string{line.name}
 		for _, r := range results {
 			cells = append(cells, line.of(r))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -41,19 +40,16 @@ func (s *workload) readSacct(c *cli.Context, from io.Reader) error {
 	if s.nodes == nil {
 		return core.Errorf(core.Invalid, "%s: sacct does not describe the nodes: give --slurm-conf or --nodes", s.title)
 	}
+	s.setTrace(c, trace, warnings)
+	return nil
+}
+
+// setTrace adapts a trace to the nodes, and warns of everything that is left out.
+func (s *workload) setTrace(c *cli.Context, trace *simulation.Trace, warnings []string) {
 	if trace.LeftOut > 0 {
 		warnings = append(warnings,
 			fmt.Sprintf("jobs left out because they never started or had not ended: %d", trace.LeftOut))
 	}
-	command.WarnAll(c.App.ErrWriter, warnings)
+	command.WarnAll(c.App.ErrWriter, append(warnings, trace.AdaptGres(s.nodes)...))
 	s.trace = trace
-	s.ignoreMissingGres()
-	return nil
-}
-
-// ignoreMissingGres drops the jobs' requests for generic resources if no node has any.
-func (s *workload) ignoreMissingGres() {
-	if !slices.ContainsFunc(s.nodes, func(n simulation.Nodes) bool { return n.Capacity.Gres != "" }) {
-		s.trace.IgnoreGres()
-	}
 }

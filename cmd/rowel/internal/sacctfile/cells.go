@@ -29,7 +29,10 @@ type row struct {
 	allocated, requested tres
 }
 
-type tres struct{ cpus, nodes, memory, gpus uint64 }
+type tres struct {
+	cpus, nodes, memory uint64
+	gres
+}
 
 // cellReader returns the parser of a column, or nil if a trace does not use it.
 func cellReader(name string) func(*row, string) error {
@@ -212,7 +215,6 @@ func (t *tres) read(cell string) error {
 	if isUnset(cell) {
 		return nil
 	}
-	var typed uint64
 	for item := range strings.SplitSeq(strings.ToLower(cell), ",") {
 		var err error
 		switch name, value, found := strings.Cut(strings.TrimSpace(item), "="); {
@@ -224,17 +226,12 @@ func (t *tres) read(cell string) error {
 			err = readAmount(&t.nodes, value, 0)
 		case name == "mem":
 			err = readAmount(&t.memory, value, mebibytes)
-		case name == "gres/gpu":
-			err = readAmount(&t.gpus, value, 0)
-		case strings.HasPrefix(name, "gres/gpu:"):
-			var n uint64
-			err = readAmount(&n, value, 0)
-			typed += n
+		case strings.HasPrefix(name, "gres/"):
+			err = t.add(strings.TrimPrefix(name, "gres/"), value)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	t.gpus = cmp.Or(t.gpus, typed)
 	return nil
 }

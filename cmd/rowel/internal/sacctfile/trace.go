@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -42,6 +43,8 @@ type reader struct {
 	table
 	trace simulation.Trace
 	seen  map[jobKey]struct{}
+
+	changes map[string]int // requests by warning
 }
 
 // jobKey identifies a job that appears twice because the periods of two joined files overlap.
@@ -51,9 +54,9 @@ type jobKey struct {
 }
 
 // Read returns the finished jobs; steps are skipped, and jobs that never started or still run are counted as left
-// out. The warnings name missing columns that change a simulation. An error names its line.
+// out. The warnings name missing columns and changed requests. An error names its line.
 func Read(from io.Reader) (trace *simulation.Trace, warnings []string, err error) {
-	r := &reader{seen: map[jobKey]struct{}{}}
+	r := &reader{seen: map[jobKey]struct{}{}, changes: map[string]int{}}
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, maxRowBytes)
 	var row string // incomplete, because a job's name or comment has a line break
@@ -83,6 +86,9 @@ func Read(from io.Reader) (trace *simulation.Trace, warnings []string, err error
 	}
 	if !r.has("timelimit", "timelimitraw") {
 		warnings = append(warnings, "the trace has no Timelimit column: jobs have no time limit, which prevents backfill")
+	}
+	for _, change := range slices.Sorted(maps.Keys(r.changes)) {
+		warnings = append(warnings, fmt.Sprintf("%s: %d", change, r.changes[change]))
 	}
 	return &r.trace, warnings, nil
 }
@@ -141,6 +147,7 @@ func (r *reader) add(row *row) error {
 		Account: strings.Clone(row.account),
 	}
 	row.size(&job)
+	r.setGres(&job, row)
 	r.trace.Jobs, r.seen[key] = append(r.trace.Jobs, job), struct{}{}
 	return nil
 }
@@ -157,7 +164,7 @@ func (r *reader) ran(row *row, run time.Duration) bool {
 	return true
 }
 
-// size sets a job's memory and GPUs. Slurm's totals are spread evenly over the nodes.
+// size sets a job's memory. Slurm's totals are spread evenly over the nodes.
 func (row *row) size(job *simulation.Job) {
 	share := func(total uint64, parts uint32) uint64 { return (total + uint64(parts) - 1) / uint64(parts) }
 	total := cmp.Or(row.allocated.memory, row.requested.memory)
@@ -171,6 +178,4 @@ func (row *row) size(job *simulation.Job) {
 	default:
 		job.MemPerCPU = share(cmp.Or(total, row.memory), job.Tasks)
 	}
-	gpus := share(cmp.Or(row.allocated.gpus, row.requested.gpus), max(job.Nodes, 1))
-	job.Gres, _ = core.ParseGres(fmt.Sprintf("gpu:%d", gpus)) // a count beyond any node's is dropped
 }

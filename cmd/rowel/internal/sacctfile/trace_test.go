@@ -125,7 +125,7 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 
 func FuzzRead(f *testing.F) {
 	f.Add("JobID|JobName|User|Submit|Start|End|Timelimit|NNodes|ReqMem|AllocTRES|State\n" +
-		"1|a|b|ann|2026-01-01T00:00:00|100|160|1-00:00:00|2|4Gc|cpu=4,gres/gpu=2,mem=1G|COMPLETED\n")
+		"1|a|b|ann|2026-01-01T00:00:00|100|160|1-00:00:00|2|4Gc|cpu=4,gres/gpu=2,gres/gpu:t4=2,mem=1G|COMPLETED\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		trace, _, err := Read(strings.NewReader(text))
 		if err != nil {

@@ -1,0 +1,117 @@
+package plugincmd
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/simulation"
+)
+
+type packingOutput struct {
+	Policy           string             `json:"policy"`            // the simulated policy
+	GPUAllocation    float64            `json:"gpu_allocation"`    // mean of the runs
+	GPUFragmentation float64            `json:"gpu_fragmentation"` // mean of the runs
+	Runs             []packingRunOutput `json:"runs"`              // results by seed
+}
+
+type packingRunOutput struct {
+	Seed             uint64  `json:"seed"`              // random seed
+	Placed           int     `json:"placed"`            // jobs that started
+	Dropped          int     `json:"dropped"`           // jobs that did not start on arrival
+	GPUAllocation    float64 `json:"gpu_allocation"`    // fraction of the GPUs allocated at the end, from 0 to 1
+	GPUFragmentation float64 `json:"gpu_fragmentation"` // fraction of the GPUs free but unusable at the end, from 0 to 1
+	Fallbacks        uint64  `json:"fallbacks"`         // cycles in which the policy failed
+}
+
+func checkPackingFlags(c *cli.Context) error {
+	switch fill, runs := c.Float64("fill"), c.Int("runs"); {
+	case !c.IsSet("fill") && c.IsSet("runs"):
+		return command.UsageErrorf("%s: --runs requires --fill", command.Name(c))
+	case !c.IsSet("fill"):
+	case !(fill > 0 && fill <= 10) || runs < 1 || runs > 1000:
+		return command.UsageErrorf("%s: --fill must be above 0 and at most 10, such as 1.3, and --runs from 1 to 1000", command.Name(c))
+	case c.IsSet("plot"):
+		return command.UsageErrorf("%s: --fill and --plot are mutually exclusive: give one of them", command.Name(c))
+	}
+	return nil
+}
+
+// pack runs the packing test for each seed and policy, and prints the results.
+func (s *workload) pack(c *cli.Context, policies [][2]string) error {
+	host, remove, err := openSimulationHost(c)
+	if err != nil {
+		return err
+	}
+	defer remove()
+	out, runs := s.output(nil), c.Int("runs")
+	out.Packing = make([]packingOutput, len(policies))
+	for run := range runs {
+		seed := c.Uint64("seed") + uint64(run)
+		results, err := s.packOnce(c, host, policies, seed)
+		if err != nil {
+			return err
+		}
+		for i, r := range results {
+			p := &out.Packing[i]
+			p.Policy = r.Policy
+			p.GPUAllocation += r.GPUs.Allocation / float64(runs)
+			p.GPUFragmentation += r.GPUs.Fragmentation / float64(runs)
+			p.Runs = append(p.Runs, packingRunOutput{seed, r.Placed, r.Dropped, r.GPUs.Allocation, r.GPUs.Fragmentation, r.Fallbacks})
+		}
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, out)
+	}
+	return writePacking(c.App.Writer, out, c.Float64("fill"))
+}
+
+// packOnce loads the policies again, so that none remembers the jobs of another run.
+func (s *workload) packOnce(c *cli.Context, host *plugin.Host, policies [][2]string, seed uint64) ([]*simulation.PackingResult, error) {
+	trace, err := s.trace.Resample(s.nodes, c.Float64("fill"), seed)
+	if err != nil {
+		return nil, err
+	}
+	loader := policyLoader{c: c, host: host}
+	defer loader.close()
+	configs, err := loader.loadAll(policies)
+	if err != nil {
+		return nil, err
+	}
+	bar := view.NewItemProgress(c.App.ErrWriter, len(configs)*len(trace.Jobs))
+	defer bar.Finish()
+	results := make([]*simulation.PackingResult, len(configs))
+	for i, config := range configs {
+		config.Nodes, config.Identities = s.nodes, s.identities
+		config.Progress = func(jobs int) { bar.Update(i*len(trace.Jobs) + jobs) }
+		if results[i], err = simulation.Pack(c.Context, trace, config); err != nil {
+			return nil, err
+		}
+	}
+	return results, nil
+}
+
+func gpuPercent(fraction float64) string { return fmt.Sprintf("%.2f%%", 100*fraction) }
+
+func writePacking(w io.Writer, out simulateOutput, fill float64) error {
+	if _, err := fmt.Fprintf(w, "%d jobs (%s) resampled to %.4g%% of %d GPUs on %d nodes\n\n",
+		out.Jobs, out.Workload, 100*fill, out.GPUs, out.Nodes); err != nil {
+		return err
+	}
+	table := view.NewTable(view.Left("POLICY"), view.Right("SEED"), view.Right("GPU-ALLOCATION"), view.Right("FRAGMENTATION"),
+		view.Right("PLACED"), view.Right("DROPPED"), view.Right("FAILED-CYCLES"))
+	for _, p := range out.Packing {
+		for _, r := range p.Runs {
+			table.Add(p.Policy, fmt.Sprint(r.Seed), gpuPercent(r.GPUAllocation), gpuPercent(r.GPUFragmentation),
+				fmt.Sprint(r.Placed), fmt.Sprint(r.Dropped), fmt.Sprint(r.Fallbacks))
+		}
+		if len(p.Runs) > 1 {
+			table.Add(p.Policy, "mean", gpuPercent(p.GPUAllocation), gpuPercent(p.GPUFragmentation), "", "", "")
+		}
+	}
+	return table.Write(w, true)
+}

@@ -1,0 +1,69 @@
+package plugincmd
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/podfile"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/simulation"
+)
+
+// readInventory takes the nodes of a node list.
+func (s *workload) readInventory(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return core.Errorf(core.Invalid, "read the node list: %w", command.TrimPathError(err))
+	}
+	defer file.Close()
+	text, err := uncompressed(file)
+	if err == nil {
+		s.nodes, s.identities, err = podfile.ReadNodes(text)
+	}
+	if err != nil {
+		return core.Errorf(core.Invalid, "%s: %w", path, err)
+	}
+	return nil
+}
+
+// readPods loads a pod list from the file that the title names.
+func (s *workload) readPods(c *cli.Context, from io.Reader) error {
+	trace, warnings, err := podfile.ReadPods(from, !c.IsSet("fill"))
+	if err != nil {
+		return core.Errorf(core.Invalid, "%s: %w", s.title, err)
+	}
+	if s.nodes == nil {
+		return core.Errorf(core.Invalid, "%s: a pod list does not describe the nodes: give --inventory, --slurm-conf or --nodes", s.title)
+	}
+	s.setTrace(c, trace, append(warnings, s.labelGPUTypes(trace)...))
+	return nil
+}
+
+// labelGPUTypes gives the nodes the labels that the pods' constraints name, and drops the constraints that no node meets.
+func (s *workload) labelGPUTypes(trace *simulation.Trace) (warnings []string) {
+	offered, dropped := map[string]bool{}, 0
+	for n := range s.identities { // named nodes are in groups of one
+		s.identities[n].Labels = map[string]string{}
+		for _, item := range s.nodes[n].Capacity.Gres.Items() {
+			if label := podfile.TypeLabel(item.Type); item.Name == core.GresGPU && item.Type != "" {
+				s.identities[n].Labels[label], offered[label+"="+podfile.TypeLabelValue] = podfile.TypeLabelValue, true
+			}
+		}
+	}
+	for i, job := range trace.Jobs {
+		if job.Terms != nil && !slices.ContainsFunc(strings.Split(job.Terms.Constraint, "|"), func(f string) bool { return offered[f] }) {
+			trace.Jobs[i].Terms = nil
+			dropped++
+		}
+	}
+	if dropped > 0 {
+		warnings = append(warnings, fmt.Sprintf("requests whose gpu_spec is dropped because no node has such a GPU: %d", dropped))
+	}
+	return warnings
+}
