@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/simulation"
@@ -29,6 +30,9 @@ func ReadNodes(from io.Reader) (nodes []simulation.Nodes, names []simulation.Ide
 		name := r.text("sn")
 		if name == "" || seen[name] {
 			r.fail("sn", "a unique node name")
+		}
+		if strings.EqualFold(name, "total") {
+			r.fail("sn", "a node name; remove the row of totals")
 		}
 		seen[name] = true
 		capacity := core.Resources{
@@ -66,6 +70,9 @@ func ReadPods(from io.Reader, timed bool) (trace *simulation.Trace, warnings []s
 		job := simulation.Job{
 			Nodes: 1, Tasks: 1, CPUsPerTask: uint32(max((milli+999)/1000, 1)), Limit: core.Unlimited,
 			MemoryMiB: r.number("memory_mib", 0, core.MaxMemoryMiB), User: strings.ToLower(cmp.Or(r.text("qos"), "unknown")),
+		}
+		if len(job.User) > core.MaxNameBytes || strings.ContainsFunc(job.User, unicode.IsControl) {
+			r.fail("qos", "a name such as LS")
 		}
 		if r.readGPUs(&job); timed && !r.readTimes(&job) {
 			trace.LeftOut++

@@ -37,6 +37,8 @@ func TestErrorsNameLineAndColumn(t *testing.T) {
 		podHeader + "1,1,0,500,":                "line 2: invalid gpu_milli",
 		podHeader + "1,1,1,500,a&b":             "line 2: invalid gpu_spec",
 		nodeHeader + "a,1000,1,0,\na,1000,1,0,": "line 3: invalid sn",
+		nodeHeader + "Total,1000,1,0,":          "row of totals",
+		"qos," + podHeader + "a\tb,1,1,0,0,":    "line 2: invalid qos",
 	} {
 		_, _, err := ReadPods(strings.NewReader(text), false)
 		if strings.HasPrefix(text, nodeHeader) {

@@ -79,6 +79,9 @@ func readTable(from io.Reader, required []string, visit func(*row)) error {
 	if err != nil && err != io.EOF {
 		return err
 	}
+	if problem := inputfile.CheckLines(start); problem != nil {
+		return errors.New(problem.Text)
+	}
 	above, separator := findHeader(start)
 	if separator == 0 {
 		return errors.New("no header: expected CSV in UTF-8 with the columns " + strings.Join(required, ","))
