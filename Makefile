@@ -87,6 +87,7 @@ image: build ## build the container image rowel:VERSION with buildah; CA_BUNDLE=
 # Debian wants a version that begins with a digit.
 deb: build ## build a Debian package, bin/rowel_VERSION_ARCH.deb
 	ARCH=$$(go env GOARCH) VERSION=$$(echo $(VERSION) | sed -E 's/^v//; /^[0-9]+\./!s/^/0~/') \
+		LIBC_VERSION=$$(grep -aohE 'GLIBC_2\.[0-9]+' bin/rowel bin/rowel-lite | sort -V | sed -n '$$s/GLIBC_\(.*\)/(>= \1)/p') \
 		SOURCE_DATE_EPOCH=$$(test -e .git && git log -1 --format=%ct || stat -c %Y go.mod) \
 		go run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target bin/
 

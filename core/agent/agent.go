@@ -5,19 +5,17 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/agent/step"
@@ -138,16 +136,11 @@ func (a *Agent) tryGroups() error {
 		a.lacks = []string{"cgroups are disabled: memory, CPU and process limits of jobs are not enforced"}
 		return nil
 	}
-	host, err := cgroup.Open(a.spool.Dir())
-	if err == nil {
-		err = host.Try()
+	host, lack := cgroup.Probe(a.spool.Dir())
+	if lack != "" {
+		a.lacks = []string{lack}
 	}
-	if err != nil {
-		a.lacks = []string{fmt.Sprintf("memory, CPU and process limits of jobs are not enforced: %v", err)}
-	} else if missing := host.Lacks(); len(missing) > 0 {
-		a.lacks = []string{"job limits are not enforced for these missing cgroup controllers: " + strings.Join(missing, ", ")}
-	}
-	a.groups = err == nil
+	a.groups = host != nil
 	a.shares.confined = a.groups && !slices.Contains(host.Lacks(), "cpuset")
 	if len(a.lacks) > 0 && a.cfg.Groups == GroupsRequired {
 		return core.Errorf(core.Invalid, "cgroups are required: %s", a.lacks[0])
@@ -168,7 +161,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	defer lock.Close()
 	// Shims and jobs must not inherit what this process was started with.
-	_ = unix.CloseRange(3, math.MaxInt32, unix.CLOSE_RANGE_CLOEXEC) // kernels before 5.11 cannot
+	procfs.CloseOnExec()
 	for _, lack := range a.lacks {
 		a.logger.Warn("node runs with reduced functionality", "reason", lack)
 	}

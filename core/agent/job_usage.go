@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -97,7 +96,7 @@ func (a *Agent) runningJobs() (jobs []abi.NodeJob) {
 		job := abi.NodeJob{ID: uint64(j.attempt.Job), Attempt: j.attempt.Number}
 		for _, device := range a.shares.of(j.attempt).GetDevices() {
 			if device.GetName() == "gpu" {
-				job.GPUs = append(job.GPUs, cmp.Or(device.GetVisibleId(), strconv.Itoa(int(device.GetIndex()))))
+				job.GPUs = append(job.GPUs, a.shares.devices.ToolID(device))
 			}
 		}
 		jobs = append(jobs, job)

@@ -79,7 +79,7 @@ func (a *Agent) callShims() error {
 		j.shim = c
 		j.steps.uid, j.steps.managed = c.ManagesSteps()
 		a.registry.adopt(j)
-		a.shares.keep(attempt, share)
+		a.shares.keep(attempt, a.shares.devices.Adopt(share))
 		a.logger.Info("job recovered", "job", attempt.Job, "attempt", attempt.Number)
 		go func() {
 			defer a.registry.over(j)

@@ -113,6 +113,9 @@ func (s *shares) pickCPUs(d demand, devices []*wire.Device) (cpus topology.CPUs,
 	if sockets := int(d.layout.Sockets); sockets > 1 && request.PerSocket == 0 {
 		request.PerSocket = (request.Count + sockets - 1) / sockets
 	}
+	if cpus = s.pickHybrid(d, request); cpus != nil {
+		return cpus, nil
+	}
 	if d.shared {
 		if cpus = s.pickShared(request, whole); cpus != nil {
 			return cpus, nil

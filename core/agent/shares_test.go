@@ -158,7 +158,7 @@ func TestNodeShapes(t *testing.T) {
 		"overcommitted":   {smt, Config{Capacity: core.Resources{CPUs: 32}}, "32 2:8:2 2 []"},
 		"reserved CPUs":   {smt, Config{Hardware: Hardware{ReservedCPUs: "0,4"}}, "6 2:1:2 2 [1 5]"},
 		"offline threads": {offline, Config{}, "2 1:2:1 1 [0 1]"},
-		"hybrid":          {hybrid, Config{}, "3 1:1:2 1 [0 0]"},
+		"hybrid":          {hybrid, Config{}, "3 1:2:1 1 [0 1]"},
 		"sub-NUMA":        {subNUMA, Config{}, "4 1:4:1 2 [0 2]"},
 		"hidden threads":  {testenv.NewTree(t, 1, 4, 1), Config{Labels: map[string]string{core.LabelThreads: "2"}}, "4 1:2:2 1 [0 1]"},
 	} {

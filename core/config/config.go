@@ -150,6 +150,7 @@ type Agent struct {
 	ReservedMemory Size   `hcl:"reserved_memory"`
 	GPUVendor      string `hcl:"gpu_vendor"` // empty: detected
 	IsolateGPUs    bool   `hcl:"isolate_gpus"`
+	GPUUUIDs       bool   `hcl:"gpu_uuids"`
 	HardwareRoot   string `hcl:"hardware_root"` // contains sys and proc; empty: /
 
 	GPUUsage         []string      `hcl:"gpu_usage"`          // names of commands

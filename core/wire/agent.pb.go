@@ -739,6 +739,7 @@ type JobMeasurement struct {
 	Attempt         uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	CpuMilliseconds int64                  `protobuf:"varint,3,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`
 	MemoryBytes     uint64                 `protobuf:"varint,4,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"` // the highest sample
+	Gpu             *GpuUsage              `protobuf:"bytes,5,opt,name=gpu,proto3" json:"gpu,omitempty"`                                     // the latest sample
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -799,6 +800,13 @@ func (x *JobMeasurement) GetMemoryBytes() uint64 {
 		return x.MemoryBytes
 	}
 	return 0
+}
+
+func (x *JobMeasurement) GetGpu() *GpuUsage {
+	if x != nil {
+		return x.Gpu
+	}
+	return nil
 }
 
 type JobReports struct {
@@ -2184,12 +2192,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\"i\n" +
 	"\fMeasurements\x12+\n" +
 	"\x03age\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03age\x12,\n" +
-	"\x04jobs\x18\x02 \x03(\v2\x18.rowel.v1.JobMeasurementR\x04jobs\"\x8a\x01\n" +
+	"\x04jobs\x18\x02 \x03(\v2\x18.rowel.v1.JobMeasurementR\x04jobs\"\xb0\x01\n" +
 	"\x0eJobMeasurement\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12)\n" +
 	"\x10cpu_milliseconds\x18\x03 \x01(\x03R\x0fcpuMilliseconds\x12!\n" +
-	"\fmemory_bytes\x18\x04 \x01(\x04R\vmemoryBytes\"\xc2\x01\n" +
+	"\fmemory_bytes\x18\x04 \x01(\x04R\vmemoryBytes\x12$\n" +
+	"\x03gpu\x18\x05 \x01(\v2\x12.rowel.v1.GpuUsageR\x03gpu\"\xc2\x01\n" +
 	"\n" +
 	"JobReports\x12-\n" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
@@ -2366,15 +2375,16 @@ var (
 		(*StepSupport)(nil),           // 33: rowel.v1.StepSupport
 		(*CheckReport)(nil),           // 34: rowel.v1.CheckReport
 		(*durationpb.Duration)(nil),   // 35: google.protobuf.Duration
-		(*JobReport)(nil),             // 36: rowel.v1.JobReport
-		(*StepReport)(nil),            // 37: rowel.v1.StepReport
-		(*StepJob)(nil),               // 38: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 39: rowel.v1.StepQuery
-		(*CommandCall)(nil),           // 40: rowel.v1.CommandCall
-		(*Activation)(nil),            // 41: rowel.v1.Activation
-		(*Job)(nil),                   // 42: rowel.v1.Job
-		(*Payload)(nil),               // 43: rowel.v1.Payload
-		(*StepRange)(nil),             // 44: rowel.v1.StepRange
+		(*GpuUsage)(nil),              // 36: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 37: rowel.v1.JobReport
+		(*StepReport)(nil),            // 38: rowel.v1.StepReport
+		(*StepJob)(nil),               // 39: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 40: rowel.v1.StepQuery
+		(*CommandCall)(nil),           // 41: rowel.v1.CommandCall
+		(*Activation)(nil),            // 42: rowel.v1.Activation
+		(*Job)(nil),                   // 43: rowel.v1.Job
+		(*Payload)(nil),               // 44: rowel.v1.Payload
+		(*StepRange)(nil),             // 45: rowel.v1.StepRange
 	}
 )
 
@@ -2398,49 +2408,50 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	8,  // 16: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
 	35, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
 	9,  // 18: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	36, // 19: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	37, // 20: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	36, // 21: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 22: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	12, // 23: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	16, // 24: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	18, // 25: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	23, // 26: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	24, // 27: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	25, // 28: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	21, // 29: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	22, // 30: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	27, // 31: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	38, // 32: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	13, // 33: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	15, // 34: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	39, // 35: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	19, // 36: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	40, // 37: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	5,  // 38: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	13, // 39: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	14, // 40: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	14, // 41: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	41, // 42: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	30, // 43: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	30, // 44: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	42, // 45: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	43, // 46: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	17, // 47: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 48: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 49: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 50: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 51: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	44, // 52: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	42, // 53: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 54: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 55: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	11, // 56: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	56, // [56:57] is the sub-list for method output_type
-	55, // [55:56] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	36, // 19: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	37, // 20: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	38, // 21: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	37, // 22: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 23: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	12, // 24: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	16, // 25: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	18, // 26: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	23, // 27: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	24, // 28: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	25, // 29: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	21, // 30: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	22, // 31: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	27, // 32: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	39, // 33: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	13, // 34: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	15, // 35: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	40, // 36: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	19, // 37: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	41, // 38: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	5,  // 39: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	13, // 40: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	14, // 41: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	14, // 42: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	42, // 43: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	30, // 44: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	30, // 45: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	43, // 46: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	44, // 47: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	17, // 48: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	0,  // 49: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 50: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 51: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 52: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	45, // 53: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	43, // 54: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 55: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 56: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	11, // 57: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	57, // [57:58] is the sub-list for method output_type
+	56, // [56:57] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

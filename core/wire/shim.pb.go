@@ -472,6 +472,8 @@ type Share struct {
 	DefaultMemoryMib uint64                 `protobuf:"varint,13,opt,name=default_memory_mib,json=defaultMemoryMib,proto3" json:"default_memory_mib,omitempty"` // limit of a job that asked for no memory; 0: none
 	Remote           bool                   `protobuf:"varint,14,opt,name=remote,proto3" json:"remote,omitempty"`                                               // another node is the job's first, so the job may finish before this node learns of it
 	SharesCpus       bool                   `protobuf:"varint,15,opt,name=shares_cpus,json=sharesCpus,proto3" json:"shares_cpus,omitempty"`                     // other jobs may be given the same CPUs
+	Shards           uint32                 `protobuf:"varint,16,opt,name=shards,proto3" json:"shards,omitempty"`                                               // that the job has of its one GPU; 0: its GPUs are whole
+	SharedGpu        uint32                 `protobuf:"varint,17,opt,name=shared_gpu,json=sharedGpu,proto3" json:"shared_gpu,omitempty"`                        // the controller's number for that GPU; see core.ShardItem
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -609,6 +611,20 @@ func (x *Share) GetSharesCpus() bool {
 		return x.SharesCpus
 	}
 	return false
+}
+
+func (x *Share) GetShards() uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return 0
+}
+
+func (x *Share) GetSharedGpu() uint32 {
+	if x != nil {
+		return x.SharedGpu
+	}
+	return 0
 }
 
 // Gives a running job other CPUs, so that another job can have whole cores.
@@ -1121,7 +1137,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"taskProlog\x12\x1f\n" +
 	"\vtask_epilog\x18\x04 \x01(\tR\n" +
 	"taskEpilog\x123\n" +
-	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\xd2\x03\n" +
+	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\x89\x04\n" +
 	"\x05Share\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12*\n" +
 	"\adevices\x18\x02 \x03(\v2\x10.rowel.v1.DeviceR\adevices\x12\x1d\n" +
@@ -1142,7 +1158,10 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x12default_memory_mib\x18\r \x01(\x04R\x10defaultMemoryMib\x12\x16\n" +
 	"\x06remote\x18\x0e \x01(\bR\x06remote\x12\x1f\n" +
 	"\vshares_cpus\x18\x0f \x01(\bR\n" +
-	"sharesCpus\"X\n" +
+	"sharesCpus\x12\x16\n" +
+	"\x06shards\x18\x10 \x01(\rR\x06shards\x12\x1d\n" +
+	"\n" +
+	"shared_gpu\x18\x11 \x01(\rR\tsharedGpu\"X\n" +
 	"\aMoveJob\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12%\n" +
 	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\"\x9c\x01\n" +

@@ -46,6 +46,7 @@ type StepRecord struct {
 	Signal           int32                  `protobuf:"varint,16,opt,name=signal,proto3" json:"signal,omitempty"`
 	Usage            *StepUsage             `protobuf:"bytes,17,opt,name=usage,proto3" json:"usage,omitempty"`                                           // of a running step: the latest sample
 	Message          string                 `protobuf:"bytes,18,opt,name=message,proto3" json:"message,omitempty"`                                       // why it was ended; may be empty
+	Shards           uint32                 `protobuf:"varint,19,opt,name=shards,proto3" json:"shards,omitempty"`                                        // on all nodes together
 	JobSubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,30,opt,name=job_submitted_at,json=jobSubmittedAt,proto3" json:"job_submitted_at,omitempty"` // set by the leader, which also converts the times to its clock
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -207,6 +208,13 @@ func (x *StepRecord) GetMessage() string {
 	return ""
 }
 
+func (x *StepRecord) GetShards() uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return 0
+}
+
 func (x *StepRecord) GetJobSubmittedAt() *timestamppb.Timestamp {
 	if x != nil {
 		return x.JobSubmittedAt
@@ -222,8 +230,10 @@ type StepUsage struct {
 	MaxRss             uint64                 `protobuf:"varint,3,opt,name=max_rss,json=maxRss,proto3" json:"max_rss,omitempty"` // bytes: the highest peak of any task
 	MaxRssTask         uint32                 `protobuf:"varint,4,opt,name=max_rss_task,json=maxRssTask,proto3" json:"max_rss_task,omitempty"`
 	MaxRssNode         string                 `protobuf:"bytes,5,opt,name=max_rss_node,json=maxRssNode,proto3" json:"max_rss_node,omitempty"`
-	TotalRss           uint64                 `protobuf:"varint,6,opt,name=total_rss,json=totalRss,proto3" json:"total_rss,omitempty"` // bytes: the sum of the tasks' peaks
-	Tasks              uint32                 `protobuf:"varint,7,opt,name=tasks,proto3" json:"tasks,omitempty"`                       // that the figures cover
+	TotalRss           uint64                 `protobuf:"varint,6,opt,name=total_rss,json=totalRss,proto3" json:"total_rss,omitempty"`                  // bytes: the sum of the tasks' peaks
+	Tasks              uint32                 `protobuf:"varint,7,opt,name=tasks,proto3" json:"tasks,omitempty"`                                        // that the figures cover
+	GpuMemory          *TaskUsage             `protobuf:"bytes,8,opt,name=gpu_memory,json=gpuMemory,proto3" json:"gpu_memory,omitempty"`                // MiB; not set: not measured
+	GpuUtilization     *TaskUsage             `protobuf:"bytes,9,opt,name=gpu_utilization,json=gpuUtilization,proto3" json:"gpu_utilization,omitempty"` // percent of one GPU; not set: not measured
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -307,6 +317,89 @@ func (x *StepUsage) GetTasks() uint32 {
 	return 0
 }
 
+func (x *StepUsage) GetGpuMemory() *TaskUsage {
+	if x != nil {
+		return x.GpuMemory
+	}
+	return nil
+}
+
+func (x *StepUsage) GetGpuUtilization() *TaskUsage {
+	if x != nil {
+		return x.GpuUtilization
+	}
+	return nil
+}
+
+// One measurement over the tasks of a step.
+type TaskUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Max           uint32                 `protobuf:"varint,1,opt,name=max,proto3" json:"max,omitempty"` // the highest peak of any task
+	MaxTask       uint32                 `protobuf:"varint,2,opt,name=max_task,json=maxTask,proto3" json:"max_task,omitempty"`
+	MaxNode       string                 `protobuf:"bytes,3,opt,name=max_node,json=maxNode,proto3" json:"max_node,omitempty"`
+	Total         uint64                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"` // the latest samples of running tasks, and the peaks of finished ones
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskUsage) Reset() {
+	*x = TaskUsage{}
+	mi := &file_core_wire_step_record_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskUsage) ProtoMessage() {}
+
+func (x *TaskUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskUsage.ProtoReflect.Descriptor instead.
+func (*TaskUsage) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TaskUsage) GetMax() uint32 {
+	if x != nil {
+		return x.Max
+	}
+	return 0
+}
+
+func (x *TaskUsage) GetMaxTask() uint32 {
+	if x != nil {
+		return x.MaxTask
+	}
+	return 0
+}
+
+func (x *TaskUsage) GetMaxNode() string {
+	if x != nil {
+		return x.MaxNode
+	}
+	return ""
+}
+
+func (x *TaskUsage) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
 // A request to the step manager of a job. It returns the running steps, after sending a signal if one is given.
 type StepQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -324,7 +417,7 @@ type StepQuery struct {
 
 func (x *StepQuery) Reset() {
 	*x = StepQuery{}
-	mi := &file_core_wire_step_record_proto_msgTypes[2]
+	mi := &file_core_wire_step_record_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -336,7 +429,7 @@ func (x *StepQuery) String() string {
 func (*StepQuery) ProtoMessage() {}
 
 func (x *StepQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[2]
+	mi := &file_core_wire_step_record_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -349,7 +442,7 @@ func (x *StepQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepQuery.ProtoReflect.Descriptor instead.
 func (*StepQuery) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StepQuery) GetRequest() uint64 {
@@ -418,7 +511,7 @@ type StepTimeLimit struct {
 
 func (x *StepTimeLimit) Reset() {
 	*x = StepTimeLimit{}
-	mi := &file_core_wire_step_record_proto_msgTypes[3]
+	mi := &file_core_wire_step_record_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -430,7 +523,7 @@ func (x *StepTimeLimit) String() string {
 func (*StepTimeLimit) ProtoMessage() {}
 
 func (x *StepTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[3]
+	mi := &file_core_wire_step_record_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -443,7 +536,7 @@ func (x *StepTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepTimeLimit.ProtoReflect.Descriptor instead.
 func (*StepTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StepTimeLimit) GetStep() uint32 {
@@ -471,7 +564,7 @@ type StepSignal struct {
 
 func (x *StepSignal) Reset() {
 	*x = StepSignal{}
-	mi := &file_core_wire_step_record_proto_msgTypes[4]
+	mi := &file_core_wire_step_record_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +576,7 @@ func (x *StepSignal) String() string {
 func (*StepSignal) ProtoMessage() {}
 
 func (x *StepSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[4]
+	mi := &file_core_wire_step_record_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +589,7 @@ func (x *StepSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepSignal.ProtoReflect.Descriptor instead.
 func (*StepSignal) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StepSignal) GetStep() uint32 {
@@ -532,7 +625,7 @@ type StepAnswer struct {
 
 func (x *StepAnswer) Reset() {
 	*x = StepAnswer{}
-	mi := &file_core_wire_step_record_proto_msgTypes[5]
+	mi := &file_core_wire_step_record_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -544,7 +637,7 @@ func (x *StepAnswer) String() string {
 func (*StepAnswer) ProtoMessage() {}
 
 func (x *StepAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[5]
+	mi := &file_core_wire_step_record_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -557,7 +650,7 @@ func (x *StepAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepAnswer.ProtoReflect.Descriptor instead.
 func (*StepAnswer) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StepAnswer) GetRequest() uint64 {
@@ -599,7 +692,7 @@ type StepReport struct {
 
 func (x *StepReport) Reset() {
 	*x = StepReport{}
-	mi := &file_core_wire_step_record_proto_msgTypes[6]
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -611,7 +704,7 @@ func (x *StepReport) String() string {
 func (*StepReport) ProtoMessage() {}
 
 func (x *StepReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[6]
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -624,7 +717,7 @@ func (x *StepReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepReport.ProtoReflect.Descriptor instead.
 func (*StepReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StepReport) GetRange() *StepRange {
@@ -654,7 +747,7 @@ type StepRange struct {
 
 func (x *StepRange) Reset() {
 	*x = StepRange{}
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -666,7 +759,7 @@ func (x *StepRange) String() string {
 func (*StepRange) ProtoMessage() {}
 
 func (x *StepRange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -679,7 +772,7 @@ func (x *StepRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepRange.ProtoReflect.Descriptor instead.
 func (*StepRange) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StepRange) GetJob() uint64 {
@@ -721,7 +814,7 @@ type StepBatch struct {
 
 func (x *StepBatch) Reset() {
 	*x = StepBatch{}
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -733,7 +826,7 @@ func (x *StepBatch) String() string {
 func (*StepBatch) ProtoMessage() {}
 
 func (x *StepBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -746,7 +839,7 @@ func (x *StepBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepBatch.ProtoReflect.Descriptor instead.
 func (*StepBatch) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StepBatch) GetIndex() uint64 {
@@ -767,7 +860,7 @@ var File_core_wire_step_record_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_record_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcore/wire/step_record.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/types.proto\"\xfc\x04\n" +
+	"\x1bcore/wire/step_record.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/types.proto\"\x94\x05\n" +
 	"\n" +
 	"StepRecord\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
@@ -791,8 +884,9 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\texit_code\x18\x0f \x01(\x05R\bexitCode\x12\x16\n" +
 	"\x06signal\x18\x10 \x01(\x05R\x06signal\x12)\n" +
 	"\x05usage\x18\x11 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x18\n" +
-	"\amessage\x18\x12 \x01(\tR\amessage\x12D\n" +
-	"\x10job_submitted_at\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampR\x0ejobSubmittedAt\"\xf9\x01\n" +
+	"\amessage\x18\x12 \x01(\tR\amessage\x12\x16\n" +
+	"\x06shards\x18\x13 \x01(\rR\x06shards\x12D\n" +
+	"\x10job_submitted_at\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampR\x0ejobSubmittedAt\"\xeb\x02\n" +
 	"\tStepUsage\x12+\n" +
 	"\x11user_microseconds\x18\x01 \x01(\x04R\x10userMicroseconds\x12/\n" +
 	"\x13system_microseconds\x18\x02 \x01(\x04R\x12systemMicroseconds\x12\x17\n" +
@@ -802,7 +896,15 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\fmax_rss_node\x18\x05 \x01(\tR\n" +
 	"maxRssNode\x12\x1b\n" +
 	"\ttotal_rss\x18\x06 \x01(\x04R\btotalRss\x12\x14\n" +
-	"\x05tasks\x18\a \x01(\rR\x05tasks\"\x83\x02\n" +
+	"\x05tasks\x18\a \x01(\rR\x05tasks\x122\n" +
+	"\n" +
+	"gpu_memory\x18\b \x01(\v2\x13.rowel.v1.TaskUsageR\tgpuMemory\x12<\n" +
+	"\x0fgpu_utilization\x18\t \x01(\v2\x13.rowel.v1.TaskUsageR\x0egpuUtilization\"i\n" +
+	"\tTaskUsage\x12\x10\n" +
+	"\x03max\x18\x01 \x01(\rR\x03max\x12\x19\n" +
+	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +
+	"\bmax_node\x18\x03 \x01(\tR\amaxNode\x12\x14\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\"\x83\x02\n" +
 	"\tStepQuery\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -853,39 +955,42 @@ func file_core_wire_step_record_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 	file_core_wire_step_record_proto_goTypes  = []any{
 		(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
 		(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
-		(*StepQuery)(nil),             // 2: rowel.v1.StepQuery
-		(*StepTimeLimit)(nil),         // 3: rowel.v1.StepTimeLimit
-		(*StepSignal)(nil),            // 4: rowel.v1.StepSignal
-		(*StepAnswer)(nil),            // 5: rowel.v1.StepAnswer
-		(*StepReport)(nil),            // 6: rowel.v1.StepReport
-		(*StepRange)(nil),             // 7: rowel.v1.StepRange
-		(*StepBatch)(nil),             // 8: rowel.v1.StepBatch
-		JobState(0),                   // 9: rowel.v1.JobState
-		(*timestamppb.Timestamp)(nil), // 10: google.protobuf.Timestamp
+		(*TaskUsage)(nil),             // 2: rowel.v1.TaskUsage
+		(*StepQuery)(nil),             // 3: rowel.v1.StepQuery
+		(*StepTimeLimit)(nil),         // 4: rowel.v1.StepTimeLimit
+		(*StepSignal)(nil),            // 5: rowel.v1.StepSignal
+		(*StepAnswer)(nil),            // 6: rowel.v1.StepAnswer
+		(*StepReport)(nil),            // 7: rowel.v1.StepReport
+		(*StepRange)(nil),             // 8: rowel.v1.StepRange
+		(*StepBatch)(nil),             // 9: rowel.v1.StepBatch
+		JobState(0),                   // 10: rowel.v1.JobState
+		(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_step_record_proto_depIdxs = []int32{
-	9,  // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
-	10, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
-	10, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
+	10, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
+	11, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
+	11, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
 	1,  // 3: rowel.v1.StepRecord.usage:type_name -> rowel.v1.StepUsage
-	10, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
-	4,  // 5: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
-	3,  // 6: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
-	0,  // 7: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
-	7,  // 8: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
-	0,  // 9: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
-	0,  // 10: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	11, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
+	2,  // 5: rowel.v1.StepUsage.gpu_memory:type_name -> rowel.v1.TaskUsage
+	2,  // 6: rowel.v1.StepUsage.gpu_utilization:type_name -> rowel.v1.TaskUsage
+	5,  // 7: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
+	4,  // 8: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
+	0,  // 9: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
+	8,  // 10: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
+	0,  // 11: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
+	0,  // 12: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_record_proto_init() }
@@ -900,7 +1005,7 @@ func file_core_wire_step_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_record_proto_rawDesc), len(file_core_wire_step_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -164,6 +164,7 @@ type StepShare struct {
 	Cpus          []uint32               `protobuf:"varint,1,rep,packed,name=cpus,proto3" json:"cpus,omitempty"`
 	Gpus          []uint32               `protobuf:"varint,2,rep,packed,name=gpus,proto3" json:"gpus,omitempty"`
 	MemoryMib     uint64                 `protobuf:"varint,3,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"` // 0: only the job's limit applies
+	Shards        uint32                 `protobuf:"varint,4,opt,name=shards,proto3" json:"shards,omitempty"`                        // of the one GPU in gpus
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +220,13 @@ func (x *StepShare) GetMemoryMib() uint64 {
 	return 0
 }
 
+func (x *StepShare) GetShards() uint32 {
+	if x != nil {
+		return x.Shards
+	}
+	return 0
+}
+
 var File_core_wire_task_binding_proto protoreflect.FileDescriptor
 
 const file_core_wire_task_binding_proto_rawDesc = "" +
@@ -237,12 +245,13 @@ const file_core_wire_task_binding_proto_rawDesc = "" +
 	"\rtasks_per_gpu\x18\n" +
 	" \x01(\rR\vtasksPerGpu\x12\x12\n" +
 	"\x04hint\x18\v \x01(\tR\x04hint\x12!\n" +
-	"\fvisible_gpus\x18\f \x03(\tR\vvisibleGpus\"R\n" +
+	"\fvisible_gpus\x18\f \x03(\tR\vvisibleGpus\"j\n" +
 	"\tStepShare\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12\x12\n" +
 	"\x04gpus\x18\x02 \x03(\rR\x04gpus\x12\x1d\n" +
 	"\n" +
-	"memory_mib\x18\x03 \x01(\x04R\tmemoryMibB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"memory_mib\x18\x03 \x01(\x04R\tmemoryMib\x12\x16\n" +
+	"\x06shards\x18\x04 \x01(\rR\x06shardsB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_task_binding_proto_rawDescOnce sync.Once

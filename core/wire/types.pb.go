@@ -1759,6 +1759,7 @@ type Usage struct {
 	CpuMilliseconds    uint64                 `protobuf:"varint,1,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`          // total of all processes
 	MaxRss             uint64                 `protobuf:"varint,2,opt,name=max_rss,json=maxRss,proto3" json:"max_rss,omitempty"`                                     // peak memory in bytes
 	SystemMilliseconds uint64                 `protobuf:"varint,3,opt,name=system_milliseconds,json=systemMilliseconds,proto3" json:"system_milliseconds,omitempty"` // CPU time in the kernel; a job has it in each placement, including the first
+	Gpu                *GpuUsage              `protobuf:"bytes,4,opt,name=gpu,proto3" json:"gpu,omitempty"`                                                          // likewise in each placement
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1814,6 +1815,90 @@ func (x *Usage) GetSystemMilliseconds() uint64 {
 	return 0
 }
 
+func (x *Usage) GetGpu() *GpuUsage {
+	if x != nil {
+		return x.Gpu
+	}
+	return nil
+}
+
+// A job's use of its GPUs on one node; see core.GPUUsage.
+type GpuUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Percent       uint32                 `protobuf:"varint,1,opt,name=percent,proto3" json:"percent,omitempty"`
+	MeanPercent   uint32                 `protobuf:"varint,2,opt,name=mean_percent,json=meanPercent,proto3" json:"mean_percent,omitempty"`
+	MemoryMib     uint32                 `protobuf:"varint,3,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
+	HasPercent    bool                   `protobuf:"varint,4,opt,name=has_percent,json=hasPercent,proto3" json:"has_percent,omitempty"`
+	HasMemory     bool                   `protobuf:"varint,5,opt,name=has_memory,json=hasMemory,proto3" json:"has_memory,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GpuUsage) Reset() {
+	*x = GpuUsage{}
+	mi := &file_core_wire_types_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GpuUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GpuUsage) ProtoMessage() {}
+
+func (x *GpuUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GpuUsage.ProtoReflect.Descriptor instead.
+func (*GpuUsage) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *GpuUsage) GetPercent() uint32 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
+func (x *GpuUsage) GetMeanPercent() uint32 {
+	if x != nil {
+		return x.MeanPercent
+	}
+	return 0
+}
+
+func (x *GpuUsage) GetMemoryMib() uint32 {
+	if x != nil {
+		return x.MemoryMib
+	}
+	return 0
+}
+
+func (x *GpuUsage) GetHasPercent() bool {
+	if x != nil {
+		return x.HasPercent
+	}
+	return false
+}
+
+func (x *GpuUsage) GetHasMemory() bool {
+	if x != nil {
+		return x.HasMemory
+	}
+	return false
+}
+
 type Node struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1844,7 +1929,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +1941,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +1954,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Node) GetName() string {
@@ -2039,7 +2124,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2051,7 +2136,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2064,7 +2149,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Power) GetState() string {
@@ -2108,7 +2193,7 @@ type Reboot struct {
 
 func (x *Reboot) Reset() {
 	*x = Reboot{}
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2205,7 @@ func (x *Reboot) String() string {
 func (*Reboot) ProtoMessage() {}
 
 func (x *Reboot) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2218,7 @@ func (x *Reboot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reboot.ProtoReflect.Descriptor instead.
 func (*Reboot) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Reboot) GetBy() string {
@@ -2176,7 +2261,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2188,7 +2273,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2201,7 +2286,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Recovery) GetNodes() string {
@@ -2237,7 +2322,7 @@ type Objection struct {
 
 func (x *Objection) Reset() {
 	*x = Objection{}
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2334,7 @@ func (x *Objection) String() string {
 func (*Objection) ProtoMessage() {}
 
 func (x *Objection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2347,7 @@ func (x *Objection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Objection.ProtoReflect.Descriptor instead.
 func (*Objection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Objection) GetCheck() string {
@@ -2297,7 +2382,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2394,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2407,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Claim) GetCheck() string {
@@ -2365,7 +2450,7 @@ type CheckReport struct {
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2462,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2475,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -2474,7 +2559,7 @@ type CheckValues struct {
 
 func (x *CheckValues) Reset() {
 	*x = CheckValues{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2571,7 @@ func (x *CheckValues) String() string {
 func (*CheckValues) ProtoMessage() {}
 
 func (x *CheckValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2584,7 @@ func (x *CheckValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckValues.ProtoReflect.Descriptor instead.
 func (*CheckValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CheckValues) GetNode() map[string]float64 {
@@ -2527,7 +2612,7 @@ type JobValues struct {
 
 func (x *JobValues) Reset() {
 	*x = JobValues{}
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +2624,7 @@ func (x *JobValues) String() string {
 func (*JobValues) ProtoMessage() {}
 
 func (x *JobValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +2637,7 @@ func (x *JobValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobValues.ProtoReflect.Descriptor instead.
 func (*JobValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JobValues) GetJob() uint64 {
@@ -2588,7 +2673,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2600,7 +2685,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,7 +2698,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Member) GetServerId() string {
@@ -2655,7 +2740,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2667,7 +2752,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2680,7 +2765,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -2714,7 +2799,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2811,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2824,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -2810,7 +2895,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2822,7 +2907,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2835,7 +2920,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -2869,7 +2954,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2881,7 +2966,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2894,7 +2979,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -2944,7 +3029,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3041,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3054,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobChanges) GetName() string {
@@ -3162,7 +3247,7 @@ type SizeChanges struct {
 
 func (x *SizeChanges) Reset() {
 	*x = SizeChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3174,7 +3259,7 @@ func (x *SizeChanges) String() string {
 func (*SizeChanges) ProtoMessage() {}
 
 func (x *SizeChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3187,7 +3272,7 @@ func (x *SizeChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SizeChanges.ProtoReflect.Descriptor instead.
 func (*SizeChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SizeChanges) GetNodes() uint32 {
@@ -3299,7 +3384,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3311,7 +3396,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3324,7 +3409,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Outage) GetNumber() uint64 {
@@ -3402,7 +3487,7 @@ type AgentSettings struct {
 
 func (x *AgentSettings) Reset() {
 	*x = AgentSettings{}
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3414,7 +3499,7 @@ func (x *AgentSettings) String() string {
 func (*AgentSettings) ProtoMessage() {}
 
 func (x *AgentSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3512,7 @@ func (x *AgentSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentSettings.ProtoReflect.Descriptor instead.
 func (*AgentSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AgentSettings) GetKillWaitSeconds() uint32 {
@@ -3649,11 +3734,21 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\bweighted\x18B \x01(\bR\bweighted\x12 \n" +
 	"\fjobs_per_cpu\x18C \x01(\rR\n" +
 	"jobsPerCpu\x12.\n" +
-	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\"|\n" +
+	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\"\xa2\x01\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
-	"\x13system_milliseconds\x18\x03 \x01(\x04R\x12systemMilliseconds\"\xbe\x06\n" +
+	"\x13system_milliseconds\x18\x03 \x01(\x04R\x12systemMilliseconds\x12$\n" +
+	"\x03gpu\x18\x04 \x01(\v2\x12.rowel.v1.GpuUsageR\x03gpu\"\xa6\x01\n" +
+	"\bGpuUsage\x12\x18\n" +
+	"\apercent\x18\x01 \x01(\rR\apercent\x12!\n" +
+	"\fmean_percent\x18\x02 \x01(\rR\vmeanPercent\x12\x1d\n" +
+	"\n" +
+	"memory_mib\x18\x03 \x01(\rR\tmemoryMib\x12\x1f\n" +
+	"\vhas_percent\x18\x04 \x01(\bR\n" +
+	"hasPercent\x12\x1d\n" +
+	"\n" +
+	"has_memory\x18\x05 \x01(\bR\thasMemory\"\xbe\x06\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x122\n" +
@@ -3898,7 +3993,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 35)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 36)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -3915,29 +4010,30 @@ var (
 		(*Placement)(nil),             // 12: rowel.v1.Placement
 		(*Job)(nil),                   // 13: rowel.v1.Job
 		(*Usage)(nil),                 // 14: rowel.v1.Usage
-		(*Node)(nil),                  // 15: rowel.v1.Node
-		(*Power)(nil),                 // 16: rowel.v1.Power
-		(*Reboot)(nil),                // 17: rowel.v1.Reboot
-		(*Recovery)(nil),              // 18: rowel.v1.Recovery
-		(*Objection)(nil),             // 19: rowel.v1.Objection
-		(*Claim)(nil),                 // 20: rowel.v1.Claim
-		(*CheckReport)(nil),           // 21: rowel.v1.CheckReport
-		(*CheckValues)(nil),           // 22: rowel.v1.CheckValues
-		(*JobValues)(nil),             // 23: rowel.v1.JobValues
-		(*Member)(nil),                // 24: rowel.v1.Member
-		(*JobRef)(nil),                // 25: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 26: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 27: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 28: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 29: rowel.v1.JobChanges
-		(*SizeChanges)(nil),           // 30: rowel.v1.SizeChanges
-		(*Outage)(nil),                // 31: rowel.v1.Outage
-		(*AgentSettings)(nil),         // 32: rowel.v1.AgentSettings
-		nil,                           // 33: rowel.v1.Node.LabelsEntry
-		nil,                           // 34: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 35: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 36: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 37: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 15: rowel.v1.GpuUsage
+		(*Node)(nil),                  // 16: rowel.v1.Node
+		(*Power)(nil),                 // 17: rowel.v1.Power
+		(*Reboot)(nil),                // 18: rowel.v1.Reboot
+		(*Recovery)(nil),              // 19: rowel.v1.Recovery
+		(*Objection)(nil),             // 20: rowel.v1.Objection
+		(*Claim)(nil),                 // 21: rowel.v1.Claim
+		(*CheckReport)(nil),           // 22: rowel.v1.CheckReport
+		(*CheckValues)(nil),           // 23: rowel.v1.CheckValues
+		(*JobValues)(nil),             // 24: rowel.v1.JobValues
+		(*Member)(nil),                // 25: rowel.v1.Member
+		(*JobRef)(nil),                // 26: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 27: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 28: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 29: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 30: rowel.v1.JobChanges
+		(*SizeChanges)(nil),           // 31: rowel.v1.SizeChanges
+		(*Outage)(nil),                // 32: rowel.v1.Outage
+		(*AgentSettings)(nil),         // 33: rowel.v1.AgentSettings
+		nil,                           // 34: rowel.v1.Node.LabelsEntry
+		nil,                           // 35: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 36: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 37: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),   // 38: google.protobuf.Duration
 	}
 )
 
@@ -3945,63 +4041,64 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	36, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	36, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	37, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	37, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
-	25, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	26, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	36, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	37, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
 	14, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
 	4,  // 14: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
 	0,  // 15: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 16: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	12, // 17: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	36, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	36, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	36, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	37, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	37, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	37, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	9,  // 21: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
 	14, // 22: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	36, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	37, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 24: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	36, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	18, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	33, // 27: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 28: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 29: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	36, // 30: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	36, // 31: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	19, // 32: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	20, // 33: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	16, // 34: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	36, // 35: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	17, // 36: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	36, // 37: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	36, // 38: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	36, // 39: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	37, // 40: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	37, // 41: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	22, // 42: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	34, // 43: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	23, // 44: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	35, // 45: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 46: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	25, // 47: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	26, // 48: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 49: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	28, // 50: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	30, // 51: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	36, // 52: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	36, // 53: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 54: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	37, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	19, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
+	15, // 27: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	34, // 28: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 29: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 30: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	37, // 31: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	37, // 32: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	20, // 33: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	21, // 34: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	17, // 35: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	37, // 36: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	18, // 37: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	37, // 38: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	37, // 39: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	37, // 40: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	38, // 41: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	38, // 42: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	23, // 43: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	35, // 44: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	24, // 45: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	36, // 46: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 47: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	26, // 48: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	27, // 49: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 50: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	29, // 51: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	31, // 52: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	37, // 53: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	37, // 54: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 55: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	56, // [56:56] is the sub-list for method output_type
+	56, // [56:56] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -4009,17 +4106,17 @@ func file_core_wire_types_proto_init() {
 	if File_core_wire_types_proto != nil {
 		return
 	}
-	file_core_wire_types_proto_msgTypes[24].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[26].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[28].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[25].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[27].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[29].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[30].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

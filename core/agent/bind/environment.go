@@ -44,6 +44,9 @@ func GPUVariables(share *wire.Share) (variables []string) {
 	if len(gpus) > 0 {
 		variables = slices.Concat(twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
 	}
+	if shards := share.GetShards(); shards > 0 {
+		variables = append(variables, twins("SHARDS_ON_NODE", strconv.Itoa(int(shards)))...)
+	}
 	return append(variables, recorded(vendorVariables(share, gpus))...)
 }
 

@@ -71,6 +71,11 @@ func plan(h host, environment []string, share *wire.StepShare, options *wire.Tas
 	if err := p.bindGPUs(gpus); err != nil {
 		return nil, fmt.Errorf("--gpu-bind: %w", err)
 	}
+	if shards := share.GetShards(); shards > 0 {
+		p.set(twins("SHARDS_ON_NODE", strconv.Itoa(int(shards)))...)
+	} else if share != nil && job.GetShards() > 0 {
+		p.unset("SHARDS_ON_NODE")
+	}
 	p.set(shareVariable + "=" + encoded)
 	return p.tasks, nil
 }

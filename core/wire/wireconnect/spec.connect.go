@@ -6,12 +6,13 @@
 package wireconnect
 
 import (
-	connect "connectrpc.com/connect"
 	context "context"
 	errors "errors"
-	wire "github.com/rowelhq/rowel/core/wire"
 	http "net/http"
 	strings "strings"
+
+	connect "connectrpc.com/connect"
+	wire "github.com/rowelhq/rowel/core/wire"
 )
 
 // This is a compile-time assertion to ensure that this generated file and the connect package are

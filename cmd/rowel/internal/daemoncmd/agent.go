@@ -153,6 +153,8 @@ func newAgent(
 		Feeds:       feeds,
 		StartSocket: startSocket,
 
+		GPUUsage:          c.Agent.GPUUsage,
+		GPUUsageInterval:  c.Agent.GPUUsageInterval,
 		UnkillableTimeout: c.Agent.UnkillableTimeout,
 		DirectLinks:       agent.DirectLinks{Enabled: c.Agent.DirectLinks, Listen: c.Agent.Listen, Advertise: c.Agent.Advertise},
 		Hardware:          hardwareOf(c),
@@ -166,7 +168,7 @@ func capacityOf(c *config.Config) (core.Resources, error) {
 
 func hardwareOf(c *config.Config) agent.Hardware {
 	return agent.Hardware{
-		Root: c.Agent.HardwareRoot, GPUVendor: c.Agent.GPUVendor, IsolateGPUs: c.Agent.IsolateGPUs,
+		Root: c.Agent.HardwareRoot, GPUVendor: c.Agent.GPUVendor, IsolateGPUs: c.Agent.IsolateGPUs, GPUUUIDs: c.Agent.GPUUUIDs,
 		ReservedCPUs: c.Agent.ReservedCPUs, ReservedMemoryMiB: uint64((c.Agent.ReservedMemory + config.MiB - 1) / config.MiB),
 	}
 }
