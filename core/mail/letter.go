@@ -24,19 +24,15 @@ func write(n news, cluster string, strict bool, now time.Time) (letter, error) {
 	if err != nil {
 		return letter{}, err
 	}
-	name := job.DisplayID()
-	if n.array != nil {
-		name = fmt.Sprintf("%d_*", job.ArrayID)
-	}
 	mailType := string(n.event)
 	if strict {
 		to, mailType = []string{strings.Join(to, ",")}, n.event.words()
 	}
-	l := letter{to: to, subject: subject(n, now)}
+	l := letter{to: to, subject: subject(n, strict, now)}
 	var b strings.Builder
 	for _, fact := range [][2]string{
 		{"Cluster", cluster},
-		{"Job", name},
+		{"Job", n.id()},
 		{"Name", job.Spec.Name},
 		{"User", job.Spec.User},
 		{"Partition", job.Spec.Partition},

@@ -7,20 +7,30 @@ import (
 	"time"
 )
 
-// subject returns Slurm's subject, from which programs such as slurm-mail read the job and the event. An automation's
-// notice has another, so that they do not take its words for an event.
-func subject(n news, now time.Time) string {
+// subject returns a mail's subject. In strict mode it is Slurm's, from which programs such as slurm-mail read the job
+// and the event. An automation's notice never is, so that they do not take its words for an event.
+func subject(n news, strict bool, now time.Time) string {
 	job := n.job
 	what := "Name=" + job.Spec.Name + " " + n.event.words()
 	switch {
 	case n.event == notice:
 		return line("Rowel Job_id=%s Name=%s %s", job.DisplayID(), job.Spec.Name, n.message)
+	case !strict:
+		return line("Rowel Job_id=%s %s%s%s", n.id(), what, elapsed(n, now), outcome(news{event: n.event, job: job}))
 	case n.array != nil || job.ArrayMaster():
 		return line("Slurm Array Summary Job_id=%d_* (%[1]d) %s%s", job.ArrayID, what, outcome(n))
 	case job.ArrayID != 0:
 		return line("Slurm Array Task Job_id=%s (%d) %s%s%s", job.DisplayID(), job.ID, what, elapsed(n, now), outcome(n))
 	}
 	return line("Slurm Job_id=%d %s%s%s", job.ID, what, elapsed(n, now), outcome(n))
+}
+
+// id names the job, or its whole array.
+func (n news) id() string {
+	if n.array != nil {
+		return fmt.Sprintf("%d_*", n.job.ArrayID)
+	}
+	return n.job.DisplayID()
 }
 
 // words returns Slurm's words for the event.
