@@ -102,6 +102,7 @@ type QOS struct {
 
 	// These require feature level 5.
 	OverridesPartition bool     `json:"overrides_partition,omitempty"` // each of its limits replaces the partition QOS's
+	OverridesAccounts  bool     `json:"overrides_accounts,omitempty"`  // each group limit replaces that of accounts and users
 	MinRunTime         Duration `json:"min_run_time,omitempty"`        // replaces JobRules.MinRunTime
 	Description        string   `json:"description,omitempty"`
 }
@@ -192,6 +193,10 @@ type Limits struct {
 	// Max is Slurm's Max… of an account or user: the nearest value of each bound applies, unless a QOS has one. Jobs and
 	// Submitted limit each membership, and the others each job. Feature level 5.
 	Max Bounds `json:"max,omitzero"`
+
+	// These are only for a QOS, and require feature level 5.
+	PerAccount Bounds `json:"per_account,omitzero"` // one account's jobs together, without its sub-accounts
+	MinPerJob  Bounds `json:"min_per_job,omitzero"` // the least that each job must request
 }
 
 // Bounds holds the maximum of each resource; nil means unlimited. Jobs and Submitted do not apply per job,

@@ -217,19 +217,22 @@ func (c *specChecker) limits(at string, l *Limits) {
 	if *l == (Limits{}) {
 		return
 	}
+	if (l.PerAccount != Bounds{} || l.MinPerJob != Bounds{}) && !strings.HasPrefix(at, "qos.") {
+		c.addf(at, "per_account and min_per_job are only for a QOS: remove them")
+	}
 	c.gres(at+".max.gres", l.Max.Gres)
 	c.duration(at+".max.wall", l.Max.Wall)
 	for _, b := range []struct {
 		key    string
 		bounds *Bounds
-	}{{"group", &l.Group}, {"per_user", &l.PerUser}, {"per_job", &l.PerJob}} {
+	}{{"group", &l.Group}, {"per_user", &l.PerUser}, {"per_job", &l.PerJob}, {"per_account", &l.PerAccount}, {"min_per_job", &l.MinPerJob}} {
 		in := at + "." + b.key
 		c.gres(in+".gres", b.bounds.Gres)
 		c.duration(in+".wall", b.bounds.Wall)
 		if b.key != "per_job" && b.bounds.Wall != 0 {
 			c.addf(in+".wall", "is a per-job limit: move it to per_job")
 		}
-		if b.key == "per_job" && (b.bounds.Jobs != nil || b.bounds.Submitted != nil) {
+		if strings.HasSuffix(b.key, "per_job") && (b.bounds.Jobs != nil || b.bounds.Submitted != nil) {
 			c.addf(in, "jobs and submitted are not per-job limits: move them to group or per_user")
 		}
 	}

@@ -20,3 +20,9 @@ type SpecReplaced struct {
 }
 
 func (ReplaceSpec) command() {}
+
+// ResetUsage clears the fair-share usage of a user in an account or, without a user, of the account and all below it.
+// The empty account is above all others. It requires feature level 5. Result: nil.
+type ResetUsage struct{ Account, User string }
+
+func (ResetUsage) command() {}

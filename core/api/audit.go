@@ -72,6 +72,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 	switch c := command.(type) {
 	case core.BeginUpload, core.UploadPiece:
 		return "", false
+	case core.ResetUsage:
+		return fmt.Sprintf("account %q, user %q", c.Account, c.User), true
 	case core.EditSpec:
 		return editedText(c.Keys), true
 	case core.DrainNode:

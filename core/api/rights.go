@@ -78,14 +78,15 @@ var rights = map[string]right{
 
 	wireconnect.AgentServiceConnectProcedure: {does: "run an agent", takes: core.RoleAdmin, agents: true},
 
-	wireconnect.ClusterServiceStatusProcedure:  {does: "show the cluster status", takes: core.RoleViewer},
-	wireconnect.ClusterServiceEventsProcedure:  {does: "watch events", takes: core.RoleViewer, scope: shown},
-	wireconnect.SpecServiceGetProcedure:        {does: "read the specification", takes: core.RoleViewer},
-	wireconnect.SpecServiceLimitsProcedure:     {does: "list limits", takes: core.RoleViewer, scope: shown},
-	wireconnect.SpecServiceSharesProcedure:     {does: "list shares", takes: core.RoleViewer, scope: shown},
-	wireconnect.SpecServiceReplaceProcedure:    {does: "change the specification", takes: core.RoleAdmin},
-	wireconnect.SpecEditServiceEditProcedure:   {does: "edit the specification", takes: core.RoleUser, recorded: true}, // see mayEdit
-	wireconnect.SpecEditServiceReloadProcedure: {does: "reload the leader's configuration", takes: core.RoleAdmin, aside: true},
+	wireconnect.ClusterServiceStatusProcedure:      {does: "show the cluster status", takes: core.RoleViewer},
+	wireconnect.ClusterServiceEventsProcedure:      {does: "watch events", takes: core.RoleViewer, scope: shown},
+	wireconnect.SpecServiceGetProcedure:            {does: "read the specification", takes: core.RoleViewer},
+	wireconnect.SpecServiceLimitsProcedure:         {does: "list limits", takes: core.RoleViewer, scope: shown},
+	wireconnect.SpecServiceSharesProcedure:         {does: "list shares", takes: core.RoleViewer, scope: shown},
+	wireconnect.SpecServiceReplaceProcedure:        {does: "change the specification", takes: core.RoleAdmin},
+	wireconnect.SpecEditServiceEditProcedure:       {does: "edit the specification", takes: core.RoleUser, recorded: true}, // see mayEdit
+	wireconnect.SpecEditServiceResetUsageProcedure: {does: "reset fair-share usage", takes: core.RoleOperator},
+	wireconnect.SpecEditServiceReloadProcedure:     {does: "reload the leader's configuration", takes: core.RoleAdmin, aside: true},
 
 	wireconnect.AccessServiceCreateTokenProcedure:  {does: "create tokens (for other users: admin only)", takes: core.RoleViewer, recorded: true},
 	wireconnect.AccessServiceListTokensProcedure:   {does: "list tokens (of other users: admin only)", takes: core.RoleViewer},

@@ -139,6 +139,8 @@ func (s specService) Limits(ctx context.Context, request *connect.Request[wire.L
 				account := ""
 				if l.Scope == cluster.OfAccount || l.Scope == cluster.OfMember {
 					account, _, _ = strings.Cut(l.Name, ":") // see core.Membership.Label
+				} else if l.Scope == cluster.OfAccountInQOS {
+					_, account, _ = strings.Cut(l.Name, ":")
 				}
 				if !sight.counted(l.User, account) {
 					continue

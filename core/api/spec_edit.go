@@ -41,6 +41,17 @@ func (s specEditService) Reload(
 		})
 }
 
+// ResetUsage clears fair-share usage.
+func (s specEditService) ResetUsage(
+	ctx context.Context, request *connect.Request[wire.ResetUsageRequest],
+) (*connect.Response[wire.ResetUsageResponse], error) {
+	return onLeader(ctx, s.Server, request, wireconnect.SpecEditServiceClient.ResetUsage,
+		func(ctx context.Context, _ identity, q *wire.ResetUsageRequest) (*wire.ResetUsageResponse, error) {
+			_, err := s.config.Replica.Propose(ctx, core.ResetUsage{Account: q.GetAccount(), User: q.GetUser()})
+			return &wire.ResetUsageResponse{}, err
+		})
+}
+
 func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpecRequest) (*wire.EditSpecResponse, error) {
 	sent, err := wire.ToSpecEdit(q.GetEdit())
 	if err != nil {

@@ -36,11 +36,13 @@ func (r *Rules) Limits(taken iter.Seq[*Count]) []Limit {
 	return all
 }
 
-// perUser returns the limit on what one user takes of a QOS or account.
+// perUser returns the limit on what one user takes of a QOS or account, or one account of a QOS.
 func (r *Rules) perUser(c *Count) (Limit, bool) {
 	var limits []Limit
 	of := Count{Scope: c.Scope, Name: c.Name, User: c.User}
 	switch {
+	case c.Scope == OfAccountInQOS && r.qos[c.qos()] != nil:
+		limits = limitsOf(&r.qos[c.qos()].Limits.PerAccount, of, qosPerAccount)
 	case c.User == "":
 	case c.Scope == OfQOS && r.qos[c.Name] != nil:
 		limits = limitsOf(&r.qos[c.Name].Limits.PerUser, of, qosPerUser)

@@ -145,7 +145,7 @@ func (c *Class) addMax(most core.Bounds, member Count) {
 	most.Jobs, most.Submitted = nil, nil
 	replacedIn := func(limits []Limit, own Limit) bool {
 		return slices.ContainsFunc(limits, func(l Limit) bool {
-			return l.Scope == OfQOS && l.Measure == own.Measure && l.Gres == own.Gres && (l.perJob || l.User != "")
+			return l.qos() != "" && l.Measure == own.Measure && l.Gres == own.Gres && (l.perJob || l.User != "" || l.Scope == OfAccountInQOS)
 		})
 	}
 	for _, limit := range limitsOf(&most, member, accountPerJob) {

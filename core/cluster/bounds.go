@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -16,27 +17,32 @@ const (
 	accountGroup
 	accountPerUser
 	accountPerJob
+	qosPerAccount
+	qosMinPerJob
 )
 
 // reasons are Slurm's names for a limit that is reached, by family.
-var reasons = map[Measure][6]core.Reason{
-	Jobs:      {"QOSGrpJobsLimit", "QOSMaxJobsPerUserLimit", "", "AssocGrpJobsLimit", "AssocMaxJobsLimit", ""},
-	Submitted: {"QOSGrpSubmitJobsLimit", "QOSMaxSubmitJobPerUserLimit", "", "AssocGrpSubmitJobsLimit", "AssocMaxSubmitJobLimit", ""},
+var reasons = map[Measure][8]core.Reason{
+	Jobs: {"QOSGrpJobsLimit", "QOSMaxJobsPerUserLimit", "", "AssocGrpJobsLimit", "AssocMaxJobsLimit", "", "MaxJobsPerAccount"},
+	Submitted: {
+		"QOSGrpSubmitJobsLimit", "QOSMaxSubmitJobPerUserLimit", "",
+		"AssocGrpSubmitJobsLimit", "AssocMaxSubmitJobLimit", "", "MaxSubmitJobsPerAccount",
+	},
 	Nodes: {
 		"QOSGrpNodeLimit", "QOSMaxNodePerUserLimit", "QOSMaxNodePerJobLimit",
-		"AssocGrpNodeLimit", "AssocGrpNodeLimit", "AssocMaxNodePerJobLimit",
+		"AssocGrpNodeLimit", "AssocGrpNodeLimit", "AssocMaxNodePerJobLimit", "MaxNodePerAccount", "QOSMinNode",
 	},
 	CPUs: {
 		"QOSGrpCpuLimit", "QOSMaxCpuPerUserLimit", "QOSMaxCpuPerJobLimit",
-		"AssocGrpCpuLimit", "AssocGrpCpuLimit", "AssocMaxCpuPerJobLimit",
+		"AssocGrpCpuLimit", "AssocGrpCpuLimit", "AssocMaxCpuPerJobLimit", "MaxCpuPerAccount", "QOSMinCpuNotSatisfied",
 	},
 	MemoryMiB: {
 		"QOSGrpMemLimit", "QOSMaxMemoryPerUser", "QOSMaxMemoryPerJob",
-		"AssocGrpMemLimit", "AssocGrpMemLimit", "AssocMaxMemPerJob",
+		"AssocGrpMemLimit", "AssocGrpMemLimit", "AssocMaxMemPerJob", "MaxMemoryPerAccount", "QOSMinMemory",
 	},
 	Gres: {
 		"QOSGrpGRES", "QOSMaxGRESPerUser", "QOSMaxGRESPerJob",
-		"AssocGrpGRES", "AssocGrpGRES", "AssocMaxGRESPerJob",
+		"AssocGrpGRES", "AssocGrpGRES", "AssocMaxGRESPerJob", "MaxGRESPerAccount", "QOSMinGRES",
 	},
 	Wall: {"", "", "QOSMaxWallDurationPerJobLimit", "", "", "AssocMaxWallDurationPerJobLimit"},
 }
@@ -91,16 +97,17 @@ func licenseLimits(licenses core.Gres) []Limit {
 }
 
 // addLimits brings a class under the limits of a QOS or account.
-func (c *Class) addLimits(l *core.Limits, scope Scope, name, user string) {
+func (c *Class) addLimits(l *core.Limits, scope Scope, name string, key Key) {
 	group, perUser, perJob := accountGroup, accountPerUser, accountPerJob
 	if scope == OfQOS {
 		group, perUser, perJob = qosGroup, qosPerUser, qosPerJob
 	}
-	all, own := Count{Scope: scope, Name: name}, Count{Scope: scope, Name: name, User: user}
+	all, own := Count{Scope: scope, Name: name}, Count{Scope: scope, Name: name, User: key.User}
 	if scope == OfMember { // whose jobs are one user's anyway
 		all = own
 	}
-	for _, limit := range append(limitsOf(&l.Group, all, group), limitsOf(&l.PerUser, own, perUser)...) {
+	perAccount := limitsOf(&l.PerAccount, Count{Scope: OfAccountInQOS, Name: name + ":" + key.Account}, qosPerAccount)
+	for _, limit := range slices.Concat(limitsOf(&l.Group, all, group), limitsOf(&l.PerUser, own, perUser), perAccount) {
 		if limit.Measure == Submitted {
 			c.queued = append(c.queued, limit)
 		} else {
@@ -108,4 +115,5 @@ func (c *Class) addLimits(l *core.Limits, scope Scope, name, user string) {
 		}
 	}
 	c.perJob = append(c.perJob, limitsOf(&l.PerJob, all, perJob)...)
+	c.least = append(c.least, limitsOf(&l.MinPerJob, all, qosMinPerJob)...)
 }

@@ -41,6 +41,7 @@ type Class struct {
 	held     []Limit // counts that what runs takes of
 	queued   []Limit // counts of jobs that are not over
 	perJob   []Limit
+	least    []Limit // whose Most is a minimum
 	licenses []Limit
 }
 
@@ -49,18 +50,19 @@ func (r *Rules) Class(key Key) *Class {
 	c := &Class{Partition: r.partitions[key.Partition], licenses: r.licenses}
 	c.Level = r.levelOf(c.Partition, key.QOS)
 	if c.Partition != nil {
-		c.addQOS(r.qos[key.QOS], r.qos[c.Partition.QOS], key.User)
+		c.addQOS(r.qos[key.QOS], r.qos[c.Partition.QOS], key)
 	} else if q := r.qos[key.QOS]; q != nil {
-		c.addLimits(&q.Limits, OfQOS, q.Name, key.User)
+		c.addLimits(&q.Limits, OfQOS, q.Name, key)
 	}
 	for a := r.accounts[key.Account]; a != nil; a = a.parent {
-		c.addLimits(&a.Limits, OfAccount, a.Name, key.User)
+		c.addLimits(&a.Limits, OfAccount, a.Name, key)
 	}
 	m, member := r.Membership(key), Count{Scope: OfMember, Name: key.Account, User: key.User}
 	if m != nil {
 		member.Name = m.Label()
-		c.addLimits(&m.Limits, OfMember, member.Name, key.User)
+		c.addLimits(&m.Limits, OfMember, member.Name, key)
 	}
+	c.waiveGroups(r.qos)
 	c.addMax(r.Inherit(key.Account, m).Max, member)
 	c.forbidden = r.forbids(key)
 	return c
@@ -92,7 +94,7 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
 	case nodes < p.MinNodes:
 		return Because(core.ReasonPartitionNodeLimit, "partition %s requires at least %d nodes per job, not %d", p.Name, p.MinNodes, nodes)
 	}
-	if len(c.perJob)+len(c.held) == 0 && job.On().Licenses == "" {
+	if len(c.perJob)+len(c.held)+len(c.least) == 0 && job.On().Licenses == "" {
 		return Verdict{}
 	}
 	demand := c.Asked(job, nodes)
@@ -103,13 +105,18 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
 			}
 		}
 	}
+	for _, l := range c.least {
+		if asked := l.amount(&demand); asked < l.Most {
+			return Because(l.Reason, "QOS %s requires at least %d %s per job, not %d", l.Name, l.Most, l.what(), asked)
+		}
+	}
 	return c.unlicensed(&demand)
 }
 
 // exceeded returns the verdict on a job that asks by itself for more than a limit.
 func (l *Limit) exceeded(asked uint64) Verdict {
-	of := "QOS " + l.Name
-	if l.Scope != OfQOS {
+	of := "QOS " + l.qos()
+	if l.qos() == "" {
 		of = "account " + l.Name
 	}
 	if l.Measure == Wall {

@@ -3,6 +3,7 @@ package cluster
 import (
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -17,6 +18,8 @@ const (
 	OfAccount Scope = "account" // and those below it
 	OfMember  Scope = "member"  // one user in one account, without those below it
 	OfLicense Scope = "license" // everybody's
+
+	OfAccountInQOS Scope = "qos_account" // named QOS:ACCOUNT
 )
 
 // Measure is what of jobs is counted.
@@ -53,10 +56,20 @@ func (c Count) String() string {
 	if c.User != "" {
 		text += "user " + c.User + " in "
 	}
-	if c.Scope == OfQOS {
+	if qos, account, _ := strings.Cut(c.Name, ":"); c.Scope == OfAccountInQOS {
+		return text + "account " + account + " in QOS " + qos
+	} else if c.Scope == OfQOS {
 		return text + "QOS " + c.Name
 	}
 	return text + "account " + c.Name
+}
+
+// qos returns the QOS that has the limit, or "".
+func (c Count) qos() string {
+	if name, _, _ := strings.Cut(c.Name, ":"); c.Scope == OfQOS || c.Scope == OfAccountInQOS {
+		return name
+	}
+	return ""
 }
 
 func (c Count) what() string {

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -12,14 +13,14 @@ import (
 const waived = 1 << 62
 
 // addQOS brings a class without limits under its jobs' QOS and its partition's. Either may be nil.
-func (c *Class) addQOS(own, partition *core.QOS, user string) {
+func (c *Class) addQOS(own, partition *core.QOS, key Key) {
 	none := &core.QOS{}
 	if partition == own {
 		partition = nil
 	}
 	own, partition = cmp.Or(own, none), cmp.Or(partition, none)
-	c.addLimits(&own.Limits, OfQOS, own.Name, user)
-	c.addLimits(&partition.Limits, OfQOS, partition.Name, user)
+	c.addLimits(&own.Limits, OfQOS, own.Name, key)
+	c.addLimits(&partition.Limits, OfQOS, partition.Name, key)
 
 	first, second := partition, own
 	if own.OverridesPartition {
@@ -29,14 +30,28 @@ func (c *Class) addQOS(own, partition *core.QOS, user string) {
 	if !own.OverridesPartition && !c.Partition.QOSOverrides {
 		return
 	}
-	for _, limits := range [][]Limit{c.held, c.queued, c.perJob} {
+	for _, limits := range [][]Limit{c.held, c.queued, c.perJob, c.least} {
 		for i := range limits {
 			rival := limits[i].Count
-			if rival.Name = first.Name; limits[i].Name == second.Name &&
+			if rival.Name = first.Name + strings.TrimPrefix(rival.Name, second.Name); limits[i].qos() == second.Name &&
 				slices.ContainsFunc(limits, func(l Limit) bool { return l.Count == rival }) {
 				limits[i].Most = waived
 			}
 		}
 	}
-	c.perJob = slices.DeleteFunc(c.perJob, func(l Limit) bool { return l.Most == waived })
+	isWaived := func(l Limit) bool { return l.Most == waived }
+	c.perJob, c.least = slices.DeleteFunc(c.perJob, isWaived), slices.DeleteFunc(c.least, isWaived)
+}
+
+// waiveGroups lifts the group limits of accounts and of the membership that a QOS with OverridesAccounts also has.
+func (c *Class) waiveGroups(qos map[string]*core.QOS) {
+	for _, limits := range [][]Limit{c.held, c.queued} {
+		for i, own := range limits {
+			if (own.Scope == OfMember || own.Scope == OfAccount && own.User == "") && slices.ContainsFunc(limits, func(l Limit) bool {
+				return l.Scope == OfQOS && l.User == "" && l.Measure == own.Measure && l.Gres == own.Gres && qos[l.Name].OverridesAccounts
+			}) {
+				limits[i].Most = waived
+			}
+		}
+	}
 }

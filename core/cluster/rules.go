@@ -138,7 +138,8 @@ func list(names []string) string {
 // Limited reports whether any limit is about jobs together.
 func (r *Rules) Limited() bool {
 	bounded := func(l *core.Limits) bool {
-		return l.Group != core.Bounds{} || l.PerUser != core.Bounds{} || l.Max.Jobs != nil || l.Max.Submitted != nil
+		return l.Group != core.Bounds{} || l.PerUser != core.Bounds{} || l.PerAccount != core.Bounds{} ||
+			l.Max.Jobs != nil || l.Max.Submitted != nil
 	}
 	return len(r.licenses) > 0 ||
 		slices.ContainsFunc(r.spec.QOS, func(q core.QOS) bool { return bounded(&q.Limits) }) ||

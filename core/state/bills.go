@@ -96,6 +96,16 @@ func (e *entry) openBills() {
 	e.flush()
 }
 
+func (e *entry) resetUsage(c core.ResetUsage) {
+	e.flush()
+	for _, b := range slices.Collect(records(e.tables.bills)) {
+		below := c.Account == "" || slices.Contains(slices.Collect(e.rules.AccountPath(b.payer.Account)), c.Account)
+		if c.User == "" && below || b.payer == cluster.Payer(c) {
+			e.editBill(b.payer).Cost = 0
+		}
+	}
+}
+
 // leastCost is one billed second, below which nobody cares who paid it.
 const leastCost = 1000
 

@@ -111,3 +111,24 @@ func TestOutagesOfANode(t *testing.T) {
 	}
 	want(t, "outages", got, []string{"fan ann false false 1s", "fire bob true false 1s", "silent  true true 0s"})
 }
+
+func TestResetUsage(t *testing.T) {
+	for reset, left := range map[core.ResetUsage]string{{Account: "a"}: "c", {Account: "a", User: "ann"}: "bc", {Account: "a", User: "bob"}: "abc", {}: ""} {
+		r := newReplica(t)
+		r.addNode("n1", 8, 1<<20)
+		r.edit(func(s *core.ClusterSpec) {
+			s.Accounts = []core.Account{{Name: "a"}, {Name: "b", Parent: "a"}, {Name: "c"}}
+		})
+		for _, account := range []string{"a", "b", "c"} {
+			r.report(r.runFor("ann", account, "n1"), core.JobCompleted)
+		}
+		r.accepted(reset)
+		got := ""
+		for payer, bill := range r.View().Bills() {
+			if bill.Cost > 0 {
+				got += payer.Account
+			}
+		}
+		want(t, fmt.Sprint("accounts with usage after ", reset), got, left)
+	}
+}

@@ -136,6 +136,9 @@ func (e *entry) apply(command core.Command) core.Result {
 		return nothing(e.announceMember(c.Member))
 	case core.ReplaceSpec:
 		return result(e.replaceSpec(c))
+	case core.ResetUsage:
+		e.resetUsage(c)
+		return nil
 	case core.EditSpec:
 		return result(e.editSpec(c))
 	case core.Audited:

@@ -66,6 +66,8 @@ func fromCommand(command core.Command) (*Command, error) {
 		return &Command{Kind: &Command_RestoreState{m}}, nil
 	case core.AnnounceMember:
 		return &Command{Kind: &Command_AnnounceMember{&AnnounceMember{Member: FromMember(c.Member)}}}, nil
+	case core.ResetUsage:
+		return &Command{Kind: &Command_ResetUsage{&ResetUsage{Account: c.Account, User: c.User}}}, nil
 	case core.EditSpec:
 		edit, err := FromSpecEdit(&c.SpecEdit)
 		return &Command{Kind: &Command_EditSpec{&EditSpec{Edit: edit, Seen: c.Seen, By: c.By}}}, err
@@ -141,6 +143,8 @@ func toCommand(message *Command) (core.Command, error) {
 		return core.RestoreState{Upload: m.GetUpload(), Foreign: m.GetForeign(), By: m.GetBy(), NextJob: core.JobID(m.GetNextJob())}, nil
 	case *Command_AnnounceMember:
 		return core.AnnounceMember{Member: ToMember(kind.AnnounceMember.GetMember())}, nil
+	case *Command_ResetUsage:
+		return core.ResetUsage{Account: kind.ResetUsage.GetAccount(), User: kind.ResetUsage.GetUser()}, nil
 	case *Command_EditSpec:
 		edit, err := ToSpecEdit(kind.EditSpec.GetEdit())
 		return core.EditSpec{SpecEdit: edit, Seen: kind.EditSpec.GetSeen(), By: kind.EditSpec.GetBy()}, err

@@ -146,6 +146,7 @@ type Command struct {
 	//	*Command_RebootNodes
 	//	*Command_WantNodes
 	//	*Command_EditSpec
+	//	*Command_ResetUsage
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	Event         *AuditEvent    `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"` // audit event of the command; not set: it is not audited
 	unknownFields protoimpl.UnknownFields
@@ -603,6 +604,15 @@ func (x *Command) GetEditSpec() *EditSpec {
 	return nil
 }
 
+func (x *Command) GetResetUsage() *ResetUsage {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ResetUsage); ok {
+			return x.ResetUsage
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -798,6 +808,10 @@ type Command_EditSpec struct {
 	EditSpec *EditSpec `protobuf:"bytes,114,opt,name=edit_spec,json=editSpec,proto3,oneof"`
 }
 
+type Command_ResetUsage struct {
+	ResetUsage *ResetUsage `protobuf:"bytes,120,opt,name=reset_usage,json=resetUsage,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -889,6 +903,8 @@ func (*Command_RebootNodes) isCommand_Kind() {}
 func (*Command_WantNodes) isCommand_Kind() {}
 
 func (*Command_EditSpec) isCommand_Kind() {}
+
+func (*Command_ResetUsage) isCommand_Kind() {}
 
 type CreateToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4930,6 +4946,58 @@ func (x *StoredEdit) GetBytes() int64 {
 	return 0
 }
 
+type ResetUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetUsage) Reset() {
+	*x = ResetUsage{}
+	mi := &file_core_wire_log_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetUsage) ProtoMessage() {}
+
+func (x *ResetUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
+func (*ResetUsage) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *ResetUsage) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *ResetUsage) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
 var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
@@ -4939,7 +5007,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x94\x16\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xcd\x16\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -5001,7 +5069,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\freboot_nodes\x18p \x01(\v2\x15.rowel.v1.RebootNodesH\x00R\vrebootNodes\x124\n" +
 	"\n" +
 	"want_nodes\x18q \x01(\v2\x13.rowel.v1.WantNodesH\x00R\twantNodes\x121\n" +
-	"\tedit_spec\x18r \x01(\v2\x12.rowel.v1.EditSpecH\x00R\beditSpec\x12*\n" +
+	"\tedit_spec\x18r \x01(\v2\x12.rowel.v1.EditSpecH\x00R\beditSpec\x127\n" +
+	"\vreset_usage\x18x \x01(\v2\x14.rowel.v1.ResetUsageH\x00R\n" +
+	"resetUsage\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05eventB\x06\n" +
 	"\x04kind\"4\n" +
 	"\vCreateToken\x12%\n" +
@@ -5320,7 +5390,11 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05block\x18\x01 \x01(\v2\x15.rowel.v1.EditedBlockR\x05block\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\fR\x04text\x12\x14\n" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytesB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\":\n" +
+	"\n" +
+	"ResetUsage\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04userB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_log_proto_rawDescOnce sync.Once
@@ -5335,7 +5409,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 57)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -5393,58 +5467,59 @@ var (
 		(*SnapshotEnd)(nil),           // 53: rowel.v1.SnapshotEnd
 		(*EditSpec)(nil),              // 54: rowel.v1.EditSpec
 		(*StoredEdit)(nil),            // 55: rowel.v1.StoredEdit
-		nil,                           // 56: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 57: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 58: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 59: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 60: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 61: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 62: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 63: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 64: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 65: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 66: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 67: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 68: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 69: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 70: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 71: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 72: rowel.v1.WantNodes
-		(*AuditEvent)(nil),            // 73: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 74: rowel.v1.Token
-		(*Certificate)(nil),           // 75: rowel.v1.Certificate
-		(*Revocation)(nil),            // 76: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 77: rowel.v1.JobSpec
-		(*Payload)(nil),               // 78: rowel.v1.Payload
-		(*StateChange)(nil),           // 79: rowel.v1.StateChange
-		(*JobRef)(nil),                // 80: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 81: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 82: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 83: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 84: google.protobuf.Timestamp
-		JobState(0),                   // 85: rowel.v1.JobState
-		(*Usage)(nil),                 // 86: rowel.v1.Usage
-		(*StepRecord)(nil),            // 87: rowel.v1.StepRecord
-		(*Resources)(nil),             // 88: rowel.v1.Resources
-		(*Member)(nil),                // 89: rowel.v1.Member
-		(*Node)(nil),                  // 90: rowel.v1.Node
-		(*Job)(nil),                   // 91: rowel.v1.Job
-		(*Plugin)(nil),                // 92: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 93: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 94: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 95: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 96: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 97: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 98: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 99: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 100: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 101: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 102: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 103: rowel.v1.Allowance
-		(*Outage)(nil),                // 104: rowel.v1.Outage
-		(*StepBatch)(nil),             // 105: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 106: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 107: rowel.v1.EditedBlock
+		(*ResetUsage)(nil),            // 56: rowel.v1.ResetUsage
+		nil,                           // 57: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 58: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 59: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 60: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 61: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 62: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 63: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 64: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 65: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 66: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 67: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 68: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 69: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 70: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 71: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 72: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 73: rowel.v1.WantNodes
+		(*AuditEvent)(nil),            // 74: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 75: rowel.v1.Token
+		(*Certificate)(nil),           // 76: rowel.v1.Certificate
+		(*Revocation)(nil),            // 77: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 78: rowel.v1.JobSpec
+		(*Payload)(nil),               // 79: rowel.v1.Payload
+		(*StateChange)(nil),           // 80: rowel.v1.StateChange
+		(*JobRef)(nil),                // 81: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 82: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 83: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 84: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 85: google.protobuf.Timestamp
+		JobState(0),                   // 86: rowel.v1.JobState
+		(*Usage)(nil),                 // 87: rowel.v1.Usage
+		(*StepRecord)(nil),            // 88: rowel.v1.StepRecord
+		(*Resources)(nil),             // 89: rowel.v1.Resources
+		(*Member)(nil),                // 90: rowel.v1.Member
+		(*Node)(nil),                  // 91: rowel.v1.Node
+		(*Job)(nil),                   // 92: rowel.v1.Job
+		(*Plugin)(nil),                // 93: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 94: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 95: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 96: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 97: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 98: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 99: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 100: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 101: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 102: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 103: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 104: rowel.v1.Allowance
+		(*Outage)(nil),                // 105: rowel.v1.Outage
+		(*StepBatch)(nil),             // 106: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 107: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 108: rowel.v1.EditedBlock
 	}
 )
 
@@ -5462,18 +5537,18 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	14,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	15,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	18,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	57,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	58,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	59,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	60,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	61,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	62,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	63,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	64,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	65,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	66,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	67,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	68,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	58,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	59,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	60,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	61,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	62,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	63,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	64,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	65,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	66,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	67,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	68,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	69,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
 	40,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
 	41,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	16,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
@@ -5490,98 +5565,99 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	69,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	70,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	71,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	72,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	70,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	71,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	72,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	73,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
 	54,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	73,  // 46: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	74,  // 47: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	75,  // 48: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	75,  // 49: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	75,  // 50: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	76,  // 51: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	73,  // 52: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	77,  // 53: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	78,  // 54: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	10,  // 55: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	79,  // 56: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	80,  // 57: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	81,  // 58: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	82,  // 59: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 60: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 61: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 62: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 63: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	79,  // 64: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	82,  // 65: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 66: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	19,  // 67: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	23,  // 68: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	25,  // 69: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	22,  // 70: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	21,  // 71: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	79,  // 72: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	84,  // 73: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	24,  // 74: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	23,  // 75: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	24,  // 76: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	27,  // 77: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	85,  // 78: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	84,  // 79: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	86,  // 80: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	87,  // 81: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	30,  // 82: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	86,  // 83: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	56,  // 84: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	88,  // 85: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	34,  // 86: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	84,  // 87: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	36,  // 88: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	84,  // 89: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	89,  // 90: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	44,  // 91: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	89,  // 92: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	45,  // 93: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	49,  // 94: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	90,  // 95: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	91,  // 96: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	91,  // 97: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	50,  // 98: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	52,  // 99: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	92,  // 100: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	93,  // 101: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	94,  // 102: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	95,  // 103: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	96,  // 104: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	74,  // 105: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	73,  // 106: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	21,  // 107: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	97,  // 108: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	98,  // 109: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	99,  // 110: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	48,  // 111: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	46,  // 112: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	76,  // 113: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	47,  // 114: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	100, // 115: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	101, // 116: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	102, // 117: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	103, // 118: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	55,  // 119: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	104, // 120: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	53,  // 121: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	75,  // 122: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	105, // 123: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	78,  // 124: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	51,  // 125: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	106, // 126: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	107, // 127: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	128, // [128:128] is the sub-list for method output_type
-	128, // [128:128] is the sub-list for method input_type
-	128, // [128:128] is the sub-list for extension type_name
-	128, // [128:128] is the sub-list for extension extendee
-	0,   // [0:128] is the sub-list for field type_name
+	56,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	74,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	75,  // 48: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	76,  // 49: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	76,  // 50: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	76,  // 51: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	77,  // 52: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	74,  // 53: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	78,  // 54: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	79,  // 55: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	10,  // 56: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	80,  // 57: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	81,  // 58: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	82,  // 59: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	83,  // 60: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 61: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 62: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 63: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 64: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	80,  // 65: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	83,  // 66: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 67: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	19,  // 68: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	23,  // 69: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	25,  // 70: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	22,  // 71: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	21,  // 72: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	80,  // 73: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	85,  // 74: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	24,  // 75: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	23,  // 76: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	24,  // 77: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	27,  // 78: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	86,  // 79: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	85,  // 80: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	87,  // 81: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	88,  // 82: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	30,  // 83: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	87,  // 84: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	57,  // 85: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	89,  // 86: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	34,  // 87: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	85,  // 88: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	36,  // 89: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	85,  // 90: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	90,  // 91: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	44,  // 92: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	90,  // 93: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	45,  // 94: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	49,  // 95: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	91,  // 96: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	92,  // 97: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	92,  // 98: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	50,  // 99: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	52,  // 100: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	93,  // 101: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	94,  // 102: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	95,  // 103: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	96,  // 104: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	97,  // 105: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	75,  // 106: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	74,  // 107: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	21,  // 108: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	98,  // 109: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	99,  // 110: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	100, // 111: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	48,  // 112: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	46,  // 113: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	77,  // 114: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	47,  // 115: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	101, // 116: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	102, // 117: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	103, // 118: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	104, // 119: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	55,  // 120: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	105, // 121: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	53,  // 122: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	76,  // 123: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	106, // 124: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	79,  // 125: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	51,  // 126: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	107, // 127: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	108, // 128: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	129, // [129:129] is the sub-list for method output_type
+	129, // [129:129] is the sub-list for method input_type
+	129, // [129:129] is the sub-list for extension type_name
+	129, // [129:129] is the sub-list for extension extendee
+	0,   // [0:129] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5644,6 +5720,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_RebootNodes)(nil),
 		(*Command_WantNodes)(nil),
 		(*Command_EditSpec)(nil),
+		(*Command_ResetUsage)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[12].OneofWrappers = []any{}
 	file_core_wire_log_proto_msgTypes[43].OneofWrappers = []any{
@@ -5685,7 +5762,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   57,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -24,6 +24,94 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type ResetUsageRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"` // empty: above all accounts
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`       // empty: all users of the account and of those below it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetUsageRequest) Reset() {
+	*x = ResetUsageRequest{}
+	mi := &file_core_wire_spec_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetUsageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetUsageRequest) ProtoMessage() {}
+
+func (x *ResetUsageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetUsageRequest.ProtoReflect.Descriptor instead.
+func (*ResetUsageRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ResetUsageRequest) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *ResetUsageRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+type ResetUsageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetUsageResponse) Reset() {
+	*x = ResetUsageResponse{}
+	mi := &file_core_wire_spec_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetUsageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetUsageResponse) ProtoMessage() {}
+
+func (x *ResetUsageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetUsageResponse.ProtoReflect.Descriptor instead.
+func (*ResetUsageResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{1}
+}
+
 type ReloadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -32,7 +120,7 @@ type ReloadRequest struct {
 
 func (x *ReloadRequest) Reset() {
 	*x = ReloadRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[0]
+	mi := &file_core_wire_spec_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +132,7 @@ func (x *ReloadRequest) String() string {
 func (*ReloadRequest) ProtoMessage() {}
 
 func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[0]
+	mi := &file_core_wire_spec_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +145,7 @@ func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadRequest.ProtoReflect.Descriptor instead.
 func (*ReloadRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{2}
 }
 
 type ReloadResponse struct {
@@ -69,7 +157,7 @@ type ReloadResponse struct {
 
 func (x *ReloadResponse) Reset() {
 	*x = ReloadResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[1]
+	mi := &file_core_wire_spec_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -81,7 +169,7 @@ func (x *ReloadResponse) String() string {
 func (*ReloadResponse) ProtoMessage() {}
 
 func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[1]
+	mi := &file_core_wire_spec_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -94,7 +182,7 @@ func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadResponse.ProtoReflect.Descriptor instead.
 func (*ReloadResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ReloadResponse) GetNotes() []string {
@@ -114,7 +202,7 @@ type BlockKey struct {
 
 func (x *BlockKey) Reset() {
 	*x = BlockKey{}
-	mi := &file_core_wire_spec_proto_msgTypes[2]
+	mi := &file_core_wire_spec_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -126,7 +214,7 @@ func (x *BlockKey) String() string {
 func (*BlockKey) ProtoMessage() {}
 
 func (x *BlockKey) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[2]
+	mi := &file_core_wire_spec_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -139,7 +227,7 @@ func (x *BlockKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockKey.ProtoReflect.Descriptor instead.
 func (*BlockKey) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *BlockKey) GetKind() string {
@@ -166,7 +254,7 @@ type SpecEdit struct {
 
 func (x *SpecEdit) Reset() {
 	*x = SpecEdit{}
-	mi := &file_core_wire_spec_proto_msgTypes[3]
+	mi := &file_core_wire_spec_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -178,7 +266,7 @@ func (x *SpecEdit) String() string {
 func (*SpecEdit) ProtoMessage() {}
 
 func (x *SpecEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[3]
+	mi := &file_core_wire_spec_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -191,7 +279,7 @@ func (x *SpecEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpecEdit.ProtoReflect.Descriptor instead.
 func (*SpecEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SpecEdit) GetKeys() []*BlockKey {
@@ -218,7 +306,7 @@ type EditSpecRequest struct {
 
 func (x *EditSpecRequest) Reset() {
 	*x = EditSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[4]
+	mi := &file_core_wire_spec_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -230,7 +318,7 @@ func (x *EditSpecRequest) String() string {
 func (*EditSpecRequest) ProtoMessage() {}
 
 func (x *EditSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[4]
+	mi := &file_core_wire_spec_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -243,7 +331,7 @@ func (x *EditSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpecRequest.ProtoReflect.Descriptor instead.
 func (*EditSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *EditSpecRequest) GetEdit() *SpecEdit {
@@ -270,7 +358,7 @@ type EditSpecResponse struct {
 
 func (x *EditSpecResponse) Reset() {
 	*x = EditSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[5]
+	mi := &file_core_wire_spec_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -282,7 +370,7 @@ func (x *EditSpecResponse) String() string {
 func (*EditSpecResponse) ProtoMessage() {}
 
 func (x *EditSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[5]
+	mi := &file_core_wire_spec_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -295,7 +383,7 @@ func (x *EditSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpecResponse.ProtoReflect.Descriptor instead.
 func (*EditSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *EditSpecResponse) GetOutdated() bool {
@@ -324,7 +412,7 @@ type EditedBlock struct {
 
 func (x *EditedBlock) Reset() {
 	*x = EditedBlock{}
-	mi := &file_core_wire_spec_proto_msgTypes[6]
+	mi := &file_core_wire_spec_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -336,7 +424,7 @@ func (x *EditedBlock) String() string {
 func (*EditedBlock) ProtoMessage() {}
 
 func (x *EditedBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[6]
+	mi := &file_core_wire_spec_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -349,7 +437,7 @@ func (x *EditedBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditedBlock.ProtoReflect.Descriptor instead.
 func (*EditedBlock) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EditedBlock) GetKey() *BlockKey {
@@ -389,7 +477,7 @@ type GetSpecRequest struct {
 
 func (x *GetSpecRequest) Reset() {
 	*x = GetSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[7]
+	mi := &file_core_wire_spec_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -401,7 +489,7 @@ func (x *GetSpecRequest) String() string {
 func (*GetSpecRequest) ProtoMessage() {}
 
 func (x *GetSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[7]
+	mi := &file_core_wire_spec_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -414,7 +502,7 @@ func (x *GetSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpecRequest.ProtoReflect.Descriptor instead.
 func (*GetSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetSpecRequest) GetStale() bool {
@@ -484,7 +572,7 @@ type GetSpecResponse struct {
 
 func (x *GetSpecResponse) Reset() {
 	*x = GetSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[8]
+	mi := &file_core_wire_spec_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -496,7 +584,7 @@ func (x *GetSpecResponse) String() string {
 func (*GetSpecResponse) ProtoMessage() {}
 
 func (x *GetSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[8]
+	mi := &file_core_wire_spec_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -509,7 +597,7 @@ func (x *GetSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpecResponse.ProtoReflect.Descriptor instead.
 func (*GetSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetSpecResponse) GetSpec() []byte {
@@ -545,7 +633,7 @@ type ReplaceSpecRequest struct {
 
 func (x *ReplaceSpecRequest) Reset() {
 	*x = ReplaceSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[9]
+	mi := &file_core_wire_spec_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +645,7 @@ func (x *ReplaceSpecRequest) String() string {
 func (*ReplaceSpecRequest) ProtoMessage() {}
 
 func (x *ReplaceSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[9]
+	mi := &file_core_wire_spec_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +658,7 @@ func (x *ReplaceSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpecRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReplaceSpecRequest) GetSpec() []byte {
@@ -611,7 +699,7 @@ type ReplaceSpecResponse struct {
 
 func (x *ReplaceSpecResponse) Reset() {
 	*x = ReplaceSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[10]
+	mi := &file_core_wire_spec_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -623,7 +711,7 @@ func (x *ReplaceSpecResponse) String() string {
 func (*ReplaceSpecResponse) ProtoMessage() {}
 
 func (x *ReplaceSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[10]
+	mi := &file_core_wire_spec_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -636,7 +724,7 @@ func (x *ReplaceSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpecResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReplaceSpecResponse) GetIndex() uint64 {
@@ -662,7 +750,7 @@ type LimitsRequest struct {
 
 func (x *LimitsRequest) Reset() {
 	*x = LimitsRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[11]
+	mi := &file_core_wire_spec_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +762,7 @@ func (x *LimitsRequest) String() string {
 func (*LimitsRequest) ProtoMessage() {}
 
 func (x *LimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[11]
+	mi := &file_core_wire_spec_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +775,7 @@ func (x *LimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsRequest.ProtoReflect.Descriptor instead.
 func (*LimitsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *LimitsRequest) GetStale() bool {
@@ -706,7 +794,7 @@ type LimitsResponse struct {
 
 func (x *LimitsResponse) Reset() {
 	*x = LimitsResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[12]
+	mi := &file_core_wire_spec_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +806,7 @@ func (x *LimitsResponse) String() string {
 func (*LimitsResponse) ProtoMessage() {}
 
 func (x *LimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[12]
+	mi := &file_core_wire_spec_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +819,7 @@ func (x *LimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsResponse.ProtoReflect.Descriptor instead.
 func (*LimitsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *LimitsResponse) GetLimits() []*LimitUsage {
@@ -756,7 +844,7 @@ type LimitUsage struct {
 
 func (x *LimitUsage) Reset() {
 	*x = LimitUsage{}
-	mi := &file_core_wire_spec_proto_msgTypes[13]
+	mi := &file_core_wire_spec_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +856,7 @@ func (x *LimitUsage) String() string {
 func (*LimitUsage) ProtoMessage() {}
 
 func (x *LimitUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[13]
+	mi := &file_core_wire_spec_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +869,7 @@ func (x *LimitUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitUsage.ProtoReflect.Descriptor instead.
 func (*LimitUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *LimitUsage) GetScope() string {
@@ -842,7 +930,7 @@ type SharesRequest struct {
 
 func (x *SharesRequest) Reset() {
 	*x = SharesRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[14]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -854,7 +942,7 @@ func (x *SharesRequest) String() string {
 func (*SharesRequest) ProtoMessage() {}
 
 func (x *SharesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[14]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -867,7 +955,7 @@ func (x *SharesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesRequest.ProtoReflect.Descriptor instead.
 func (*SharesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SharesRequest) GetStale() bool {
@@ -886,7 +974,7 @@ type SharesResponse struct {
 
 func (x *SharesResponse) Reset() {
 	*x = SharesResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[15]
+	mi := &file_core_wire_spec_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +986,7 @@ func (x *SharesResponse) String() string {
 func (*SharesResponse) ProtoMessage() {}
 
 func (x *SharesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[15]
+	mi := &file_core_wire_spec_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +999,7 @@ func (x *SharesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesResponse.ProtoReflect.Descriptor instead.
 func (*SharesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SharesResponse) GetShares() []*FairShare {
@@ -938,7 +1026,7 @@ type FairShare struct {
 
 func (x *FairShare) Reset() {
 	*x = FairShare{}
-	mi := &file_core_wire_spec_proto_msgTypes[16]
+	mi := &file_core_wire_spec_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1038,7 @@ func (x *FairShare) String() string {
 func (*FairShare) ProtoMessage() {}
 
 func (x *FairShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[16]
+	mi := &file_core_wire_spec_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1051,7 @@ func (x *FairShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FairShare.ProtoReflect.Descriptor instead.
 func (*FairShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FairShare) GetAccount() string {
@@ -1026,7 +1114,11 @@ var File_core_wire_spec_proto protoreflect.FileDescriptor
 
 const file_core_wire_spec_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/spec.proto\x12\browel.v1\"\x0f\n" +
+	"\x14core/wire/spec.proto\x12\browel.v1\"A\n" +
+	"\x11ResetUsageRequest\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\"\x14\n" +
+	"\x12ResetUsageResponse\"\x0f\n" +
 	"\rReloadRequest\"&\n" +
 	"\x0eReloadResponse\x12\x14\n" +
 	"\x05notes\x18\x01 \x03(\tR\x05notes\"2\n" +
@@ -1100,10 +1192,12 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\x03Get\x12\x18.rowel.v1.GetSpecRequest\x1a\x19.rowel.v1.GetSpecResponse\x12F\n" +
 	"\aReplace\x12\x1c.rowel.v1.ReplaceSpecRequest\x1a\x1d.rowel.v1.ReplaceSpecResponse\x12;\n" +
 	"\x06Limits\x12\x17.rowel.v1.LimitsRequest\x1a\x18.rowel.v1.LimitsResponse\x12;\n" +
-	"\x06Shares\x12\x17.rowel.v1.SharesRequest\x1a\x18.rowel.v1.SharesResponse2\x8d\x01\n" +
+	"\x06Shares\x12\x17.rowel.v1.SharesRequest\x1a\x18.rowel.v1.SharesResponse2\xd6\x01\n" +
 	"\x0fSpecEditService\x12=\n" +
 	"\x04Edit\x12\x19.rowel.v1.EditSpecRequest\x1a\x1a.rowel.v1.EditSpecResponse\x12;\n" +
-	"\x06Reload\x12\x17.rowel.v1.ReloadRequest\x1a\x18.rowel.v1.ReloadResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x06Reload\x12\x17.rowel.v1.ReloadRequest\x1a\x18.rowel.v1.ReloadResponse\x12G\n" +
+	"\n" +
+	"ResetUsage\x12\x1b.rowel.v1.ResetUsageRequest\x1a\x1c.rowel.v1.ResetUsageResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_spec_proto_rawDescOnce sync.Once
@@ -1118,49 +1212,53 @@ func file_core_wire_spec_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 	file_core_wire_spec_proto_goTypes  = []any{
-		(*ReloadRequest)(nil),       // 0: rowel.v1.ReloadRequest
-		(*ReloadResponse)(nil),      // 1: rowel.v1.ReloadResponse
-		(*BlockKey)(nil),            // 2: rowel.v1.BlockKey
-		(*SpecEdit)(nil),            // 3: rowel.v1.SpecEdit
-		(*EditSpecRequest)(nil),     // 4: rowel.v1.EditSpecRequest
-		(*EditSpecResponse)(nil),    // 5: rowel.v1.EditSpecResponse
-		(*EditedBlock)(nil),         // 6: rowel.v1.EditedBlock
-		(*GetSpecRequest)(nil),      // 7: rowel.v1.GetSpecRequest
-		(*GetSpecResponse)(nil),     // 8: rowel.v1.GetSpecResponse
-		(*ReplaceSpecRequest)(nil),  // 9: rowel.v1.ReplaceSpecRequest
-		(*ReplaceSpecResponse)(nil), // 10: rowel.v1.ReplaceSpecResponse
-		(*LimitsRequest)(nil),       // 11: rowel.v1.LimitsRequest
-		(*LimitsResponse)(nil),      // 12: rowel.v1.LimitsResponse
-		(*LimitUsage)(nil),          // 13: rowel.v1.LimitUsage
-		(*SharesRequest)(nil),       // 14: rowel.v1.SharesRequest
-		(*SharesResponse)(nil),      // 15: rowel.v1.SharesResponse
-		(*FairShare)(nil),           // 16: rowel.v1.FairShare
+		(*ResetUsageRequest)(nil),   // 0: rowel.v1.ResetUsageRequest
+		(*ResetUsageResponse)(nil),  // 1: rowel.v1.ResetUsageResponse
+		(*ReloadRequest)(nil),       // 2: rowel.v1.ReloadRequest
+		(*ReloadResponse)(nil),      // 3: rowel.v1.ReloadResponse
+		(*BlockKey)(nil),            // 4: rowel.v1.BlockKey
+		(*SpecEdit)(nil),            // 5: rowel.v1.SpecEdit
+		(*EditSpecRequest)(nil),     // 6: rowel.v1.EditSpecRequest
+		(*EditSpecResponse)(nil),    // 7: rowel.v1.EditSpecResponse
+		(*EditedBlock)(nil),         // 8: rowel.v1.EditedBlock
+		(*GetSpecRequest)(nil),      // 9: rowel.v1.GetSpecRequest
+		(*GetSpecResponse)(nil),     // 10: rowel.v1.GetSpecResponse
+		(*ReplaceSpecRequest)(nil),  // 11: rowel.v1.ReplaceSpecRequest
+		(*ReplaceSpecResponse)(nil), // 12: rowel.v1.ReplaceSpecResponse
+		(*LimitsRequest)(nil),       // 13: rowel.v1.LimitsRequest
+		(*LimitsResponse)(nil),      // 14: rowel.v1.LimitsResponse
+		(*LimitUsage)(nil),          // 15: rowel.v1.LimitUsage
+		(*SharesRequest)(nil),       // 16: rowel.v1.SharesRequest
+		(*SharesResponse)(nil),      // 17: rowel.v1.SharesResponse
+		(*FairShare)(nil),           // 18: rowel.v1.FairShare
 	}
 )
 
 var file_core_wire_spec_proto_depIdxs = []int32{
-	2,  // 0: rowel.v1.SpecEdit.keys:type_name -> rowel.v1.BlockKey
-	3,  // 1: rowel.v1.EditSpecRequest.edit:type_name -> rowel.v1.SpecEdit
-	2,  // 2: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
-	6,  // 3: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
-	13, // 4: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
-	16, // 5: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
-	7,  // 6: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
-	9,  // 7: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
-	11, // 8: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
-	14, // 9: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
-	4,  // 10: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
-	0,  // 11: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
-	8,  // 12: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
-	10, // 13: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
-	12, // 14: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
-	15, // 15: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
-	5,  // 16: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
-	1,  // 17: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
-	12, // [12:18] is the sub-list for method output_type
-	6,  // [6:12] is the sub-list for method input_type
+	4,  // 0: rowel.v1.SpecEdit.keys:type_name -> rowel.v1.BlockKey
+	5,  // 1: rowel.v1.EditSpecRequest.edit:type_name -> rowel.v1.SpecEdit
+	4,  // 2: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
+	8,  // 3: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
+	15, // 4: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
+	18, // 5: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
+	9,  // 6: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
+	11, // 7: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
+	13, // 8: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
+	16, // 9: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
+	6,  // 10: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
+	2,  // 11: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
+	0,  // 12: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
+	10, // 13: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
+	12, // 14: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
+	14, // 15: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
+	17, // 16: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
+	7,  // 17: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
+	3,  // 18: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
+	1,  // 19: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
+	13, // [13:20] is the sub-list for method output_type
+	6,  // [6:13] is the sub-list for method input_type
 	6,  // [6:6] is the sub-list for extension type_name
 	6,  // [6:6] is the sub-list for extension extendee
 	0,  // [0:6] is the sub-list for field type_name
@@ -1177,7 +1275,7 @@ func file_core_wire_spec_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_spec_proto_rawDesc), len(file_core_wire_spec_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

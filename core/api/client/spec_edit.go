@@ -101,3 +101,11 @@ func (c *Client) Reload(ctx context.Context) (notes []string, err error) {
 	})
 	return notes, err
 }
+
+// ResetUsage clears fair-share usage. It requires the operator role.
+func (c *Client) ResetUsage(ctx context.Context, of core.ResetUsage) error {
+	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		_, err := e.SpecEdit().ResetUsage(ctx, connect.NewRequest(&wire.ResetUsageRequest{Account: of.Account, User: of.User}))
+		return err
+	})
+}

@@ -49,6 +49,9 @@ const (
 	SpecEditServiceEditProcedure = "/rowel.v1.SpecEditService/Edit"
 	// SpecEditServiceReloadProcedure is the fully-qualified name of the SpecEditService's Reload RPC.
 	SpecEditServiceReloadProcedure = "/rowel.v1.SpecEditService/Reload"
+	// SpecEditServiceResetUsageProcedure is the fully-qualified name of the SpecEditService's
+	// ResetUsage RPC.
+	SpecEditServiceResetUsageProcedure = "/rowel.v1.SpecEditService/ResetUsage"
 )
 
 // SpecServiceClient is a client for the rowel.v1.SpecService service.
@@ -211,6 +214,8 @@ type SpecEditServiceClient interface {
 	Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error)
 	// Reload has the leader read its configuration file again, as SIGHUP does.
 	Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error)
+	// ResetUsage clears fair-share usage.
+	ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error)
 }
 
 // NewSpecEditServiceClient constructs a client for the rowel.v1.SpecEditService service. By
@@ -236,13 +241,20 @@ func NewSpecEditServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(specEditServiceMethods.ByName("Reload")),
 			connect.WithClientOptions(opts...),
 		),
+		resetUsage: connect.NewClient[wire.ResetUsageRequest, wire.ResetUsageResponse](
+			httpClient,
+			baseURL+SpecEditServiceResetUsageProcedure,
+			connect.WithSchema(specEditServiceMethods.ByName("ResetUsage")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // specEditServiceClient implements SpecEditServiceClient.
 type specEditServiceClient struct {
-	edit   *connect.Client[wire.EditSpecRequest, wire.EditSpecResponse]
-	reload *connect.Client[wire.ReloadRequest, wire.ReloadResponse]
+	edit       *connect.Client[wire.EditSpecRequest, wire.EditSpecResponse]
+	reload     *connect.Client[wire.ReloadRequest, wire.ReloadResponse]
+	resetUsage *connect.Client[wire.ResetUsageRequest, wire.ResetUsageResponse]
 }
 
 // Edit calls rowel.v1.SpecEditService.Edit.
@@ -255,12 +267,19 @@ func (c *specEditServiceClient) Reload(ctx context.Context, req *connect.Request
 	return c.reload.CallUnary(ctx, req)
 }
 
+// ResetUsage calls rowel.v1.SpecEditService.ResetUsage.
+func (c *specEditServiceClient) ResetUsage(ctx context.Context, req *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error) {
+	return c.resetUsage.CallUnary(ctx, req)
+}
+
 // SpecEditServiceHandler is an implementation of the rowel.v1.SpecEditService service.
 type SpecEditServiceHandler interface {
 	// Edit changes single blocks of the specification. The kinds of block decide which role it requires.
 	Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error)
 	// Reload has the leader read its configuration file again, as SIGHUP does.
 	Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error)
+	// ResetUsage clears fair-share usage.
+	ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error)
 }
 
 // NewSpecEditServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -282,12 +301,20 @@ func NewSpecEditServiceHandler(svc SpecEditServiceHandler, opts ...connect.Handl
 		connect.WithSchema(specEditServiceMethods.ByName("Reload")),
 		connect.WithHandlerOptions(opts...),
 	)
+	specEditServiceResetUsageHandler := connect.NewUnaryHandler(
+		SpecEditServiceResetUsageProcedure,
+		svc.ResetUsage,
+		connect.WithSchema(specEditServiceMethods.ByName("ResetUsage")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/rowel.v1.SpecEditService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case SpecEditServiceEditProcedure:
 			specEditServiceEditHandler.ServeHTTP(w, r)
 		case SpecEditServiceReloadProcedure:
 			specEditServiceReloadHandler.ServeHTTP(w, r)
+		case SpecEditServiceResetUsageProcedure:
+			specEditServiceResetUsageHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -303,4 +330,8 @@ func (UnimplementedSpecEditServiceHandler) Edit(context.Context, *connect.Reques
 
 func (UnimplementedSpecEditServiceHandler) Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.Reload is not implemented"))
+}
+
+func (UnimplementedSpecEditServiceHandler) ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.ResetUsage is not implemented"))
 }

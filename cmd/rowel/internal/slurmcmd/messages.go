@@ -46,7 +46,7 @@ var submissionErrors = errorNames{
 	{`^Requested node configuration|^Memory specification`, "Requested node configuration is not available"},
 	{`jobs\.max_queued`, "Resource temporarily unavailable"},
 	{
-		`has a maximum time limit|allows at most .* per job|at the limit of|running and waiting jobs`,
+		`has a maximum time limit|(allows at most|requires at least) .* per job|at the limit of|running and waiting jobs`,
 		"Job violates accounting/QOS policy (job submit limit, user's size and/or time limits)",
 	},
 }

@@ -150,13 +150,7 @@ func (im *importer) readAssociation(a *association, line settings) {
 	most := im.jobLimits(line)
 	im.count(most, limitJobs, im.take(line, "maxjobs"))
 	im.count(most, limitSubmitted, im.take(line, "maxsubmitjobs", "maxsubmit"))
-	group := im.groupLimits(line)
-	for key := range group {
-		if l, both := im.qosGroups[key]; both {
-			im.note(Changed, l.at, "no QOS lifts the same group limit of an account or user: in Rowel both apply")
-		}
-	}
-	a.limits = core.Limits{Group: im.bounds(group), Max: im.bounds(most)}
+	a.limits = core.Limits{Group: im.bounds(im.groupLimits(line)), Max: im.bounds(most)}
 }
 
 func (im *importer) checkEnforcement(s *setting) {

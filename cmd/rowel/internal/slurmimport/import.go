@@ -60,7 +60,6 @@ type importer struct {
 	setFeatures settings // by node set
 	dynamic     settings // by the feature that selects dynamic nodes; "" for all
 	qos         map[string]*qos
-	qosGroups   limits // the last group limit of each kind
 	accounts    map[string]*account
 	users       map[string]*user
 	limits      limitsConfig
@@ -119,7 +118,7 @@ func Nodes(slurmConf string) ([]Node, error) {
 func readNodes(in Input) (*importer, error) {
 	im := &importer{
 		Input: in, global: settings{}, records: map[string][]slurmconf.Record{}, nodeNamed: map[string]*node{},
-		qos: map[string]*qos{}, qosGroups: limits{}, accounts: map[string]*account{}, users: map[string]*user{},
+		qos: map[string]*qos{}, accounts: map[string]*account{}, users: map[string]*user{},
 		setFeatures: settings{}, dynamic: settings{}, read: map[string]bool{absolute(in.Dump): true, absolute(in.QOS): true},
 	}
 	records := im.readConf(in.SlurmConf)

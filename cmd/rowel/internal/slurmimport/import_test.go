@@ -101,7 +101,8 @@ func TestImportedRulesAdmitTheJobsThatSlurmDid(t *testing.T) {
 		{core.JobSpec{User: "ann"}, ""},
 		{core.JobSpec{User: "dora"}, "has no account"},
 		{core.JobSpec{User: "cy"}, "does not allow account guests"},
-		{core.JobSpec{User: "cy", Partition: "lab"}, ""},
+		{core.JobSpec{User: "cy", Partition: "lab", Nodes: 2}, ""},
+		{core.JobSpec{User: "cy", Partition: "lab"}, "at least 2 CPUs"},
 		{core.JobSpec{User: "cy", Partition: "lab", QOS: "normal"}, "is not allowed to use QOS normal"},
 		{core.JobSpec{User: "cy", Partition: "gpu"}, "allowed: physics"},
 		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 7 * day}, ""}, // her own limit replaces her account's
@@ -182,7 +183,7 @@ func TestConversions(t *testing.T) {
 		{conf: partition + " QOS=long", want: "qos_overrides = true"},
 		{
 			conf: partition, dump: "QOS - own:Flags=OverPartQOS:PreemptExemptTime=5\nUser - ann",
-			want: `qos "own" { overrides_partition = true min_run_time = "5m" }`,
+			want: `qos "own" { overrides_partition = true overrides_accounts = true min_run_time = "5m" }`,
 		},
 		{conf: partition + " AllowAcounts=a", want: "restriction AllowAcounts: unknown key"},
 		{conf: partition + "\nPartitionName=p AllowGroups=lab", want: "restriction AllowGroups: an earlier line defines"},
@@ -198,7 +199,7 @@ func TestConversions(t *testing.T) {
 		{conf: "MaxNodeCount=5" + partition, want: "start dynamic nodes with agent-dynamic.hcl"},
 		{conf: "HealthCheckInterval=9 HealthCheckProgram=/check" + partition, want: `ignore_exit_code = ["health"]`},
 		{conf: "HealthCheckInterval=9 HealthCheckProgram=/nhc-wrapper" + partition, want: `"--", "PATH=$ROWEL_CHECK_DIR:$PATH"]`},
-		{conf: partition, dump: "QOS - a:GrpJobs=9\nUser - ann:GrpJobs=1", want: "changed GrpJobs: no QOS lifts"},
+		{conf: partition, dump: "QOS - a:GrpJobs=9\nUser - ann:GrpJobs=1", want: "jobs = 9 } } overrides_accounts = true"},
 		{conf: "NodeName=m Gres=gpu:2,shard:8" + partition, want: `gres = "gpu:2,shard:8"`},
 		{conf: "NodeName=m Gres=gpu:2,shard:9" + partition, want: "the node offers gpu:2,shard:8"},
 		{conf: partition + " TRESBillingWeights=gres/shard=0.5", want: "shard = 500"},
@@ -212,7 +213,7 @@ func TestConversions(t *testing.T) {
 		},
 		{
 			conf: partition, dump: "QOS - fast:MaxTRESPerUser=gres/gpu=0:MaxWallDurationPerJob=90\nUser - ann",
-			want: `qos "fast" { limits { per_user { gpus = 0 } per_job { wall = "1h30m" } } }`,
+			want: `qos "fast" { limits { per_user { gpus = 0 } per_job { wall = "1h30m" } } overrides_accounts = true }`,
 		},
 		{conf: partition, dump: "User - ann:GrpTRES=gres/gpu:a100=0", want: "restriction GrpTRES: gres/gpu:a100=0 is not enforced"},
 		{
@@ -223,7 +224,7 @@ func TestConversions(t *testing.T) {
 		{conf: partition, dump: "User - ann:QOS='+a,b':Fairshare=parent", want: `qos = ["a", "b"] parent_shares = true`},
 		{conf: partition, dump: "User - ann:QOS='$'", want: `account "root" { qos = ["-normal"] }`},
 		{conf: partition, dump: "Cluster - c:QOS='+a'\nUser - ann", want: `qos = ["normal", "a"]`},
-		{conf: partition, dump: "User - ann:QOS=a\nQOS - a:Description='Late'", want: `qos "a" { description = "Late" }`},
+		{conf: partition, dump: "User - ann:QOS=a\nQOS - a:Description='Late'", want: `qos "a" { overrides_accounts = true description = "Late" }`},
 		{conf: partition, dump: "User - ann\nUser - ann:MaxJobs=1", want: "restriction User: an earlier line defines the association"},
 		{
 			conf: "PartitionName=GPU Nodes=n1", dump: "User - ann\nUser - ann:Partition='gpu':MaxJobs=2",

@@ -31,7 +31,7 @@ func (im *importer) readQOS(first *setting, line settings) {
 	if im.Dump == "" {
 		im.note(Restriction, first, "any user can ask for this QOS, and it is not the default of any: %s", needsDump)
 	}
-	q := &qos{QOS: core.QOS{Name: name, Priority: im.number(im.take(line, "priority"))}}
+	q := &qos{QOS: core.QOS{Name: name, OverridesAccounts: true, Priority: im.number(im.take(line, "priority"))}}
 	perUser := limits{}
 	q.Description = im.text(im.take(line, "description", "descr"))
 	q.preempts, q.preemptMode = im.take(line, "preempt"), im.take(line, "preemptmode")
@@ -41,10 +41,15 @@ func (im *importer) readQOS(first *setting, line settings) {
 	im.count(perUser, limitCPUs, im.take(line, "maxcpusperuser", "maxcpuspu"))
 	im.count(perUser, limitNodes, im.take(line, "maxnodesperuser", "maxnodespu"))
 	im.tres(perUser, im.take(line, "maxtresperuser", "maxtrespu"))
-	group := im.groupLimits(line)
-	maps.Copy(im.qosGroups, group)
+	perAccount, least := limits{}, limits{}
+	im.count(perAccount, limitJobs, im.take(line, "maxjobsperaccount", "maxjobspa"))
+	im.count(perAccount, limitSubmitted, im.take(line, "maxsubmitjobsperaccount", "maxsubmitjobspa", "maxsubmitpa"))
+	im.tres(perAccount, im.take(line, "maxtresperaccount", "maxtrespa"))
+	im.count(least, limitCPUs, im.take(line, "mincpusperjob", "mincpus"))
+	im.tres(least, im.take(line, "mintresperjob", "mintres"))
 	q.Limits = core.Limits{
-		Group: im.bounds(group), PerUser: im.bounds(perUser), PerJob: im.bounds(im.jobLimits(line)),
+		Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(perUser), PerJob: im.bounds(im.jobLimits(line)),
+		PerAccount: im.bounds(perAccount), MinPerJob: im.bounds(least),
 	}
 	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
 	q.MinRunTime = im.exemptTime(im.take(line, "preemptexempttime"))
@@ -94,7 +99,7 @@ func (im *importer) declareQOS(name string, at *setting) string {
 		return ""
 	}
 	if im.qos[name] == nil {
-		im.qos[name] = &qos{QOS: core.QOS{Name: name}}
+		im.qos[name] = &qos{QOS: core.QOS{Name: name, OverridesAccounts: true}}
 		if at != nil {
 			im.note(Restriction, at, `QOS %s is imported without limits: give the output of "sacctmgr -P show qos" `+
 				"with --qos", name)

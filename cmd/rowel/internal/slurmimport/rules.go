@@ -103,9 +103,7 @@ func associationRules() []rule {
 			Restriction, "grptresrunmins grpwall grpcpurunmins maxtresmins* maxtresrunmins* maxcpumins* usagethres*", "-1",
 			"not enforced: Rowel's only limit on usage over time is an account's budget, from GrpTRESMins",
 		},
-		{Restriction, "maxtrespernode maxtrespn mintres* mincpus*", "-1", admissionReason},
-		{Restriction, "maxtresperaccount maxtrespa maxjobsperaccount maxjobspa maxsubmitjobsperaccount maxsubmitjobspa " +
-			"maxsubmitpa", "-1", "not enforced: a QOS limits all its jobs, each user or each job, but not each account"},
+		{Restriction, "maxtrespernode maxtrespn", "-1", admissionReason},
 		{Restriction, "grpjobsaccrue maxjobsaccrue* minprio*", "-1", "not enforced: all pending jobs gain age priority"},
 		{Restriction, "limitfactor", "-1 1 1.000000", "not enforced: a QOS does not scale the limits of accounts"},
 		{Unsupported, "priority", "0 -1", "accounts and users have no priority factor but fair share"},

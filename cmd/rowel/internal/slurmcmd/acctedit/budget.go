@@ -44,8 +44,12 @@ func Budgets(spec *core.ClusterSpec) map[string]map[string]uint64 {
 	return all
 }
 
+func (e *Editor) hasBudgets() bool {
+	return slices.ContainsFunc(e.spec.Plugins, func(u core.PluginUse) bool { return u.Name == "budget" })
+}
+
 func (e *Editor) setBudget(account string, s Setting) error {
-	active := slices.ContainsFunc(e.spec.Plugins, func(u core.PluginUse) bool { return u.Name == "budget" })
+	active := e.hasBudgets()
 	return s.eachLimit(map[string]string{"GrpCPUMins": "cpu"}[s.Key], func(l limit) error {
 		switch {
 		case active && budgetKeys[l.resource] != "":

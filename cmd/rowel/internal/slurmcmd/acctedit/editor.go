@@ -25,7 +25,8 @@ var ErrPartial = errors.New("the change needs the whole specification")
 
 // Editor collects the changes of one command. After an error, discard it and its specification.
 type Editor struct {
-	Notes []string // warnings for the caller
+	Notes  []string          // warnings for the caller
+	Resets []core.ResetUsage // for the caller to send
 
 	spec     *core.ClusterSpec
 	partial  bool

@@ -24,6 +24,8 @@ const (
 	group scope = iota + 1
 	perUser
 	perJob
+	perAccount
+	minPerJob
 )
 
 // limitKeys gives the scope and the resource of each limit. Without a resource, the value is a list of TRES.
@@ -39,10 +41,13 @@ var limitKeys = map[string]struct {
 	"MaxTRESPU": {perUser, ""}, "MaxCPUsPU": {perUser, "cpu"}, "MaxNodesPU": {perUser, "node"},
 
 	"MaxTRES": {perJob, ""}, "MaxCPUs": {perJob, "cpu"}, "MaxNodes": {perJob, "node"}, "MaxWall": {perJob, "wall"},
+
+	"MaxTRESPA": {perAccount, ""}, "MaxJobsPA": {perAccount, "jobs"}, "MaxSubmitPA": {perAccount, "submitted"},
+	"MinTRES": {minPerJob, ""}, "MinCPUs": {minPerJob, "cpu"},
 }
 
 func (s scope) in(l *core.Limits) *core.Bounds {
-	return [...]*core.Bounds{group: &l.Group, perUser: &l.PerUser, perJob: &l.PerJob}[s]
+	return [...]*core.Bounds{group: &l.Group, perUser: &l.PerUser, perJob: &l.PerJob, perAccount: &l.PerAccount, minPerJob: &l.MinPerJob}[s]
 }
 
 func setQOSLimit(to *core.Limits, s Setting) error {
@@ -55,7 +60,7 @@ func setQOSLimit(to *core.Limits, s Setting) error {
 
 func setAssociationLimit(to *core.Limits, s Setting) error {
 	key, known := limitKeys[s.Key]
-	if !known || strings.HasSuffix(s.Key, "PU") {
+	if !known || key.scope > perJob || strings.HasSuffix(s.Key, "PU") {
 		return s.unsupported("this association")
 	}
 	return s.eachLimit(key.resource, func(l limit) error {

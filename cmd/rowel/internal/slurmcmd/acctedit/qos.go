@@ -26,7 +26,7 @@ func (e *Editor) qosName(name string) (string, error) {
 // addNormal gives a cluster without any QOS the one that Slurm begins with.
 func (e *Editor) addNormal() {
 	if len(e.qos.byName) == 0 {
-		e.qos.byName[NormalQOS], e.spec.FallbackQOS = &core.QOS{Name: NormalQOS}, NormalQOS
+		e.qos.byName[NormalQOS], e.spec.FallbackQOS = &core.QOS{Name: NormalQOS, OverridesAccounts: true}, NormalQOS
 	}
 }
 
@@ -51,7 +51,7 @@ func (e *Editor) AddQOS(name string) (added bool, err error) {
 			}
 		}
 	}
-	e.qos.byName[name] = &core.QOS{Name: name}
+	e.qos.byName[name] = &core.QOS{Name: name, OverridesAccounts: true}
 	return true, nil
 }
 

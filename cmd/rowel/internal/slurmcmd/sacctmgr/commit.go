@@ -120,6 +120,9 @@ func (s *session) commit(filter client.SpecFilter, nothing outcome, change func(
 			filter = client.SpecFilter{}
 			notes, err = to.EditSpec(s.ctx(), filter, attempt)
 		}
+		for i := 0; err == nil && i < len(t.Resets); i++ {
+			err = to.ResetUsage(s.ctx(), t.Resets[i])
+		}
 		if err != nil {
 			return err
 		}

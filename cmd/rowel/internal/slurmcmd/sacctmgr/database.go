@@ -16,8 +16,9 @@ import (
 type database struct {
 	cluster      string
 	spec         *core.ClusterSpec
-	associations []*association               // each account, then its users, then its sub-accounts
-	users        []*user                      // sorted by name
+	associations []*association // each account, then its users, then its sub-accounts
+	users        []*user        // sorted by name
+	coordinators map[*core.Account][]string
 	budgets      map[string]map[string]uint64 // minutes, by account and TRES
 
 	// Only for the entities cluster and tres:
@@ -46,7 +47,7 @@ type user struct {
 // listed as members of all. With inherit, associations show the limits and QOS that they get from their parents.
 func newDatabase(spec *core.ClusterSpec, guests []string, inherit bool) *database {
 	spec.Normalize()
-	d := &database{cluster: spec.Slurm.Name(), spec: spec, budgets: acctedit.Budgets(spec)}
+	d := &database{cluster: spec.Slurm.Name(), spec: spec, coordinators: map[*core.Account][]string{}, budgets: acctedit.Budgets(spec)}
 	t := tree{database: d, members: d.addUsers(guests), children: map[string][]*core.Account{}}
 	if inherit {
 		t.rules = cluster.New(spec)
@@ -85,7 +86,7 @@ func (d *database) addUsers(guests []string) map[*core.Account][]member {
 		a := &d.spec.Accounts[i]
 		accounts[a.Name] = a
 		for _, name := range a.Coordinators {
-			find(name).coordinates = append(find(name).coordinates, a.Name)
+			find(name)
 		}
 		if len(d.spec.Users) == 0 {
 			for _, name := range guests {
@@ -125,6 +126,7 @@ func (t *tree) add(account *core.Account, parent *association, children []*core.
 		account: account, shares: shares(account.Shares, account.ParentShares), limits: account.Limits,
 		qos: account.QOS, defaultQOS: account.DefaultQOS,
 	}, parent, nil)
+	t.addCoordinators(account, parent)
 	for _, m := range t.members[account] {
 		t.link(&association{
 			account: account, user: m.user, partition: m.Partition, shares: shares(m.Shares, m.ParentShares), limits: m.Limits,
@@ -133,6 +135,18 @@ func (t *tree) add(account *core.Account, parent *association, children []*core.
 	}
 	for _, child := range children {
 		t.add(child, own, t.children[child.Name])
+	}
+}
+
+func (t *tree) addCoordinators(account *core.Account, parent *association) {
+	names := account.Coordinators
+	if parent != nil && t.rules != nil {
+		names = slices.Concat(names, t.coordinators[parent.account])
+	}
+	t.coordinators[account] = slices.Compact(slices.Sorted(slices.Values(names)))
+	for _, name := range t.coordinators[account] {
+		at, _ := slices.BinarySearchFunc(t.users, name, func(u *user, name string) int { return cmp.Compare(u.name, name) })
+		t.users[at].coordinates = append(t.users[at].coordinates, account.Name)
 	}
 }
 

@@ -22,8 +22,9 @@ const (
 		MaxWallDurationPerJob QOS'`
 	dumpedAccount = `Description' Organization'` + dumpedLimits
 	dumpedUser    = `Partition' DefaultAccount' AdminLevel' Coordinator'` + dumpedLimits
-	dumpedQOS     = `Description' Flags' GrpJobs GrpSubmitJobs GrpTRES MaxJobsPU MaxSubmitJobsPU MaxTRESPerJob MaxTRESPerUser
-		MaxWallDurationPerJob Preempt' PreemptMode' PreemptExemptTime Priority UsageFactor`
+	dumpedQOS     = `Description' Flags' GrpJobs GrpSubmitJobs GrpTRES MaxJobsPA MaxJobsPU MaxSubmitJobsPA MaxSubmitJobsPU
+		MaxTRESPerAccount MaxTRESPerJob MaxTRESPerUser MaxWallDurationPerJob MinTRESPerJob
+		Preempt' PreemptMode' PreemptExemptTime Priority UsageFactor`
 )
 
 // dump writes the accounts, users and QOS to a file that load reads.

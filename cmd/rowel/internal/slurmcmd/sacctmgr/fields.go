@@ -124,7 +124,7 @@ func (r row) coordination() []string {
 	case r.user != nil && r.name == r.user.name:
 		return r.user.coordinates
 	case r.account != nil:
-		return r.account.Coordinators
+		return r.coordinators[r.account]
 	}
 	return nil
 }
@@ -229,16 +229,22 @@ func rareFields() []Field {
 		},
 		"PreemptExemptTime": of(qosOf, func(q *core.QOS) string { return duration(q.MinRunTime) }),
 		"Flags":             of(qosOf, func(q *core.QOS) string { return map[bool]string{true: "OverPartQOS"}[q.OverridesPartition] }),
+		"MaxTRESPA":         func(r row) string { return formatTRES(r.limits().PerAccount) },
+		"MaxJobsPA":         func(r row) string { return count(r.limits().PerAccount.Jobs) },
+		"MaxSubmitPA":       func(r row) string { return count(r.limits().PerAccount.Submitted) },
+		"MinTRES":           func(r row) string { return formatTRES(r.limits().MinPerJob) },
+		"MinCPUs":           func(r row) string { return count(r.limits().MinPerJob.CPUs) },
 		"Lineage":           of(associationOf, (*association).lineage),
 	}
 	var list []Field
 	for item := range strings.SplitSeq(table, ",") {
 		digits, names, _ := strings.Cut(strings.TrimSpace(item), " ")
 		width, _ := strconv.Atoi(digits)
-		if values[names] == nil {
-			values[names] = func(row) string { return "" }
+		value := values[strings.Fields(names)[0]]
+		if value == nil {
+			value = func(row) string { return "" }
 		}
-		list = append(list, field(names, width, values[names]))
+		list = append(list, field(names, width, value))
 	}
 	return list
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/core"
 )
 
 type object = slurmfmt.Object
@@ -31,7 +32,9 @@ func accountJSON(rows []row) object {
 	r := rows[0]
 	return object{
 		"name": r.name, "description": r.description(), "organization": acctedit.Organization(r.account), "flags": []string{},
-		"associations": referencesJSON(rows), "coordinators": coordinatorsJSON(r.account.Coordinators),
+		"associations": referencesJSON(rows), "coordinators": coordinatorsJSON(r.coordinators[r.account], func(name string) bool {
+			return slices.Contains(r.account.Coordinators, name)
+		}),
 	}
 }
 
@@ -40,14 +43,16 @@ func userJSON(rows []row) object {
 	return object{
 		"name": u.name, "old_name": "", "administrator_level": []string{u.adminLevel},
 		"default": object{"account": u.defaultAccount, "wckey": ""}, "flags": []string{}, "wckeys": []string{},
-		"associations": referencesJSON(rows), "coordinators": coordinatorsJSON(u.coordinates),
+		"associations": referencesJSON(rows), "coordinators": coordinatorsJSON(u.coordinates, func(name string) bool {
+			return slices.Contains(rows[0].spec.Blocks(core.BlockKey{Kind: core.BlockAccount, Name: name}).Accounts[0].Coordinators, u.name)
+		}),
 	}
 }
 
-func coordinatorsJSON(names []string) []object {
+func coordinatorsJSON(names []string, direct func(string) bool) []object {
 	list := []object{}
 	for _, name := range names {
-		list = append(list, object{"name": name, "direct": true})
+		list = append(list, object{"name": name, "direct": direct(name)})
 	}
 	return list
 }
@@ -111,7 +116,7 @@ func qosJSON(rows []row) object {
 	if q.MinRunTime > 0 {
 		exempt = slurmfmt.Number(uint32(time.Duration(q.MinRunTime) / time.Second))
 	}
-	least := object{"priority_threshold": unlimited, "tres": object{"per": object{"job": none}}}
+	least := object{"priority_threshold": unlimited, "tres": object{"per": object{"job": limitTRES(q.Limits.MinPerJob)}}}
 	minutes := object{"total": none, "per": object{"qos": none, "job": none, "account": none, "user": none}}
 	return object{
 		"name": q.Name, "description": rows[0].description(), "id": 0, "usage_threshold": unlimited,
@@ -126,11 +131,11 @@ func qosJSON(rows []row) object {
 			"active_jobs": object{"count": boundJSON(group.Jobs), "accruing": unlimited},
 			"jobs": object{
 				"count":       boundJSON(group.Submitted),
-				"active_jobs": object{"per": object{"account": unlimited, "user": boundJSON(perUser.Jobs)}},
-				"per":         object{"account": unlimited, "user": boundJSON(perUser.Submitted)},
+				"active_jobs": object{"per": object{"account": boundJSON(q.Limits.PerAccount.Jobs), "user": boundJSON(perUser.Jobs)}},
+				"per":         object{"account": boundJSON(q.Limits.PerAccount.Submitted), "user": boundJSON(perUser.Submitted)},
 			},
 			"tres": object{"total": limitTRES(group), "minutes": minutes, "per": object{
-				"account": []tres{}, "job": limitTRES(perJob), "node": []tres{}, "user": limitTRES(perUser),
+				"account": limitTRES(q.Limits.PerAccount), "job": limitTRES(perJob), "node": []tres{}, "user": limitTRES(perUser),
 			}},
 			"wall_clock": object{"per": object{"qos": unlimited, "job": slurmfmt.Limit(time.Duration(perJob.Wall))}},
 		}},
