@@ -111,6 +111,8 @@ func readJobField(d *json.Decoder, j *abi.JobInfo, key string) {
 		j.MemoryMiB = d.Uint()
 	case "gpus":
 		j.GPUs = d.Uint()
+	case "shards":
+		j.Shards = d.Uint()
 	case "billing":
 		j.Billing = d.Uint()
 	case "time_seconds":

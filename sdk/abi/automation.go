@@ -109,6 +109,7 @@ type JobInfo struct {
 	CPUs      uint64   `json:"cpus"`
 	MemoryMiB uint64   `json:"memory_mib"`
 	GPUs      uint64   `json:"gpus"`
+	Shards    uint64   `json:"shards,omitempty"` // of shared GPUs, which GPUs does not count
 	Billing   uint64   `json:"billing"`
 
 	TimeSeconds uint64 `json:"time_seconds,omitempty"` // its limit; 0: none

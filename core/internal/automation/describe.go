@@ -32,6 +32,7 @@ func jobInfo(rules *cluster.Rules, job *core.Job, now time.Time) *abi.JobInfo {
 		Partition: spec.Partition, Comment: spec.Comment, WorkDir: spec.WorkDir, Hints: spec.On().Hints,
 		State: job.State.String(), Message: job.Message, ExitCode: job.ExitCode, Signal: job.Signal,
 		CPUs: size.CPUs, MemoryMiB: size.MemoryMiB, GPUs: uint64(size.Gres.Count("gpu")), Billing: billing / 1000,
+		Shards:      uint64(size.Gres.Count(core.GresShard)),
 		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(max(job.Ran(now), 0) / time.Second),
 		Submitted: millis(job.SubmittedAt), Start: millis(job.StartedAt), End: millis(job.EndedAt),
 	}

@@ -81,7 +81,7 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 func judge(job *abi.JobInfo, last sample, answer *abi.AutomationAnswer) sample {
 	next := sample{at: job.Measured, cpu: int64(job.CPUMilliseconds)}
 	what, isIdle := "CPUs", 100*float64(next.cpu-last.cpu) < settings.cpu*float64(next.at-last.at)*float64(job.CPUs)
-	if percent, measured := job.Values["gpu_utilization"]; measured { // job.GPUs does not count shards
+	if percent, measured := job.Values["gpu_utilization"]; measured && job.GPUs+job.Shards > 0 {
 		what, isIdle = "GPUs", percent < settings.gpu
 	}
 	if !isIdle || last.at == 0 || next.cpu < last.cpu {
