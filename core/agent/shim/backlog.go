@@ -129,6 +129,11 @@ func (s *server) tendBacklog() {
 	}
 }
 
+// agentListens writes an empty message, because converse may not have seen the end of the connection yet. It requires mu.
+func (s *server) agentListens() bool {
+	return s.conn != nil && writeMessage(s.conn, &wire.ShimNews{Kind: &wire.ShimNews_SpoolFailure{SpoolFailure: &wire.SpoolFailure{}}}) == nil
+}
+
 // tellBacklog requires mu.
 func (s *server) tellBacklog(newAgent bool) {
 	if s.job == nil || s.conn == nil {

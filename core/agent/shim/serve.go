@@ -260,7 +260,7 @@ func (s *server) tellExit(result core.JobReport) {
 func (s *server) finish(report core.JobReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for spool.IsFull(s.job.backlog.retry()) && s.conn == nil {
+	for spool.IsFull(s.job.backlog.retry()) && !s.agentListens() {
 		s.mu.Unlock()
 		time.Sleep(backlogRetry)
 		s.mu.Lock()
