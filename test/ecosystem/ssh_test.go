@@ -98,6 +98,7 @@ func fakeGPUs(t *testing.T) string {
 		dir := fmt.Sprintf("%s/sys/bus/pci/devices/0000:0%d:00.0", root, i)
 		must(t, os.MkdirAll(dir+"/drm/card", 0o755))
 		must(t, os.WriteFile(dir+"/drm/card/dev", []byte(device), 0o644))
+		must(t, os.WriteFile(dir+"/product_name", []byte("AMD Instinct MI210"), 0o644))
 		must(t, os.Symlink("amdgpu", dir+"/driver"))
 	}
 	must(t, os.Symlink("/sys/devices", root+"/sys/devices"))
