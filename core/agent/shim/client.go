@@ -229,4 +229,7 @@ func (c *Client) Dismiss() {
 
 // Leave goes away from a shim whose job runs on. It may be called from any goroutine and
 // makes Await return.
-func (c *Client) Leave() { _ = c.conn.Close() }
+func (c *Client) Leave() {
+	_ = c.conn.CloseRead() // a child that is being started still holds the descriptor
+	_ = c.conn.Close()
+}
