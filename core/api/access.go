@@ -47,7 +47,15 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 	} else if life == 0 {
 		life = enrolmentLife
 	}
-	made := rpc.NewToken(pki.Fingerprint(s.config.Credentials.Root()))
+	if id.limitedByNode() {
+		if err := s.limitLoginToken(id, &token, life); err != nil {
+			return nil, err
+		}
+	}
+	made := rpc.NewToken(rpc.NoPin + rpc.NoPin)
+	if s.config.Credentials != nil {
+		made = rpc.NewToken(pki.Fingerprint(s.config.Credentials.Root()))
+	}
 	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), s.config.TokenClock.Now().Add(life).UTC().Truncate(time.Second)
 	if _, err := s.config.Replica.Propose(ctx, core.CreateToken{Token: token}); err != nil {
 		return nil, err
@@ -57,8 +65,11 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 
 // mayCreate returns why somebody may not have such a token made, or nil.
 func (s accessService) mayCreate(id identity, token *core.Token) error {
-	if s.config.Credentials == nil {
-		return core.Errorf(core.Conflict, "tokens require TLS, and controller %s has no certificate: see docs/security.md", s.config.Name)
+	if s.config.Credentials == nil && token.Role != core.TokenUser {
+		return core.Errorf(core.Conflict, "join tokens require TLS, and controller %s has no certificate: see docs/security.md", s.config.Name)
+	}
+	if id.User == stranger.User && id.Role < core.RoleAdmin {
+		return core.Errorf(core.Denied, "not authenticated: cannot create a token; use a controller's Unix socket")
 	}
 	if token.Role != core.TokenUser {
 		if id.Role < core.RoleAdmin {
@@ -80,6 +91,18 @@ func (s accessService) mayCreate(id identity, token *core.Token) error {
 	}
 	_, err := core.ParseRole(token.Most)
 	return err
+}
+
+// limitLoginToken keeps a token within the role that a login node confers, and the lifetime that the site allows.
+func (s *Server) limitLoginToken(id identity, token *core.Token, life time.Duration) error {
+	if life > s.config.LoginTokenLife {
+		return core.Errorf(core.Denied, "permission denied: a token from login node %s can last at most %s (api.login_token_life); "+
+			"request a shorter one", id.Node, s.config.LoginTokenLife)
+	}
+	if most, err := core.ParseRole(token.Most); err != nil || most > id.Role {
+		token.Most = id.Role.String()
+	}
+	return nil
 }
 
 // tokensOf counts the tokens of a user that have not expired.

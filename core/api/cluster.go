@@ -15,6 +15,9 @@ type clusterService struct{ *Server }
 
 // Status describes this controller and what it knows of the cluster.
 func (s clusterService) Status(ctx context.Context, request *connect.Request[wire.StatusRequest]) (*connect.Response[wire.StatusResponse], error) {
+	if request.Msg.GetCallerOnly() {
+		return connect.NewResponse(s.callerStatus(callerOf(ctx))), nil
+	}
 	if request.Msg.GetStatistics() {
 		return s.leaderStatus(ctx, request)
 	}
@@ -43,4 +46,16 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 		status.Warnings = append(status.Warnings, "insecure = true: clients, agents and controllers on TCP are not authenticated and nothing is encrypted")
 	}
 	return status
+}
+
+func (s clusterService) callerStatus(id identity) *wire.StatusResponse {
+	view := s.config.View()
+	caller := &wire.CallerStatus{Uid: id.UID, Gid: id.GID, Coordinator: view.Rules().Coordinator(id.User)}
+	if id.Role < core.RoleOperator {
+		caller.OthersJobs = string(view.Rules().Spec().Rights.OthersJobs)
+	}
+	return &wire.StatusResponse{
+		Name: s.config.Name, Leader: s.config.Leader().Name, AppliedIndex: view.Index(),
+		User: id.User, UserRole: id.Role.String(), Caller: caller,
+	}
 }

@@ -26,10 +26,13 @@ func (s *Server) gate(next http.Handler) http.Handler {
 		call, fromNode := strings.CutPrefix(r.URL.Path, rpc.NodePrefix)
 		if fromNode {
 			w.Header().Set(rpc.NodeSupportHeader, "true")
+		}
+		call, delegated := strings.CutPrefix(call, rpc.DelegatedPrefix)
+		if fromNode || delegated {
 			r = r.Clone(r.Context())
 			r.URL.Path, r.URL.RawPath = call, ""
 		}
-		if _, known := rights[call]; !known {
+		if _, known := rights[call]; !known || delegated && r.Header.Get(rpc.DelegatedHeader) == "" { // an older agent drops it
 			http.NotFound(w, r)
 			return
 		}
@@ -79,7 +82,7 @@ func (s *Server) admit(ctx context.Context, call string, header http.Header) (co
 		return ctx, request, tooMuch
 	}
 	if err = s.requireLeader(call, id, header, err); err == nil {
-		err = authorizeOnNode(call, id, s.authorize(call, id))
+		err = s.authorizeOnNode(call, id, s.authorize(call, id))
 	}
 	if err != nil && core.KindOf(err) != core.Denied {
 		return ctx, request, err

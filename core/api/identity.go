@@ -42,6 +42,9 @@ type identity struct {
 
 var stranger = identity{User: "unknown", UID: noID, GID: noID}
 
+// webOrigin precedes identity.From if "rowel web" passed the request on.
+const webOrigin = "web via "
+
 type callerKey struct{}
 
 // callerOf returns who makes the call of a handler's context.
@@ -55,6 +58,12 @@ func callerOf(ctx context.Context) identity {
 // identify returns who sends a request on a connection, or why what it shows does not count.
 func (s *Server) identify(ctx context.Context, header http.Header) (identity, error) {
 	id, err := s.sender(ctx, header)
+	if token := header.Get(rpc.DelegatedHeader); token != "" && err == nil {
+		from := webOrigin + id.From
+		id, err = s.tokenHolder(ctx, token)
+		id.From = from
+		return id, err
+	}
 	if claim := header.Get(rpc.NodeCallerHeader); claim != "" && err == nil {
 		return s.nodeUser(id, claim)
 	}
@@ -113,13 +122,18 @@ func (s *Server) shown(ctx context.Context, holder pki.Holder, header http.Heade
 		id = s.person(holder.Name)
 	default:
 		if token, ok := strings.CutPrefix(header.Get(rpc.TokenHeader), rpc.TokenScheme); ok {
-			if s.config.IDToken != nil && !strings.HasPrefix(token, rpc.TokenPrefix+"_") {
-				return s.signedIn(ctx, token)
-			}
-			return s.bearer(token)
+			return s.tokenHolder(ctx, token)
 		}
 	}
 	return id, nil
+}
+
+// tokenHolder returns the user of an API token or an ID token.
+func (s *Server) tokenHolder(ctx context.Context, token string) (identity, error) {
+	if s.config.IDToken != nil && !strings.HasPrefix(token, rpc.TokenPrefix+"_") {
+		return s.signedIn(ctx, token)
+	}
+	return s.bearer(token)
 }
 
 // person returns somebody who is known by name alone, with the account of that name on this
@@ -142,7 +156,7 @@ func (s *Server) localIdentity(conn *connection) identity {
 
 // bearer returns whom a token stands for.
 func (s *Server) bearer(text string) (identity, error) {
-	token, _, err := s.tokenOf(text)
+	token, shown, err := s.tokenOf(text)
 	if err != nil {
 		return stranger, err
 	}
@@ -151,6 +165,9 @@ func (s *Server) bearer(text string) (identity, error) {
 	}
 	id := s.person(token.Name)
 	id.ByToken = true
+	if shown.Pin == rpc.NoPin && (id.UID == 0 || id.UID == s.self) { // as on the socket, so that "rowel dev" needs no rights
+		id.Role = core.RoleAdmin
+	}
 	if most, err := core.ParseRole(token.Most); err == nil {
 		id.Role = min(id.Role, most)
 	}

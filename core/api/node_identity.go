@@ -42,6 +42,9 @@ func (s *Server) nodeUser(sender identity, header string) (identity, error) {
 		id.Role = min(id.Role, core.RoleUser)
 	}
 	id.Node, id.From, id.NodeTrust = claim.Node, "node "+claim.Node, trust
+	if claim.Web {
+		id.From, id.ByToken = webOrigin+id.From, true
+	}
 	return id, err
 }
 
@@ -109,13 +112,14 @@ func (id identity) onOwnNode(job *core.Job) bool {
 func (id identity) limitedByNode() bool { return id.Node != "" && id.NodeTrust != cluster.AdminNode }
 
 // authorizeOnNode amends the decision for a caller's role with the rules for login and compute nodes.
-func authorizeOnNode(call string, id identity, decision error) error {
+func (s *Server) authorizeOnNode(call string, id identity, decision error) error {
 	switch {
 	case !id.limitedByNode():
 		return decision
-	case call == wireconnect.AccessServiceCreateTokenProcedure: // a token would outlast the trust in the node
-		return core.Errorf(core.Denied,
-			"permission denied: tokens cannot be created through node %s; use a controller's socket or ask an admin",
+	case call == wireconnect.AccessServiceCreateTokenProcedure && // a token would outlast the trust in the node
+		(s.config.LoginTokenLife == 0 || id.NodeTrust != cluster.LoginNode || id.NodeRoot):
+		return core.Errorf(core.Denied, "permission denied: tokens cannot be created through node %s; "+
+			"use a controller's socket, or ask an admin, who can allow it on login nodes with api.login_token_life",
 			id.Node)
 	case decision != nil:
 		return core.Errorf(core.Denied,

@@ -69,6 +69,8 @@ type Past interface {
 type Config struct {
 	Name     string // of this controller
 	Insecure bool   // believe what clients on TCP say of themselves
+
+	LoginTokenLife time.Duration // the longest lifetime of a token created through a login node; 0: none is
 	// Credentials are what the server shows on TCP, and knows others by; nil: it speaks in the
 	// clear there.
 	Credentials *pki.Credentials

@@ -18,6 +18,9 @@ func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
 	if token == nil || subtle.ConstantTimeCompare([]byte(token.Hash), []byte(shown.Hash())) != 1 {
 		return nil, shown, core.Errorf(core.Denied, "invalid token: it was revoked, used, or created by another cluster")
 	}
+	if shown.Pin == rpc.NoPin && s.config.Credentials != nil { // anyone may have created or overheard it
+		return nil, shown, core.Errorf(core.Denied, "invalid token: it was created before the cluster used TLS; create another")
+	}
 	if !token.ExpiresAt.After(time.Now()) {
 		return nil, shown, core.Errorf(core.Denied, "the token expired on %s", token.ExpiresAt.Format(time.RFC3339))
 	}

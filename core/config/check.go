@@ -42,6 +42,7 @@ func (c *Config) check(found Problems) Problems {
 	k := checker{Config: c, problems: found}
 	k.identity()
 	k.oidc()
+	k.web()
 	k.listeners()
 	k.raft()
 	k.agent()
@@ -100,7 +101,7 @@ func (k *checker) oidc() {
 		k.addf("oidc.audience", "must be the client ID that the provider issues this cluster's tokens for")
 	}
 	k.notEmpty("oidc.user_claim", o.UserClaim)
-	if !k.TLS.Enabled() {
+	if !k.TLS.Enabled() && k.Web.CA == "" {
 		k.addf("oidc", "requires a tls block: tokens are never sent unencrypted")
 	}
 }

@@ -38,6 +38,7 @@ type Config struct {
 
 	Accounting Accounting `hcl:"accounting"`
 	Bootstrap  Bootstrap  `hcl:"bootstrap"`
+	Web        Web        `hcl:"web"`
 
 	Seeds    []Seed    `hcl:"plugin"`
 	Commands []Command `hcl:"command"`
@@ -76,6 +77,8 @@ type OIDC struct {
 type API struct {
 	Listen    string `hcl:"listen"`
 	Advertise string `hcl:"advertise"`
+
+	LoginTokenLife time.Duration `hcl:"login_token_life"` // 0: login nodes create no tokens
 }
 
 // Raft is this replica's place among the controllers. Listen and Advertise are empty when

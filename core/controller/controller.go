@@ -238,6 +238,7 @@ func (c *Controller) openRooms(context.Context) error {
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,
 		Insecure:       c.config.Insecure,
+		LoginTokenLife: c.config.API.LoginTokenLife,
 		Credentials:    c.credentials,
 		Authority:      c.authority,
 		Fleet:          api.FleetConfig{Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch},

@@ -35,7 +35,7 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 // idToken returns who knows people by their ID tokens, nil without an OpenID provider.
 func (c *Controller) idToken() func(context.Context, string) (string, error) {
 	settings := c.config.OIDC
-	if settings.Issuer == "" {
+	if settings.Issuer == "" || !c.config.TLS.Enabled() {
 		return nil
 	}
 	return oidc.New(oidc.Config{Issuer: settings.Issuer, Audience: settings.Audience, UserClaim: settings.UserClaim}).User

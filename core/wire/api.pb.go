@@ -3724,7 +3724,8 @@ func (x *RemoveNodesResponse) GetNotes() []string {
 
 type StatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Statistics    bool                   `protobuf:"varint,1,opt,name=statistics,proto3" json:"statistics,omitempty"` // ask the leader, and include its statistics
+	Statistics    bool                   `protobuf:"varint,1,opt,name=statistics,proto3" json:"statistics,omitempty"`                   // ask the leader, and include its statistics
+	CallerOnly    bool                   `protobuf:"varint,2,opt,name=caller_only,json=callerOnly,proto3" json:"caller_only,omitempty"` // answer only name, leader, applied_index, user, user_role and caller, at a constant cost
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3766,6 +3767,81 @@ func (x *StatusRequest) GetStatistics() bool {
 	return false
 }
 
+func (x *StatusRequest) GetCallerOnly() bool {
+	if x != nil {
+		return x.CallerOnly
+	}
+	return false
+}
+
+type CallerStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Uid           uint32                 `protobuf:"varint,1,opt,name=uid,proto3" json:"uid,omitempty"` // 4294967295: the controller has no such account
+	Gid           uint32                 `protobuf:"varint,2,opt,name=gid,proto3" json:"gid,omitempty"`
+	OthersJobs    string                 `protobuf:"bytes,3,opt,name=others_jobs,json=othersJobs,proto3" json:"others_jobs,omitempty"` // what the caller sees of other users' jobs: redacted or hidden; empty: everything
+	Coordinator   bool                   `protobuf:"varint,4,opt,name=coordinator,proto3" json:"coordinator,omitempty"`                // of any account
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallerStatus) Reset() {
+	*x = CallerStatus{}
+	mi := &file_core_wire_api_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallerStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallerStatus) ProtoMessage() {}
+
+func (x *CallerStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallerStatus.ProtoReflect.Descriptor instead.
+func (*CallerStatus) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *CallerStatus) GetUid() uint32 {
+	if x != nil {
+		return x.Uid
+	}
+	return 0
+}
+
+func (x *CallerStatus) GetGid() uint32 {
+	if x != nil {
+		return x.Gid
+	}
+	return 0
+}
+
+func (x *CallerStatus) GetOthersJobs() string {
+	if x != nil {
+		return x.OthersJobs
+	}
+	return ""
+}
+
+func (x *CallerStatus) GetCoordinator() bool {
+	if x != nil {
+		return x.Coordinator
+	}
+	return false
+}
+
 type StatusResponse struct {
 	state                protoimpl.MessageState `protogen:"open.v1"`
 	Cluster              string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -3789,6 +3865,7 @@ type StatusResponse struct {
 	StartedAt            *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
 	User                 string                 `protobuf:"bytes,20,opt,name=user,proto3" json:"user,omitempty"` // the authenticated caller
 	UserRole             string                 `protobuf:"bytes,21,opt,name=user_role,json=userRole,proto3" json:"user_role,omitempty"`
+	Caller               *CallerStatus          `protobuf:"bytes,22,opt,name=caller,proto3" json:"caller,omitempty"`                                                              // only if requested
 	Statistics           *ControllerStatistics  `protobuf:"bytes,30,opt,name=statistics,proto3" json:"statistics,omitempty"`                                                      // only if requested
 	MaxQueuedJobs        uint64                 `protobuf:"varint,200,opt,name=max_queued_jobs,json=maxQueuedJobs,proto3" json:"max_queued_jobs,omitempty"`                       // its jobs.max_queued; 0: unlimited
 	AgentSettings        *AgentSettings         `protobuf:"bytes,201,opt,name=agent_settings,json=agentSettings,proto3" json:"agent_settings,omitempty"`                          // those of most connected agents; only with statistics
@@ -3801,7 +3878,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3813,7 +3890,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3826,7 +3903,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -3976,6 +4053,13 @@ func (x *StatusResponse) GetUserRole() string {
 	return ""
 }
 
+func (x *StatusResponse) GetCaller() *CallerStatus {
+	if x != nil {
+		return x.Caller
+	}
+	return nil
+}
+
 func (x *StatusResponse) GetStatistics() *ControllerStatistics {
 	if x != nil {
 		return x.Statistics
@@ -4026,7 +4110,7 @@ type ResetStatisticsRequest struct {
 
 func (x *ResetStatisticsRequest) Reset() {
 	*x = ResetStatisticsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4038,7 +4122,7 @@ func (x *ResetStatisticsRequest) String() string {
 func (*ResetStatisticsRequest) ProtoMessage() {}
 
 func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4051,7 +4135,7 @@ func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsRequest.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 type ResetStatisticsResponse struct {
@@ -4062,7 +4146,7 @@ type ResetStatisticsResponse struct {
 
 func (x *ResetStatisticsResponse) Reset() {
 	*x = ResetStatisticsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4074,7 +4158,7 @@ func (x *ResetStatisticsResponse) String() string {
 func (*ResetStatisticsResponse) ProtoMessage() {}
 
 func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4171,7 @@ func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsResponse.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 // ControllerStatistics holds one controller's counters since its process started, or since they were reset.
@@ -4112,7 +4196,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4124,7 +4208,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4137,7 +4221,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -4242,7 +4326,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4254,7 +4338,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4267,7 +4351,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -4301,7 +4385,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4313,7 +4397,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4326,7 +4410,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -4352,7 +4436,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4364,7 +4448,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4377,7 +4461,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -4402,7 +4486,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4414,7 +4498,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4427,7 +4511,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -4498,7 +4582,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4510,7 +4594,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4523,7 +4607,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -4890,11 +4974,19 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\"+\n" +
 	"\x13RemoveNodesResponse\x12\x14\n" +
-	"\x05notes\x18\x01 \x03(\tR\x05notes\"/\n" +
+	"\x05notes\x18\x01 \x03(\tR\x05notes\"P\n" +
 	"\rStatusRequest\x12\x1e\n" +
 	"\n" +
 	"statistics\x18\x01 \x01(\bR\n" +
-	"statistics\"\x96\t\n" +
+	"statistics\x12\x1f\n" +
+	"\vcaller_only\x18\x02 \x01(\bR\n" +
+	"callerOnly\"u\n" +
+	"\fCallerStatus\x12\x10\n" +
+	"\x03uid\x18\x01 \x01(\rR\x03uid\x12\x10\n" +
+	"\x03gid\x18\x02 \x01(\rR\x03gid\x12\x1f\n" +
+	"\vothers_jobs\x18\x03 \x01(\tR\n" +
+	"othersJobs\x12 \n" +
+	"\vcoordinator\x18\x04 \x01(\bR\vcoordinator\"\xc6\t\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +
@@ -4920,7 +5012,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
 	"started_at\x18\x13 \x01(\v2\x1a.google.protobuf.TimestampR\tstartedAt\x12\x12\n" +
 	"\x04user\x18\x14 \x01(\tR\x04user\x12\x1b\n" +
-	"\tuser_role\x18\x15 \x01(\tR\buserRole\x12>\n" +
+	"\tuser_role\x18\x15 \x01(\tR\buserRole\x12.\n" +
+	"\x06caller\x18\x16 \x01(\v2\x16.rowel.v1.CallerStatusR\x06caller\x12>\n" +
 	"\n" +
 	"statistics\x18\x1e \x01(\v2\x1e.rowel.v1.ControllerStatisticsR\n" +
 	"statistics\x12'\n" +
@@ -5042,7 +5135,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),           // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),            // 1: rowel.v1.GivenOptions
@@ -5105,198 +5198,200 @@ var (
 		(*RemoveNodesRequest)(nil),      // 58: rowel.v1.RemoveNodesRequest
 		(*RemoveNodesResponse)(nil),     // 59: rowel.v1.RemoveNodesResponse
 		(*StatusRequest)(nil),           // 60: rowel.v1.StatusRequest
-		(*StatusResponse)(nil),          // 61: rowel.v1.StatusResponse
-		(*ResetStatisticsRequest)(nil),  // 62: rowel.v1.ResetStatisticsRequest
-		(*ResetStatisticsResponse)(nil), // 63: rowel.v1.ResetStatisticsResponse
-		(*ControllerStatistics)(nil),    // 64: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),          // 65: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),           // 66: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),          // 67: rowel.v1.EventsResponse
-		(*Event)(nil),                   // 68: rowel.v1.Event
-		(*PolicyStatus)(nil),            // 69: rowel.v1.PolicyStatus
-		nil,                             // 70: rowel.v1.AssociationUsage.SecondsEntry
-		nil,                             // 71: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                             // 72: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                             // 73: rowel.v1.StatusResponse.JobsEntry
-		nil,                             // 74: rowel.v1.StatusResponse.NodesEntry
-		nil,                             // 75: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),              // 76: rowel.v1.Submission
-		JobState(0),                     // 77: rowel.v1.JobState
-		(*Job)(nil),                     // 78: rowel.v1.Job
-		(*JobRef)(nil),                  // 79: rowel.v1.JobRef
-		(*Payload)(nil),                 // 80: rowel.v1.Payload
-		(*JobFilter)(nil),               // 81: rowel.v1.JobFilter
-		(*JobSelection)(nil),            // 82: rowel.v1.JobSelection
-		(*JobChanges)(nil),              // 83: rowel.v1.JobChanges
-		SignalScope(0),                  // 84: rowel.v1.SignalScope
-		OutputStream(0),                 // 85: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 86: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 87: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 88: google.protobuf.Duration
-		(*Resources)(nil),               // 89: rowel.v1.Resources
-		(*Node)(nil),                    // 90: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 91: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 92: rowel.v1.Outage
-		(*CheckReport)(nil),             // 93: rowel.v1.CheckReport
-		(*MemberStatus)(nil),            // 94: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 95: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 96: rowel.v1.CertificateSummary
+		(*CallerStatus)(nil),            // 61: rowel.v1.CallerStatus
+		(*StatusResponse)(nil),          // 62: rowel.v1.StatusResponse
+		(*ResetStatisticsRequest)(nil),  // 63: rowel.v1.ResetStatisticsRequest
+		(*ResetStatisticsResponse)(nil), // 64: rowel.v1.ResetStatisticsResponse
+		(*ControllerStatistics)(nil),    // 65: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),          // 66: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),           // 67: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),          // 68: rowel.v1.EventsResponse
+		(*Event)(nil),                   // 69: rowel.v1.Event
+		(*PolicyStatus)(nil),            // 70: rowel.v1.PolicyStatus
+		nil,                             // 71: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                             // 72: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                             // 73: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                             // 74: rowel.v1.StatusResponse.JobsEntry
+		nil,                             // 75: rowel.v1.StatusResponse.NodesEntry
+		nil,                             // 76: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),              // 77: rowel.v1.Submission
+		JobState(0),                     // 78: rowel.v1.JobState
+		(*Job)(nil),                     // 79: rowel.v1.Job
+		(*JobRef)(nil),                  // 80: rowel.v1.JobRef
+		(*Payload)(nil),                 // 81: rowel.v1.Payload
+		(*JobFilter)(nil),               // 82: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 83: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 84: rowel.v1.JobChanges
+		SignalScope(0),                  // 85: rowel.v1.SignalScope
+		OutputStream(0),                 // 86: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 87: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 88: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 89: google.protobuf.Duration
+		(*Resources)(nil),               // 90: rowel.v1.Resources
+		(*Node)(nil),                    // 91: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 92: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 93: rowel.v1.Outage
+		(*CheckReport)(nil),             // 94: rowel.v1.CheckReport
+		(*MemberStatus)(nil),            // 95: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 96: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 97: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	76,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	77,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	38,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	77,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	78,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	78,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	79,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 8: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	79,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	78,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	80,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	79,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	81,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	80,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	79,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	81,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	80,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	82,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 14: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	82,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	82,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	83,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	83,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	85,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 24: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	79,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	78,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	79,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	85,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	85,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	86,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	77,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	87,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	87,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	78,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	78,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	87,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	87,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	87,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	87,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	80,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	79,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	80,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	86,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	86,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	87,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	78,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	88,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	88,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	79,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	79,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	88,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	88,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	88,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	88,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	36,  // 40: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	36,  // 41: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	36,  // 42: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	36,  // 43: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	78,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	88,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	79,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	89,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
 	35,  // 46: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
-	70,  // 47: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	79,  // 48: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	78,  // 49: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	89,  // 50: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	71,  // 47: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	80,  // 48: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	79,  // 49: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	90,  // 50: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
 	39,  // 51: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
 	42,  // 52: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
 	42,  // 53: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	87,  // 54: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	88,  // 54: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
 	45,  // 55: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
 	46,  // 56: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	78,  // 57: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	79,  // 57: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
 	46,  // 58: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	90,  // 59: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	71,  // 60: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	91,  // 61: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	72,  // 62: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	92,  // 63: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	90,  // 64: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	78,  // 65: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	87,  // 66: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	88,  // 67: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	93,  // 68: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	91,  // 69: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	94,  // 70: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	73,  // 71: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	74,  // 72: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	69,  // 73: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	87,  // 74: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	64,  // 75: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	95,  // 76: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	96,  // 77: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	75,  // 78: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	65,  // 79: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	87,  // 80: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	87,  // 81: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	68,  // 82: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	87,  // 83: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	49,  // 84: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 85: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 86: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 87: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 88: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 89: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 90: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 91: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 92: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 93: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 94: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 95: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 96: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 97: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 98: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 99: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 100: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 101: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	31,  // 102: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	33,  // 103: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	37,  // 104: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	40,  // 105: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	43,  // 106: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	47,  // 107: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	50,  // 108: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	52,  // 109: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	56,  // 110: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	58,  // 111: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	54,  // 112: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	60,  // 113: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	66,  // 114: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	62,  // 115: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 116: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 117: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 118: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 119: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 120: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 121: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 122: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 123: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 124: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 125: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 126: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 127: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 128: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 129: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 130: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	86,  // 131: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	30,  // 132: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	32,  // 133: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	34,  // 134: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	38,  // 135: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	41,  // 136: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	44,  // 137: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	48,  // 138: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	51,  // 139: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	53,  // 140: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	57,  // 141: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	59,  // 142: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	55,  // 143: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	61,  // 144: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	67,  // 145: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	63,  // 146: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	116, // [116:147] is the sub-list for method output_type
-	85,  // [85:116] is the sub-list for method input_type
-	85,  // [85:85] is the sub-list for extension type_name
-	85,  // [85:85] is the sub-list for extension extendee
-	0,   // [0:85] is the sub-list for field type_name
+	91,  // 59: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	72,  // 60: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	92,  // 61: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	73,  // 62: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	93,  // 63: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	91,  // 64: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	79,  // 65: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	88,  // 66: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	89,  // 67: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	94,  // 68: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	92,  // 69: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	95,  // 70: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	74,  // 71: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	75,  // 72: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	70,  // 73: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	88,  // 74: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	61,  // 75: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	65,  // 76: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	96,  // 77: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	97,  // 78: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	76,  // 79: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	66,  // 80: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	88,  // 81: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	88,  // 82: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	69,  // 83: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	88,  // 84: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	49,  // 85: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 86: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 87: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 88: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 89: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 90: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 91: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 92: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 93: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 94: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 95: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 96: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 97: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 98: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 99: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 100: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 101: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 102: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	31,  // 103: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	33,  // 104: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	37,  // 105: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	40,  // 106: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	43,  // 107: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	47,  // 108: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	50,  // 109: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	52,  // 110: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	56,  // 111: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	58,  // 112: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	54,  // 113: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	60,  // 114: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	67,  // 115: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	63,  // 116: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 117: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 118: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 119: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 120: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 121: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 122: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 123: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 124: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 125: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 126: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 127: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 128: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 129: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 130: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 131: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	87,  // 132: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	30,  // 133: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	32,  // 134: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	34,  // 135: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	38,  // 136: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	41,  // 137: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	44,  // 138: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	48,  // 139: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	51,  // 140: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	53,  // 141: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	57,  // 142: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	59,  // 143: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	55,  // 144: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	62,  // 145: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	68,  // 146: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	64,  // 147: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	117, // [117:148] is the sub-list for method output_type
+	86,  // [86:117] is the sub-list for method input_type
+	86,  // [86:86] is the sub-list for extension type_name
+	86,  // [86:86] is the sub-list for extension extendee
+	0,   // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -5316,7 +5411,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   76,
+			NumMessages:   77,
 			NumExtensions: 0,
 			NumServices:   6,
 		},

@@ -35,7 +35,11 @@ func (c *Client) Wait(ctx context.Context, ref core.JobRef) ([]*core.Job, error)
 // attempt after a requeue. A leader change or an agent's restart neither loses nor repeats output. An error from each
 // ends the call and is returned. Any other error means that the output is incomplete.
 func (c *Client) Logs(ctx context.Context, ref core.JobRef, which wire.OutputStream, follow bool, each func(wire.OutputStream, []byte) error) error {
-	request := &wire.LogsRequest{Ref: wire.FromJobRef(ref), Follow: follow, Stream: which}
+	return c.logs(ctx, &wire.LogsRequest{Ref: wire.FromJobRef(ref), Follow: follow, Stream: which}, each)
+}
+
+func (c *Client) logs(ctx context.Context, request *wire.LogsRequest, each func(wire.OutputStream, []byte) error) error {
+	ref, follow := wire.ToJobRef(request.GetRef()), request.GetFollow()
 	var callbackErr error // never retried
 	for watch := (jobWatch{client: c, ref: ref}); ; {
 		progressed := false

@@ -178,6 +178,7 @@ func protocolHeaders(from http.Header) http.Header {
 	for name, values := range from {
 		switch {
 		case name == "Content-Type", name == "Content-Encoding", name == "Accept-Encoding", name == "Te",
+			name == rpc.DelegatedHeader, // a credential, which the controller verifies
 			strings.HasPrefix(name, "Connect-"), strings.HasPrefix(name, "Grpc-"):
 			header[name] = values
 		}

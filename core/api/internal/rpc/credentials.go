@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"os"
 	"os/user"
@@ -12,13 +13,16 @@ import (
 
 // credentials adds the local user and the token to every request. It keeps a user that a forwarding controller has
 // set. The server decides whether to trust them.
-type credentials struct{ user, uid, token string }
+type credentials struct {
+	user, uid, token string
+	delegated        http.Header
+}
 
 var _ connect.Interceptor = (*credentials)(nil)
 
-func newCredentials(token string) *credentials {
+func newCredentials(e *endpoint) *credentials {
 	uid := uint32(os.Getuid())
-	return &credentials{user: UserName(uid), uid: strconv.FormatUint(uint64(uid), 10), token: token}
+	return &credentials{user: UserName(uid), uid: strconv.FormatUint(uint64(uid), 10), token: e.token, delegated: e.delegated}
 }
 
 func (c *credentials) setHeaders(header http.Header) {
@@ -26,6 +30,7 @@ func (c *credentials) setHeaders(header http.Header) {
 		header.Set(UserHeader, c.user)
 		header.Set(UIDHeader, c.uid)
 	}
+	maps.Copy(header, c.delegated)
 	if c.token != "" {
 		header.Set(TokenHeader, TokenScheme+c.token)
 	}

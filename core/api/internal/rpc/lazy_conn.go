@@ -84,7 +84,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 
 func (e *endpoint) options() connect.ClientOption {
 	return connect.WithClientOptions(
-		connect.WithInterceptors(newCredentials(e.token)),
+		connect.WithInterceptors(newCredentials(e)),
 		connect.WithReadMaxBytes(MaxMessageBytes),
 		connect.WithSendMaxBytes(MaxMessageBytes),
 	)

@@ -27,7 +27,8 @@ const (
 type NodeCaller struct {
 	Node string `json:"node"` // ignored if the agent has an agent certificate
 	UID  uint32 `json:"uid"`
-	User string `json:"user"` // empty: the UID has no account on the node
+	User string `json:"user"`          // empty: the UID has no account on the node
+	Web  bool   `json:"web,omitempty"` // the user presented a token that a portal signed
 }
 
 // Post sends one request with exactly these headers. The caller must close the response's body.

@@ -19,6 +19,9 @@ type Token struct {
 // TokenPrefix starts every token, so that secret scanners can find leaked ones.
 const TokenPrefix = "rowel"
 
+// NoPin is the Pin of a token from a cluster without TLS.
+const NoPin = "00000000000000000000000000000000"
+
 // NewToken returns a random token for the CA with the given fingerprint.
 func NewToken(fingerprint string) Token {
 	return Token{ID: strings.ToLower(rand.Text()[:10]), key: rand.Text(), Pin: fingerprint[:len(fingerprint)/2]}
@@ -29,6 +32,9 @@ func (s Token) String() string { return strings.Join([]string{TokenPrefix, s.ID,
 
 // Hash returns the digest that the state stores. The key is random, so a slow hash would add no protection.
 func (s Token) Hash() string {
+	if s.Pin == NoPin { // so that another pin does not make it valid with TLS
+		s.key += "_" + NoPin
+	}
 	sum := sha256.Sum256([]byte(s.key))
 	return hex.EncodeToString(sum[:])
 }

@@ -48,6 +48,8 @@ type Options struct {
 	Fallback     string        // used by package client: the address to use if the others are of no use on this machine
 
 	ReceiveWindow int // unread bytes of one response; 0 means net/http's default
+
+	Delegation Delegation
 }
 
 // endpoint is the HTTP client for one controller.
@@ -59,13 +61,15 @@ type endpoint struct {
 	client  *http.Client
 	dial    dialer      // below TLS
 	tls     *tls.Config // nil: plaintext
+
+	delegated http.Header // see Delegation
 }
 
 // newEndpoint parses an address; see NewConn.
 func newEndpoint(address string, o Options) (*endpoint, error) {
-	e := &endpoint{address: address}
+	e := &endpoint{address: address, delegated: o.Delegation.Header}
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
-		e.baseURL = "http://rowel.sock"
+		e.baseURL = "http://rowel.sock" + o.Delegation.Prefix
 		e.dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return DialUnix(ctx, path) }
 		e.client = newHTTPClient(e.dial, nil, o)
 		return e, nil
@@ -90,6 +94,7 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	} else {
 		e.baseURL, dial = "http://"+host, dial.watchHangUp(&e.hungUp)
 	}
+	e.baseURL += o.Delegation.Prefix
 	e.client = newHTTPClient(dial, o.TLS, o)
 	return e, nil
 }

@@ -19,7 +19,7 @@ func DialHTTP1(ctx context.Context, address string, o Options, procedure string)
 		return nil, nil, err
 	}
 	request.Header.Set("Content-Type", "application/proto")
-	newCredentials(e.token).setHeaders(request.Header)
+	newCredentials(e).setHeaders(request.Header)
 	dial := e.dial
 	if e.tls != nil {
 		dial = dial.withTLS(e.tls, "http/1.1")

@@ -1,0 +1,72 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// WithDelegatedToken is for a server that passes on the API token or ID token of its own caller. The token alone
+// authenticates each request, also on a Unix socket. TCP connections use TLS as with [WithToken], unless the token is
+// from a cluster without TLS. Controllers up to 0.2.0 refuse the requests.
+func WithDelegatedToken(token string) Option {
+	return func(o *rpc.Options) {
+		if pin, _ := TokenPin(token); pin != rpc.NoPin {
+			o.Token, o.PinnedTLS = token, true
+		}
+		o.Delegation = rpc.Delegation{Prefix: rpc.DelegatedPrefix, Header: http.Header{rpc.DelegatedHeader: {token}}}
+	}
+}
+
+// WithDelegatedUser is for a server that has authenticated its caller itself. The controller trusts it as it trusts the
+// agent of the named node, so it needs that node's certificate, or the admin role on a controller's socket.
+func WithDelegatedUser(node, user string, uid uint32) Option {
+	claim, _ := json.Marshal(rpc.NodeCaller{Node: node, User: user, UID: uid, Web: true}) // it has only plain values
+	return func(o *rpc.Options) {
+		o.Delegation = rpc.Delegation{
+			Prefix: rpc.NodePrefix, Header: http.Header{rpc.NodeCallerHeader: {string(claim)}, rpc.AnyReplicaHeader: {"true"}},
+		}
+	}
+}
+
+// Identity is the caller as one controller knows it.
+type Identity struct {
+	User        string
+	Role        core.Role
+	UID, GID    uint32 // math.MaxUint32: the controller has no such account
+	OthersJobs  string // what the caller sees of other users' jobs: "redacted", "hidden", or empty for everything
+	Coordinator bool   // of any account
+
+	Leader string // empty: that controller knows none
+	Index  uint64 // of the last log entry that it has applied
+}
+
+// Identity verifies the client's credential. It needs no leader, and its cost does not grow with the cluster.
+func (c *Client) Identity(ctx context.Context) (id Identity, err error) {
+	var m *wire.StatusResponse
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
+		m, err = message(e.Cluster().Status(ctx, connect.NewRequest(&wire.StatusRequest{CallerOnly: true})))
+		if connect.CodeOf(err) == connect.CodeUnimplemented {
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return id, err
+	}
+	caller := m.GetCaller()
+	if caller == nil {
+		return id, core.Errorf(core.Unavailable, "the controller or the local agent is too old for this request: upgrade it")
+	}
+	role, _ := core.ParseRole(m.GetUserRole()) // an unknown one is none
+	return Identity{
+		User: m.GetUser(), Role: role, UID: caller.GetUid(), GID: caller.GetGid(), OthersJobs: caller.GetOthersJobs(),
+		Coordinator: caller.GetCoordinator(), Leader: m.GetLeader(), Index: m.GetAppliedIndex(),
+	}, nil
+}
