@@ -139,12 +139,7 @@ func batchSubmission(c *cli.Context, now time.Time) (*core.Submission, *batch.Re
 	case err != nil:
 		return nil, nil, err
 	}
-	if job.Spec.Output == "" {
-		job.Spec.Output = "slurm-%j.out"
-		if job.Spec.Array != nil {
-			job.Spec.Output = "slurm-%A_%a.out"
-		}
-	}
+	slurmcli.SetDefaultOutput(&job.Spec)
 	command.WarnAll(c.App.ErrWriter, notes)
 	return job, r, nil
 }

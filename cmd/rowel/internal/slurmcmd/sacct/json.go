@@ -1,6 +1,7 @@
 package sacct
 
 import (
+	"iter"
 	"maps"
 	"strings"
 	"time"
@@ -15,17 +16,22 @@ import (
 type object = slurmfmt.Object
 
 // jobsJSON returns the jobs of records, each with its steps among them.
-func jobsJSON(records []view.Record, o *acctfields.Options) []object {
-	jobs := []object{}
-	for i, r := range records {
-		if i == 0 || r.Job != records[i-1].Job {
-			jobs = append(jobs, jobJSON(r.Job, o))
-		}
-		if job := jobs[len(jobs)-1]; r.Step != nil {
-			job["steps"] = append(job["steps"].([]object), stepJSON(r, o))
+func jobsJSON(records []view.Record, o *acctfields.Options) iter.Seq[object] {
+	return func(yield func(object) bool) {
+		steps := []object{}
+		for i, r := range records {
+			if r.Step != nil {
+				steps = append(steps, stepJSON(r, o))
+			}
+			if i+1 < len(records) && records[i+1].Job == r.Job {
+				continue
+			}
+			job := jobJSON(r.Job, o)
+			if job["steps"], steps = steps, []object{}; !yield(job) {
+				return
+			}
 		}
 	}
-	return jobs
 }
 
 func jobJSON(j *core.Job, o *acctfields.Options) object {
@@ -61,7 +67,7 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 		"kill_request_user": j.CancelledBy, "restart_cnt": slurmjob.Of(j).Restarts(), "flags": flags, "time": times,
 		"reservation": object{"id": 0, "name": on.Reservation}, "wckey": object{"wckey": on.WCKey, "flags": []string{}},
 		"het": object{"job_id": 0, "job_offset": slurmfmt.Unset()}, "mcs": object{"label": ""},
-		"working_directory": s.WorkDir, "steps": []object{},
+		"working_directory": s.WorkDir,
 	}
 	for key, file := range map[string]string{"stdin": on.Input, "stdout": s.Output, "stderr": s.Error} {
 		job[key], job[key+"_expanded"] = file, slurmjob.Of(j).File(file, true)

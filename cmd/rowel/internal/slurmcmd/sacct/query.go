@@ -2,6 +2,7 @@ package sacct
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"os"
@@ -23,12 +24,14 @@ import (
 
 // query selects jobs and steps.
 type query struct {
-	filter     client.HistoryFilter // the part that the controller applies, without states and times
+	filter     client.HistoryFilter // the part that the controller applies, without IDs, states and times
 	refs       []jobflag.StepRef
 	states     []core.JobState
 	byState    bool // --state is given, possibly only with states that Rowel does not have
 	window     window
 	conditions []func(*core.Job) bool
+
+	expandArrays bool
 }
 
 func selectionFlags() []cli.Flag {
@@ -67,25 +70,18 @@ func parseQuery(c *cli.Context, now time.Time) (q *query, err error) {
 			command.Name(c))
 	}
 	owners := slurmjob.Owners(c.StringSlice("user"))
-	q = &query{filter: client.HistoryFilter{Users: owners.Names(), Limit: maxJobs}}
+	q = &query{filter: client.HistoryFilter{Users: owners.Names()}, expandArrays: c.Bool("array")}
 	if q.refs, err = jobflag.ParseStepRefs(c.StringSlice("jobs")); err != nil {
 		return nil, command.UsageErrorf("%s: fatal: Bad job/step specified: %w", command.Name(c), err)
 	}
 	if len(q.refs) == 0 && wantsPayloads(c) {
 		return nil, command.UsageErrorf("%s: --batch-script and --env-vars require --jobs", command.Name(c))
 	}
-	for _, ref := range q.refs {
-		q.filter.IDs = append(q.filter.IDs, ref.Job.ID)
-	}
 	if len(q.refs)+len(owners) == 0 && !c.Bool("allusers") && os.Getuid() != 0 {
 		q.filter.Users = []string{jobflag.UserName()}
 	}
-	states := command.SplitList(strings.Join(c.StringSlice("state"), ","))
-	if q.states, err = slurmfmt.ParseJobStates(states); err != nil {
+	if err := q.setStates(command.SplitList(strings.Join(c.StringSlice("state"), ","))); err != nil {
 		return nil, command.UsageErrorf("%s: --state: %w", command.Name(c), err)
-	}
-	if q.byState = len(states) > 0; slices.Contains(q.states, core.JobRunning) {
-		q.states = append(q.states, core.JobCompleting) // sacct shows it as RUNNING
 	}
 	if q.window, err = parseWindow(c, now); err != nil {
 		return nil, err
@@ -99,25 +95,33 @@ func parseQuery(c *cli.Context, now time.Time) (q *query, err error) {
 	return q, jobflag.ApplyHistoryFlags(c, &q.filter)
 }
 
-// fetch returns the selected jobs in Slurm's order.
-func (q *query) fetch(c *cli.Context, from *client.Client, options *acctfields.Options) ([]*core.Job, error) {
-	q.window = q.window.withDefaults(options, len(q.refs) > 0, q.byState)
-	if c.Bool("verbose") {
-		fmt.Fprintf(c.App.ErrWriter, "%s: time window: %s\n", command.Name(c), q.window.format(options.Now))
+func (q *query) setStates(names []string) (err error) {
+	q.states, err = slurmfmt.ParseJobStates(names)
+	if q.byState = len(names) > 0; slices.Contains(q.states, core.JobRunning) {
+		q.states = append(q.states, core.JobCompleting) // sacct shows it as RUNNING
 	}
+	return err
+}
+
+// fetch returns the selected jobs in Slurm's order.
+func (q *query) fetch(ctx context.Context, from *client.Client, options *acctfields.Options, warn func(string)) ([]*core.Job, error) {
+	q.window = q.window.withDefaults(options, len(q.refs) > 0, q.byState)
 	filter := q.filter
-	filter.Since = q.window.start
+	filter.Since, filter.Limit = q.window.start, maxJobs
+	for _, ref := range q.refs {
+		filter.IDs = append(filter.IDs, ref.Job.ID)
+	}
 	if !options.Strict {
 		filter.Until, filter.States = q.window.end, q.states
 	}
-	jobs, truncated, err := from.History(c.Context, filter)
+	jobs, truncated, err := from.History(ctx, filter)
 	if err != nil {
 		return nil, err
 	}
 	if truncated {
-		command.Warn(c.App.ErrWriter, fmt.Sprintf("only the newest %d jobs were searched: narrow the selection", maxJobs))
+		warn(fmt.Sprintf("only the newest %d jobs were searched: narrow the selection", maxJobs))
 	}
-	if c.Bool("array") {
+	if q.expandArrays {
 		jobs = expandArrays(jobs)
 	}
 	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !q.matches(j, options) })

@@ -66,9 +66,7 @@ func (q *query) namesStep(r view.Record) bool {
 // adapt changes a job to what Slurm's accounting records: it has no COMPLETING state, and its text output names the
 // user who cancelled a job by UID.
 func adapt(c *cli.Context, j *core.Job, document bool) {
-	if j.State == core.JobCompleting {
-		j.State = core.JobRunning
-	}
+	hideCompleting(j)
 	spec := *j.Spec
 	j.Spec = &spec
 	switch {
@@ -89,6 +87,12 @@ func adapt(c *cli.Context, j *core.Job, document bool) {
 			*name = slurmjob.Of(j).File(*name, true)
 		}
 		spec.Terms = &terms
+	}
+}
+
+func hideCompleting(j *core.Job) {
+	if j.State == core.JobCompleting {
+		j.State = core.JobRunning
 	}
 }
 

@@ -3,6 +3,7 @@ package sacct
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -102,7 +103,10 @@ func run(c *cli.Context, now time.Time) error {
 			return err
 		}
 		options.Cluster, options.Strict = settings.Name(), settings.Strict
-		jobs, err := q.fetch(c, from, options)
+		jobs, err := q.fetch(c.Context, from, options, func(text string) { command.Warn(c.App.ErrWriter, text) })
+		if c.Bool("verbose") {
+			fmt.Fprintf(c.App.ErrWriter, "%s: time window: %s\n", command.Name(c), q.window.format(now))
+		}
 		switch {
 		case err != nil:
 			return err
@@ -114,7 +118,7 @@ func run(c *cli.Context, now time.Time) error {
 		case err != nil:
 			return err
 		case slurmcli.WantsDocument(c):
-			return slurmcli.WriteDocument(c, options.Cluster, object{"jobs": jobsJSON(records, options)})
+			return slurmcli.WriteDocument(c, options.Cluster, object{"jobs": slices.AppendSeq([]object{}, jobsJSON(records, options))})
 		}
 		return jobflag.WriteRecords(c, layout, records)
 	})

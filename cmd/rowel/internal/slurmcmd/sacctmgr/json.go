@@ -2,18 +2,35 @@ package sacctmgr
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 type object = slurmfmt.Object
+
+// Show returns the records that "sacctmgr --json show WORDS" prints for a caller.
+func Show(ctx context.Context, from *client.Client, caller string, words []string) ([]object, error) {
+	r, err := parseRequest(words, false)
+	if err != nil {
+		return nil, command.AsInvalid(err)
+	}
+	r.caller = caller
+	d, err := fetch(ctx, from, r)
+	if err != nil {
+		return nil, err
+	}
+	return rowsJSON(r.entity, r.rows(d)), nil
+}
 
 // rowsJSON returns one object for each record, which may have several rows.
 func rowsJSON(e entity, rows []row) []object {

@@ -1,6 +1,7 @@
 package sacctmgr
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ const minKeyword = 5
 // request is a parsed "show" command.
 type request struct {
 	entity     entity
+	caller     string // empty: the user of this process
 	keywords   []string
 	formats    []string
 	conditions map[string]condition // by the field's name
@@ -111,7 +113,7 @@ func (r *request) namedUsers() []string {
 		names = slices.Concat(names, r.conditions["Name"].values)
 	}
 	if len(names) == 0 {
-		return []string{jobflag.UserName()}
+		return []string{cmp.Or(r.caller, jobflag.UserName())}
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })

@@ -3,6 +3,7 @@ package sacctmgr
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -70,7 +71,7 @@ func show(c *cli.Context, args []string, now time.Time) error {
 	}
 	slurmcli.ReportFields(c, layout)
 	return remote.Do(c, func(from *client.Client) error {
-		d, err := fetch(c, from, r)
+		d, err := fetch(c.Context, from, r)
 		if err != nil {
 			return err
 		}
@@ -83,8 +84,8 @@ func show(c *cli.Context, args []string, now time.Time) error {
 }
 
 // fetch reads the specification, and what else the requested entity shows.
-func fetch(c *cli.Context, from *client.Client, r *request) (*database, error) {
-	spec, _, err := from.PartOfSpec(c.Context, r.filter())
+func fetch(ctx context.Context, from *client.Client, r *request) (*database, error) {
+	spec, _, err := from.PartOfSpec(ctx, r.filter())
 	if err != nil {
 		return nil, err
 	}
@@ -92,10 +93,10 @@ func fetch(c *cli.Context, from *client.Client, r *request) (*database, error) {
 	if r.entity.name != "clusters" && r.entity.name != "tres" {
 		return d, nil
 	}
-	if d.nodes, err = from.Nodes(c.Context, false); err != nil {
+	if d.nodes, err = from.Nodes(ctx, false); err != nil {
 		return nil, err
 	}
-	status, err := from.Status(c.Context)
+	status, err := from.Status(ctx)
 	d.host, d.port = leaderAddress(status)
 	return d, err
 }

@@ -130,7 +130,7 @@ func requests() []keyword {
 		refused("power", "the power automation powers nodes down and up"),
 		refused("takeover", `use "rowel member transfer"`),
 		refused("shutdown abort", "stop the service on each machine"),
-		refused("token", `use "rowel token create"`),
+		{"token", token},
 		{"notify", notify},
 		refused("setdebug setdebugflags schedloglevel", "set the log level in config.hcl and send SIGHUP"),
 		refused("fsdampeningfactor", "set priority.half_life in the specification"),

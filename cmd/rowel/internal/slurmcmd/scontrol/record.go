@@ -118,12 +118,8 @@ func writeList[T any](
 	s *session, cluster, key string, items []T, toRecord func(T) record, toJSON func(T) slurmfmt.Object,
 ) error {
 	if slurmcli.WantsDocument(s.Context) {
-		list := make([]slurmfmt.Object, len(items))
-		for i, item := range items {
-			list[i] = toJSON(item)
-		}
 		return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{
-			key:           list,
+			key:           slurmfmt.Objects(items, toJSON),
 			"last_update": slurmfmt.Timestamp(s.now()),
 		})
 	}

@@ -8,7 +8,6 @@ import (
 	"math"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -186,36 +185,21 @@ func showConfigWithRowel(s *session) error {
 	return err
 }
 
-// ping reports the leader as the primary controller and the others as backups.
 func ping(s *session, _ []string) error {
 	return s.connect(func(from *client.Client, cluster string) error {
-		start := time.Now()
-		members, _, err := from.Members(s.ctx(), false)
+		pings, err := Pings(s.ctx(), from)
 		if err != nil {
 			if core.KindOf(err).ExitCode() == core.ExitUnavailable && !slurmcli.WantsDocument(s.Context) {
 				fmt.Fprintln(s.App.Writer, "Slurmctld(primary) at (null) is DOWN")
 			}
 			return err
 		}
-		var pings []slurmfmt.Object
-		var lines strings.Builder
-		for i, member := range members {
-			mode, state := "primary", "UP"
-			if i > 0 {
-				mode = "backup" + map[bool]string{true: strconv.Itoa(i)}[len(members) > 2]
-			}
-			if member.GetHealth() == "unreachable" {
-				state = "DOWN"
-			}
-			fmt.Fprintf(&lines, "Slurmctld(%s) at %s is %s\n", mode, member.GetName(), state)
-			pings = append(pings, slurmfmt.Object{
-				"hostname": member.GetName(), "mode": mode, "primary": i == 0, "pinged": state, "responding": state == "UP",
-				"latency": time.Since(start).Microseconds(),
-			})
-		}
 		if slurmcli.WantsDocument(s.Context) {
 			return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{"pings": pings})
 		}
-		return s.printf("%s", &lines)
+		for _, p := range pings {
+			err = cmp.Or(err, s.printf("Slurmctld(%s) at %s is %s\n", p["mode"], p["hostname"], p["pinged"]))
+		}
+		return err
 	})
 }

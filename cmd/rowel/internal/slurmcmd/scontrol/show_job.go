@@ -23,7 +23,7 @@ func showJobs(s *session, args []string) error {
 		return slurmcli.Failf(s.Context, "scontrol_print_job error: %s: %v", slurmjob.InvalidID, err)
 	}
 	return slurmjob.LoadError(s.Context, s.connect(func(from *client.Client, cluster string) error {
-		records, unknown, err := fetchJobs(s, from, refs)
+		records, unknown, err := slurmjob.Fetch(s.ctx(), from, refs)
 		if err != nil {
 			return err
 		}
@@ -37,35 +37,13 @@ func showJobs(s *session, args []string) error {
 	}))
 }
 
-// fetchJobs returns the records that refs name, or all. unknown reports whether one of refs names no job.
-func fetchJobs(s *session, from *client.Client, refs []core.JobRef) (records []*core.Job, unknown bool, _ error) {
-	if len(refs) == 0 {
-		records, err := from.Jobs(s.ctx(), client.JobFilter{All: true})
-		slices.SortFunc(records, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
-		return records, false, err
-	}
-	for _, ref := range refs {
-		some, _, err := from.Job(s.ctx(), ref, false)
-		if err != nil && core.KindOf(err) != core.NotFound {
-			return nil, false, err
-		}
-		for _, record := range some {
-			if ref.Index != nil && record.ArrayMaster() { // the element has no record of its own yet
-				record.ArrayPending, record.ArrayIndex = core.IndexSet{}, *ref.Index
-			}
-		}
-		records, unknown = append(records, some...), unknown || err != nil
-	}
-	return records, unknown, nil
-}
-
 func writeJobs(s *session, from *client.Client, jobs []*slurmjob.Job, cluster string) error {
 	if slurmcli.WantsDocument(s.Context) {
 		return slurmjob.WriteDocument(s.Context, from, cluster, jobs, s.now())
 	}
-	err := cmp.Or(slurmjob.LoadExpected(s.Context, from, jobs), slurmjob.LoadNodeCounts(s.Context, from, jobs))
+	err := cmp.Or(slurmjob.LoadExpected(s.ctx(), from, jobs), slurmjob.LoadNodeCounts(s.ctx(), from, jobs))
 	if err == nil && s.Bool("details") {
-		err = slurmjob.LoadDerived(s.Context, from, jobs)
+		err = slurmjob.LoadDerived(s.ctx(), from, jobs)
 	}
 	if err != nil {
 		return err

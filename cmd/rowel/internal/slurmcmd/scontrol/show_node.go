@@ -2,6 +2,7 @@ package scontrol
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -26,29 +27,39 @@ type inventory struct {
 	now     time.Time
 }
 
-func (s *session) newInventory(spec *core.ClusterSpec, nodes []*core.Node) *inventory {
+func newInventory(spec *core.ClusterSpec, nodes []*core.Node, now time.Time) *inventory {
 	spec.Normalize()
 	slices.SortFunc(nodes, func(a, b *core.Node) int { return core.CompareHosts(a.Name, b.Name) })
-	return &inventory{spec.Slurm.Name(), spec, cluster.New(spec), nodes, s.now()}
+	return &inventory{spec.Slurm.Name(), spec, cluster.New(spec), nodes, now}
 }
 
-// withInventory leaves out the accounts and users.
+// withoutAssociations leaves out the accounts and users.
+var withoutAssociations = client.SpecFilter{OnlyUsers: true, OnlyAccounts: true}
+
 func (s *session) withInventory(use func(*client.Client, *inventory) error) error {
-	return s.withPartOfSpec(client.SpecFilter{OnlyUsers: true, OnlyAccounts: true}, use)
+	return s.withPartOfSpec(withoutAssociations, use)
 }
 
 func (s *session) withPartOfSpec(filter client.SpecFilter, use func(*client.Client, *inventory) error) error {
 	return s.connect(func(from *client.Client, _ string) error {
-		spec, _, err := from.PartOfSpec(s.ctx(), filter)
+		v, err := fetchInventory(s.ctx(), from, filter, s.now())
 		if err != nil {
 			return err
 		}
-		nodes, err := from.Nodes(s.ctx(), false)
-		if err != nil {
-			return err
-		}
-		return use(from, s.newInventory(spec, nodes))
+		return use(from, v)
 	})
+}
+
+func fetchInventory(ctx context.Context, from *client.Client, filter client.SpecFilter, now time.Time) (*inventory, error) {
+	spec, _, err := from.PartOfSpec(ctx, filter)
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := from.Nodes(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	return newInventory(spec, nodes, now), nil
 }
 
 // partition returns the nodes of a partition of the specification.
@@ -122,7 +133,7 @@ func showNodes(s *session, args []string) error {
 			return err
 		}
 		if own != nil {
-			return write(s.newInventory(&core.ClusterSpec{}, []*core.Node{own}), nil)
+			return write(newInventory(&core.ClusterSpec{}, []*core.Node{own}, s.now()), nil)
 		}
 		if names, err = core.ExpandHosts(list); err != nil {
 			return usagef("%w", err)

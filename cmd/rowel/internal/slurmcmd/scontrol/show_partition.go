@@ -2,6 +2,7 @@ package scontrol
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,12 +19,15 @@ import (
 func showPartitions(s *session, args []string) error {
 	return s.withInventory(func(_ *client.Client, v *inventory) error {
 		nameOf := func(p core.Partition) string { return p.Name }
-		toJSON := func(p core.Partition) slurmfmt.Object { return slurmfmt.PartitionJSON(v.spec, &p, v.partition(p.Name)) }
 		return showNamed(s, "Partition", v.spec.Partitions, nameOf, command.SplitList(identifiers(args)),
 			func(list []core.Partition) error {
-				return writeList(s, v.cluster, "partitions", list, v.partitionRecord, toJSON)
+				return writeList(s, v.cluster, "partitions", list, v.partitionRecord, v.partitionJSON)
 			})
 	})
+}
+
+func (v *inventory) partitionJSON(p core.Partition) slurmfmt.Object {
+	return slurmfmt.PartitionJSON(v.spec, &p, v.partition(p.Name))
 }
 
 // partitionRecord has no empty value: Open OnDemand fails on one.
@@ -149,26 +153,32 @@ func (v *inventory) reservationJSON(r core.Reservation) slurmfmt.Object {
 }
 
 func showLicenses(s *session, args []string) error {
-	names := command.SplitList(identifiers(args))
 	return s.connect(func(from *client.Client, name string) error {
-		limits, err := from.Limits(s.ctx(), false)
+		licenses, err := fetchLicenses(s.ctx(), from, command.SplitList(identifiers(args)))
 		if err != nil {
 			return err
 		}
-		licenses := slices.DeleteFunc(limits, func(l client.LimitUsage) bool {
-			return l.Scope != cluster.OfLicense || len(names) > 0 && !slices.Contains(names, l.Name)
-		})
-		free := func(l client.LimitUsage) uint64 { return l.Most - min(l.Used, l.Most) }
-		return writeList(s, name, "licenses", licenses, func(l client.LimitUsage) record {
-			return record{{"LicenseName", l.Name}, {
-				"Total", l.Most, "Used", l.Used, "Free", free(l), "Reserved", 0, "Remote",
-				"no",
-			}}
-		}, func(l client.LimitUsage) slurmfmt.Object {
-			return slurmfmt.Object{
-				"LicenseName": l.Name, "Total": l.Most, "Used": l.Used, "Free": free(l), "Reserved": 0, "Remote": false,
-				"LastConsumed": 0, "LastDeficit": 0, "LastUpdate": 0, // of remote licenses
-			}
-		})
+		return writeList(s, name, "licenses", licenses, licenseRecord, licenseJSON)
 	})
+}
+
+// fetchLicenses returns the named licenses, or all.
+func fetchLicenses(ctx context.Context, from *client.Client, names []string) ([]client.LimitUsage, error) {
+	limits, err := from.Limits(ctx, false)
+	return slices.DeleteFunc(limits, func(l client.LimitUsage) bool {
+		return l.Scope != cluster.OfLicense || len(names) > 0 && !slices.Contains(names, l.Name)
+	}), err
+}
+
+func freeLicenses(l client.LimitUsage) uint64 { return l.Most - min(l.Used, l.Most) }
+
+func licenseRecord(l client.LimitUsage) record {
+	return record{{"LicenseName", l.Name}, {"Total", l.Most, "Used", l.Used, "Free", freeLicenses(l), "Reserved", 0, "Remote", "no"}}
+}
+
+func licenseJSON(l client.LimitUsage) slurmfmt.Object {
+	return slurmfmt.Object{
+		"LicenseName": l.Name, "Total": l.Most, "Used": l.Used, "Free": freeLicenses(l), "Reserved": 0, "Remote": false,
+		"LastConsumed": 0, "LastDeficit": 0, "LastUpdate": 0, // of remote licenses
+	}
 }

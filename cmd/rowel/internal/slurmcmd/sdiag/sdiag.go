@@ -3,6 +3,7 @@ package sdiag
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -56,18 +57,32 @@ func run(c *cli.Context, from *client.Client, now time.Time) error {
 		}
 		return err
 	}
-	status, err := from.Statistics(c.Context)
+	status, err := fetch(c.Context, from)
 	if err != nil {
 		return err
-	}
-	if status.GetStatistics() == nil {
-		return core.Errorf(core.Conflict, "statistics are not supported by controller %s: upgrade it", status.GetName())
 	}
 	lines, calls := report(status, now), sortedCalls(c, status.GetStatistics().GetCalls())
 	if slurmcli.WantsDocument(c) {
 		return slurmcli.WriteDocument(c, name, slurmfmt.Object{"statistics": statisticsJSON(status.GetStatistics(), lines, calls)})
 	}
 	return writeText(c.App.Writer, lines, calls)
+}
+
+// Statistics returns the member "statistics" of sdiag --json --sort-by-id.
+func Statistics(ctx context.Context, from *client.Client, now time.Time) (slurmfmt.Object, error) {
+	status, err := fetch(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	return statisticsJSON(status.GetStatistics(), report(status, now), status.GetStatistics().GetCalls()), nil
+}
+
+func fetch(ctx context.Context, from *client.Client) (*wire.StatusResponse, error) {
+	status, err := from.Statistics(ctx)
+	if err == nil && status.GetStatistics() == nil {
+		err = core.Errorf(core.Conflict, "statistics are not supported by controller %s: upgrade it", status.GetName())
+	}
+	return status, err
 }
 
 type call = *wire.CallStatistics

@@ -55,10 +55,7 @@ func WriteDocument(c *cli.Context, cluster string, body slurmfmt.Object) error {
 			"source": "", "user": slurmfmt.UserName(uint32(os.Getuid())), "group": slurmfmt.GroupName(uint32(os.Getgid())),
 		},
 		"command": []string{command.Name(c)},
-		"slurm": object{
-			"version": object{"major": slurmfmt.Major, "minor": slurmfmt.Minor, "micro": slurmfmt.Micro},
-			"release": slurmfmt.Version, "cluster": cluster,
-		},
+		"slurm":   slurmfmt.Release(cluster),
 	}}
 	maps.Copy(document, body)
 	if syntax == "yaml" {

@@ -73,3 +73,17 @@ func List(text string) []string {
 	}
 	return strings.Split(text, ",")
 }
+
+// Release returns the member "slurm" of a document's meta.
+func Release(cluster string) Object {
+	return Object{"version": Object{"major": Major, "minor": Minor, "micro": Micro}, "release": Version, "cluster": cluster}
+}
+
+// Objects converts each item. The result is never nil.
+func Objects[T any](items []T, convert func(T) Object) []Object {
+	list := make([]Object, len(items))
+	for i, item := range items {
+		list[i] = convert(item)
+	}
+	return list
+}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -14,16 +15,22 @@ import (
 // groupNames caches lookups, which may ask a directory server, by GID.
 var groupNames sync.Map
 
+// cachedName expires, because rowel web outlives renamed groups and outages of the directory.
+type cachedName struct {
+	name    string
+	expires time.Time
+}
+
 // GroupName returns the name of a group on this machine, or its number.
 func GroupName(gid uint32) string {
-	if name, known := groupNames.Load(gid); known {
-		return name.(string)
+	if cached, known := groupNames.Load(gid); known && time.Now().Before(cached.(cachedName).expires) {
+		return cached.(cachedName).name
 	}
 	name := strconv.FormatUint(uint64(gid), 10)
 	if group, err := user.LookupGroupId(name); err == nil {
 		name = group.Name
 	}
-	groupNames.Store(gid, name)
+	groupNames.Store(gid, cachedName{name, time.Now().Add(time.Minute)})
 	return name
 }
 

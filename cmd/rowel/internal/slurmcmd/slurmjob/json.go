@@ -2,7 +2,10 @@ package slurmjob
 
 import (
 	"cmp"
+	"context"
+	"iter"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,19 +48,33 @@ func absentFields() object {
 
 // WriteDocument prints jobs as squeue --json and scontrol --json show job do.
 func WriteDocument(c *cli.Context, from *client.Client, cluster string, jobs []*Job, now time.Time) error {
-	if err := cmp.Or(LoadExpected(c, from, jobs), LoadNodeCounts(c, from, jobs), LoadDerived(c, from, jobs)); err != nil {
+	list, err := JSON(c.Context, from, jobs)
+	if err != nil {
 		return err
 	}
-	absent, list := absentFields(), make([]object, len(jobs))
-	for i, j := range jobs {
-		list[i] = j.identityJSON()
-		for _, part := range []object{absent, j.stateJSON(), j.requestJSON(), j.allocationJSON()} {
-			maps.Copy(list[i], part)
-		}
-	}
-	return slurmcli.WriteDocument(c, cluster,
-		object{"jobs": list, "last_update": slurmfmt.Timestamp(now), "last_backfill": slurmfmt.Timestamp(time.Time{})})
+	return slurmcli.WriteDocument(c, cluster, object{
+		"jobs": slices.AppendSeq([]object{}, list), "last_update": slurmfmt.Timestamp(now), "last_backfill": slurmfmt.Number(0),
+	})
 }
+
+// JSON loads the jobs' further data, and returns their JSON forms. These are large, so each is built on demand.
+func JSON(ctx context.Context, from *client.Client, jobs []*Job) (iter.Seq[object], error) {
+	return func(yield func(object) bool) {
+		absent := absentFields()
+		for _, j := range jobs {
+			job := j.identityJSON()
+			for _, part := range []object{absent, j.stateJSON(), j.requestJSON(), j.allocationJSON()} {
+				maps.Copy(job, part)
+			}
+			if !yield(job) {
+				return
+			}
+		}
+	}, cmp.Or(LoadExpected(ctx, from, jobs), LoadNodeCounts(ctx, from, jobs), LoadDerived(ctx, from, jobs))
+}
+
+// tresJSON respells "gres:gpu:2" as data parser v0.0.42 has it: "gres/gpu:2".
+func tresJSON(list string) string { return strings.ReplaceAll(","+list, ",gres:", ",gres/")[1:] }
 
 func (j *Job) identityJSON() object {
 	s, on := j.Spec, j.Spec.On()
@@ -116,9 +133,9 @@ func (j *Job) requestJSON() object {
 		"features":         on.Constraint, "prefer": on.Prefer, "required_nodes": on.NodeList, "excluded_nodes": on.Exclude,
 		"contiguous": on.Contiguous, "shared": shared, "licenses": string(on.Licenses),
 		"required_switches": j.Hint(core.HintSwitches), "maximum_switch_wait_time": j.Hint(core.HintSwitchesWait),
-		"tres_per_node": GresRequest(s.Gres), "tres_per_job": GresRequest(on.GresPerJob),
-		"tres_per_task": GresRequest(on.GresPerTask), "cpus_per_tres": PerGPU(on.CPUsPerGPU),
-		"memory_per_tres": PerGPU(on.MemPerGPU), "tres_req_str": slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
+		"tres_per_node": tresJSON(GresRequest(s.Gres)), "tres_per_job": tresJSON(GresRequest(on.GresPerJob)),
+		"tres_per_task": tresJSON(GresRequest(on.GresPerTask)), "cpus_per_tres": tresJSON(PerGPU(on.CPUsPerGPU)),
+		"memory_per_tres": tresJSON(PerGPU(on.MemPerGPU)), "tres_req_str": slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
 	}
 }
 
@@ -164,7 +181,7 @@ func StepsJSON(records []view.Record, cluster string, now time.Time) []object {
 			"partition": r.Job.Spec.Partition, "user": r.Job.Spec.User, "nodes": s.Nodes,
 			"number_cpus": s.CPUs, "number_tasks": s.Tasks, "start_time": slurmfmt.Timestamp(s.StartedAt),
 			"time_limit": slurmfmt.Limit(s.TimeLimit), "run_time": r.Elapsed(now) / time.Second,
-			"tres": object{"allocation": StepTRES(s), "per": object{"step": GresRequest(slurmfmt.StepGres(s))}},
+			"tres": object{"allocation": StepTRES(s), "per": object{"step": tresJSON(GresRequest(slurmfmt.StepGres(s)))}},
 		}
 	}
 	return steps

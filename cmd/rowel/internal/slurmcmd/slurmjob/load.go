@@ -1,24 +1,25 @@
 package slurmjob
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // LoadExpected fetches the expected start of the pending jobs.
-func LoadExpected(c *cli.Context, from *client.Client, jobs []*Job) error {
+func LoadExpected(ctx context.Context, from *client.Client, jobs []*Job) error {
 	if !slices.ContainsFunc(jobs, func(j *Job) bool { return j.State == core.JobPending && j.Held == core.NotHeld }) {
 		return nil
 	}
-	starts, err := from.Expected(c.Context)
+	starts, err := from.Expected(ctx)
 	byID := make(map[core.JobID]core.ExpectedStart, len(starts))
 	for _, start := range starts {
 		byID[start.Job] = start
@@ -33,12 +34,12 @@ func LoadExpected(c *cli.Context, from *client.Client, jobs []*Job) error {
 
 // LoadNodeCounts estimates the nodes of the pending jobs that leave their number open: as many of their partition's
 // largest as hold their tasks.
-func LoadNodeCounts(c *cli.Context, from *client.Client, jobs []*Job) error {
+func LoadNodeCounts(ctx context.Context, from *client.Client, jobs []*Job) error {
 	isOpen := func(j *Job) bool { return j.State == core.JobPending && j.Spec.MaxNodes > j.Spec.Nodes }
 	if !slices.ContainsFunc(jobs, isOpen) {
 		return nil
 	}
-	most, err := from.MostCPUs(c.Context)
+	most, err := from.MostCPUs(ctx)
 	for _, j := range jobs {
 		if tasks := most[j.Spec.Partition] / max(j.Spec.CPUsPerTask, 1); tasks > 0 && isOpen(j) {
 			j.fewestNodes = min((j.Spec.Tasks+tasks-1)/tasks, j.Spec.MaxNodes)
@@ -52,17 +53,17 @@ func (j *Job) NodeCount() uint32 { return max(view.NodeCount(j.Job), j.fewestNod
 
 // LoadDerived fetches the steps of finished jobs and records their highest exit code and signal. It omits running
 // jobs, for which every node would have to answer.
-func LoadDerived(c *cli.Context, from *client.Client, jobs []*Job) error {
-	var finished []*core.Job
+func LoadDerived(ctx context.Context, from *client.Client, jobs []*Job) error {
+	var finished []core.JobID
 	for _, j := range jobs {
 		if j.State.Terminal() && !j.StartedAt.IsZero() {
-			finished = append(finished, j.Job)
+			finished = append(finished, j.ID)
 		}
 	}
 	if len(finished) == 0 {
 		return nil
 	}
-	list, err := remote.Steps(c, from, finished, client.StepFilter{})
+	list, err := from.Steps(ctx, client.StepFilter{Jobs: finished})
 	for _, j := range jobs {
 		for _, r := range view.StepRecords(j.Job, list.Steps) {
 			if r.Step.ID != core.BatchStep {
@@ -103,4 +104,26 @@ func (o Owners) Names() []string {
 		return nil
 	}
 	return o
+}
+
+// Fetch returns the records that refs name, or all. unknown reports whether one of refs names no job.
+func Fetch(ctx context.Context, from *client.Client, refs []core.JobRef) (records []*core.Job, unknown bool, _ error) {
+	if len(refs) == 0 {
+		records, err := from.Jobs(ctx, client.JobFilter{All: true})
+		slices.SortFunc(records, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
+		return records, false, err
+	}
+	for _, ref := range refs {
+		some, _, err := from.Job(ctx, ref, false)
+		if err != nil && core.KindOf(err) != core.NotFound {
+			return nil, false, err
+		}
+		for _, record := range some {
+			if ref.Index != nil && record.ArrayMaster() { // the element has no record of its own yet
+				record.ArrayPending, record.ArrayIndex = core.IndexSet{}, *ref.Index
+			}
+		}
+		records, unknown = append(records, some...), unknown || err != nil
+	}
+	return records, unknown, nil
 }

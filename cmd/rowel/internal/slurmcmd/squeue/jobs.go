@@ -44,13 +44,13 @@ func listJobs(c *cli.Context, now time.Time) error {
 		}
 		jobs := slurmjob.Wrap(wanted.rows(c, records), cluster)
 		if c.Bool("start") || shows(c, layout, fields, "StartTime", "EndTime", "SchedNodes") {
-			err = slurmjob.LoadExpected(c, from, jobs)
+			err = slurmjob.LoadExpected(c.Context, from, jobs)
 		}
 		if err == nil && shows(c, layout, fields, "NumNodes") {
-			err = slurmjob.LoadNodeCounts(c, from, jobs)
+			err = slurmjob.LoadNodeCounts(c.Context, from, jobs)
 		}
 		if err == nil && shows(c, layout, fields, "DerivedEC") {
-			err = slurmjob.LoadDerived(c, from, jobs)
+			err = slurmjob.LoadDerived(c.Context, from, jobs)
 		}
 		if err != nil {
 			return err

@@ -3,6 +3,7 @@ package sshare
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"slices"
 	"strconv"
@@ -128,15 +129,21 @@ func selectShares(c *cli.Context, shares []Share) []Share {
 	if len(users) == 0 {
 		users = []string{jobflag.UserName()}
 	}
-	return slices.DeleteFunc(shares, func(s Share) bool {
-		switch {
-		case len(accounts) > 0 && !slices.Contains(accounts, cmp.Or(s.Account, "root")):
-			return true
-		case s.User == "":
-			return c.Bool("Users")
-		}
-		return !c.Bool("all") && !slices.Contains(users, s.User)
-	})
+	if c.Bool("all") {
+		users = nil
+	}
+	return slices.DeleteFunc(shares, func(s Share) bool { return !s.matches(accounts, users) || s.User == "" && c.Bool("Users") })
+}
+
+// Shares returns the member "shares" of sshare --json. An empty list selects all.
+func Shares(ctx context.Context, from *client.Client, clusterName string, accounts, users []string) (slurmfmt.Object, error) {
+	tree, err := from.Shares(ctx, false)
+	return sharesJSON(slices.DeleteFunc(annotate(tree, clusterName), func(s Share) bool { return !s.matches(accounts, users) })), err
+}
+
+func (s Share) matches(accounts, users []string) bool {
+	return (len(accounts) == 0 || slices.Contains(accounts, cmp.Or(s.Account, "root"))) &&
+		(len(users) == 0 || s.User == "" || slices.Contains(users, s.User))
 }
 
 func (s Share) normalizedUsage() float64 { return float64(s.Cost) / float64(max(s.totalCost, 1)) }
