@@ -1,0 +1,45 @@
+package slurmrest
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sdiag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// inventory serves all nodes, partitions or reservations, or the one that the path names.
+func inventory(
+	fetch func(context.Context, *client.Client, string, time.Time) ([]object, error), code slurmerr.Code, notFound string,
+) func(*call) (any, error) {
+	return func(c *call) (any, error) {
+		records, err := fetch(c.Context(), c.client, c.name, c.now)
+		if err == nil && c.name != "" && len(records) == 0 {
+			err = failf(code, "%s %.80s", notFound, c.name)
+		}
+		return slices.Values(records), err
+	}
+}
+
+func getPings(c *call) (any, error) { return scontrol.Pings(c.Context(), c.client) }
+
+func getDatabasePings(c *call) (any, error) {
+	pings, err := scontrol.Pings(c.Context(), c.client)
+	for _, ping := range pings {
+		delete(ping, "mode")
+		delete(ping, "pinged")
+	}
+	return pings, err
+}
+
+func getStatistics(c *call) (any, error) { return sdiag.Statistics(c.Context(), c.client, c.now) }
+
+func getLicenses(c *call) (any, error) { return scontrol.Licenses(c.Context(), c.client) }
+
+func getShares(c *call) (any, error) {
+	return sshare.Shares(c.Context(), c.client, c.settings.Name(), c.query["accounts"], c.query["users"])
+}

@@ -1,0 +1,94 @@
+// Package slurmrest serves version v0.0.42 of Slurm's REST API for "rowel web". Its records come from the same code as
+// the Slurm commands' --json. It keeps no state, and reaches the cluster only through the caller's client.
+package slurmrest
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+type object = slurmfmt.Object
+
+// Handler serves /slurm/, /slurmdb/ and /openapi. An error of authenticate is answered with 401 if its kind is Denied,
+// with 429 if it is Exhausted, and otherwise with 502. The caller bounds request bodies and owns the clients.
+func Handler(authenticate func(*http.Request) (*client.Client, client.Identity, error)) http.Handler {
+	all := routes()
+	description := describe(all)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		from, caller, err := authenticate(r)
+		c := &call{Request: r, client: from, caller: caller, now: time.Now(), body: object{}}
+		path := strings.TrimSuffix(r.URL.Path, "/")
+		found, methods := findRoute(all, r.Method, path)
+		if slices.Contains(descriptionPaths, path) {
+			methods = []string{http.MethodGet}
+		}
+		switch {
+		case err != nil && core.KindOf(err) == core.Denied:
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			writeText(w, http.StatusUnauthorized, "Authentication failure\n"+err.Error())
+		case err != nil && core.KindOf(err) == core.Exhausted:
+			c.respond(w, found, failure{err, slurmerr.RateLimited})
+		case err != nil:
+			c.respond(w, found, failure{err, slurmerr.Unreachable})
+		case len(methods) == 0:
+			writeText(w, http.StatusNotFound, "not found: /openapi/v3 lists the paths, which have version "+slurmfmt.DataParser)
+		case !slices.Contains(methods, r.Method):
+			w.Header().Set("Allow", strings.Join(methods, ", "))
+			writeText(w, http.StatusMethodNotAllowed, "method not allowed: use "+strings.Join(methods, " or "))
+		case found.serve == nil:
+			writeJSON(w, http.StatusOK, description)
+		default:
+			c.name, _ = found.match(path)
+			c.respond(w, found, c.run(found))
+		}
+	})
+}
+
+// call is one request and its response.
+type call struct {
+	*http.Request
+	client   *client.Client
+	caller   client.Identity
+	settings core.SlurmSettings
+	now      time.Time
+	name     string // the variable part of the path
+	query    values
+
+	body     object
+	warnings []string
+}
+
+func (c *call) warn(text string) { c.warnings = append(c.warnings, text) }
+
+func (c *call) run(r route) (err error) {
+	if c.settings, err = c.client.SlurmSettings(c.Context()); err != nil {
+		return err
+	}
+	if c.query, err = parseQuery(c.URL.RawQuery, r.parameters); err != nil {
+		return failure{err, slurmerr.InvalidQuery}
+	}
+	if r.method != http.MethodPost {
+		if body, err := io.ReadAll(c.Body); err != nil {
+			return failure{err, slurmerr.Unparsable}
+		} else if text := string(bytes.TrimSpace(body)); text != "" && text != "{}" {
+			return invalidf("unexpected request body: give the parameters of %s in the URL", r.method)
+		}
+	}
+	if c.query.has("update_time") {
+		c.warn("update_time: Rowel records no time of the last change, so the response is complete")
+	}
+	result, err := r.serve(c)
+	if err == nil {
+		c.body[r.key] = result
+	}
+	return err
+}

@@ -1,0 +1,143 @@
+package slurmrest
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/core"
+)
+
+// failure is an error with Slurm's code.
+type failure struct {
+	error
+	code slurmerr.Code
+}
+
+func (f failure) Unwrap() error { return f.error }
+
+func failf(code slurmerr.Code, format string, args ...any) error {
+	return failure{fmt.Errorf(format, args...), code}
+}
+
+func invalidf(format string, args ...any) error { return failf(slurmerr.InvalidQuery, format, args...) }
+
+func codeOf(err error) slurmerr.Code {
+	if f, ok := errors.AsType[failure](err); ok {
+		return f.code
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return slurmerr.TimedOut
+	}
+	return cmp.Or(slurmerr.OfJob(err), map[core.Kind]slurmerr.Code{
+		core.Invalid: slurmerr.InvalidQuery, core.NotFound: slurmerr.InvalidJob, core.Denied: slurmerr.AccessDenied,
+		core.NotLeader: slurmerr.Unreachable, core.Unavailable: slurmerr.Unreachable, core.Unknown: slurmerr.TimedOut,
+		core.Exhausted: slurmerr.RateLimited,
+	}[core.KindOf(err)], slurmerr.Unspecified)
+}
+
+// statusOf follows slurmrestd 24.11, which answers the controller's refusals with 500.
+func statusOf(err error) int {
+	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {
+		return http.StatusRequestEntityTooLarge
+	}
+	if errors.Is(err, errMediaType) {
+		return http.StatusUnsupportedMediaType
+	}
+	return cmp.Or(map[slurmerr.Code]int{
+		slurmerr.NoError: http.StatusOK, slurmerr.Unparsable: http.StatusBadRequest, slurmerr.InvalidJob: http.StatusNotFound,
+		slurmerr.InvalidQuery: http.StatusUnprocessableEntity, slurmerr.RateLimited: http.StatusTooManyRequests,
+		slurmerr.Unreachable: http.StatusBadGateway, slurmerr.TimedOut: http.StatusGatewayTimeout,
+	}[codeOf(err)], http.StatusInternalServerError)
+}
+
+// respond completes the body and sends it. After an error it still has the members that Slurm's schema requires.
+func (c *call) respond(w http.ResponseWriter, r route, err error) {
+	status, failures := http.StatusOK, []object{}
+	if err != nil {
+		code := codeOf(err)
+		status = statusOf(err)
+		failures = []object{{"description": err.Error(), "error_number": code.Number, "error": code.Name, "source": r.operationID()}}
+		if empty := r.emptyResult(); empty != nil {
+			c.body[r.key] = empty
+		}
+	}
+	if r.hasLastUpdate() {
+		if c.body["last_update"] = slurmfmt.Timestamp(c.now); r.key == "jobs" {
+			c.body["last_backfill"] = slurmfmt.Number(0)
+		}
+	}
+	c.body["meta"], c.body["errors"] = c.meta(r), failures
+	c.body["warnings"] = slurmfmt.Objects(c.warnings, func(text string) object {
+		return object{"description": text, "source": r.operationID()}
+	})
+	writeJSON(w, status, c.body)
+}
+
+func (c *call) meta(r route) object {
+	daemon, group := "slurmctld", ""
+	if strings.HasPrefix(r.path, database) {
+		daemon = "slurmdbd"
+	}
+	if c.caller.User != "" && c.caller.GID != math.MaxUint32 {
+		group = slurmfmt.GroupName(c.caller.GID)
+	}
+	return object{
+		"plugin": object{
+			"type": "openapi/" + daemon, "name": "Rowel", "data_parser": "data_parser/" + slurmfmt.DataParser,
+			"accounting_storage": "accounting_storage/slurmdbd",
+		},
+		"client":  object{"source": c.RemoteAddr, "user": c.caller.User, "group": group},
+		"command": []string{}, "slurm": slurmfmt.Release(c.settings.Name()),
+	}
+}
+
+func writeText(w http.ResponseWriter, status int, text string) {
+	w.Header().Set("Content-Type", "text/plain")
+	w.WriteHeader(status)
+	fmt.Fprintln(w, text)
+}
+
+// writeJSON streams the members that are sequences, so that a long queue is never in memory as JSON.
+func writeJSON(w http.ResponseWriter, status int, body object) {
+	w.Header().Set("Content-Type", "application/json") // Slurm-web refuses a charset
+	w.WriteHeader(status)
+	out := bufio.NewWriterSize(w, 32<<10)
+	defer out.Flush()
+	encoder, separator := json.NewEncoder(out), "{"
+	for _, key := range slices.Sorted(maps.Keys(body)) {
+		fmt.Fprintf(out, "%s%q:", separator, key)
+		if separator = ","; writeMember(out, encoder, body[key]) != nil {
+			return // the client has gone
+		}
+	}
+	out.WriteString("}\n")
+}
+
+func writeMember(out *bufio.Writer, encoder *json.Encoder, member any) error {
+	items, isSequence := member.(iter.Seq[object])
+	if !isSequence {
+		return encoder.Encode(member)
+	}
+	out.WriteByte('[')
+	separator := ""
+	for item := range items {
+		out.WriteString(separator)
+		if err := encoder.Encode(item); err != nil {
+			return err
+		}
+		separator = ","
+	}
+	return out.WriteByte(']')
+}
