@@ -93,6 +93,7 @@ var exampleSteps = []exampleStep{
 	{command: "dev", serves: `grep -q 'is running' daemon.log`, replace: []string{"dev --port 0", "dev --data dev --port 0", "rowel dev\n", "rowel dev --data dev --port 0\n"}},
 	{command: "agent", serves: `rowel node show n5`, replace: []string{"config.hcl", "agent.hcl"}},
 	{command: "node remove"},
+	{command: "web", serves: `grep -q 'serving the console' daemon.log`},
 	{command: "controller", serves: `test -S var/lib/rowel/rowel.sock`},
 }
 

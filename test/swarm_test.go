@@ -22,22 +22,22 @@ import (
 // swarm is many agents without jobs. They find the leader as agents do, and speak to it over
 // connections of their own.
 type swarm struct {
-	dial    agent.Dialer
-	welcome atomic.Int32 // how many a leader has welcomed, and not lost
-	dials   atomic.Int32
+	dial     agent.Dialer
+	welcome  atomic.Int32 // how many a leader has welcomed, and not lost
+	dials    atomic.Int32
+	describe []func(int, *wire.RegisterNode)
 }
 
 // newSwarm starts so many agents, which end with the test, and waits until all are welcome.
-func newSwarm(t testing.TB, c *cluster, agents int) *swarm {
+func newSwarm(t testing.TB, c *cluster, agents int, describe ...func(int, *wire.RegisterNode)) *swarm {
 	t.Helper()
-	s := &swarm{dial: api.AgentDialer()}
+	s := &swarm{dial: api.AgentDialer(), describe: describe}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for i := range agents {
 		running.Go(func() {
-			name := fmt.Sprintf("s%04d", i)
 			link := &agent.Link{Controllers: c.addresses(), Logger: hclog.NewNullLogger(), Converse: func(ctx context.Context, address string) (bool, error) {
-				return s.converse(ctx, address, name)
+				return s.converse(ctx, address, i)
 			}}
 			link.Keep(ctx)
 		})
@@ -53,7 +53,8 @@ func (s *swarm) await(t testing.TB, agents int) {
 }
 
 // converse registers a node and sends its heartbeats until the stream is lost.
-func (s *swarm) converse(ctx context.Context, address, node string) (welcomed bool, err error) {
+func (s *swarm) converse(ctx context.Context, address string, i int) (welcomed bool, err error) {
+	node := fmt.Sprintf("s%04d", i)
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	s.dials.Add(1)
@@ -62,6 +63,9 @@ func (s *swarm) converse(ctx context.Context, address, node string) (welcomed bo
 		return false, err
 	}
 	hello := &wire.AgentHello{Node: &wire.RegisterNode{Name: node, Agent: node, Capacity: &wire.Resources{Cpus: 1, MemoryMib: 1}}}
+	for _, describe := range s.describe {
+		describe(i, hello.Node)
+	}
 	if err := stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}}); err != nil {
 		_, err = stream.Receive() // it says why
 		return false, err

@@ -34,6 +34,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sshare"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/speccmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/web"
 	"github.com/rowelhq/rowel/core/agent/container"
 	"github.com/rowelhq/rowel/core/buildinfo"
 	"github.com/rowelhq/rowel/core/config"
@@ -105,9 +106,10 @@ func newApp(now command.Clock) *cli.App {
 		authcmd.Join(),
 		authcmd.Audit(now),
 
-		daemoncmd.Dev(),
+		daemoncmd.Dev(web.StartDev),
 		daemoncmd.Controller(),
 		daemoncmd.Agent(),
+		web.Command(),
 		daemoncmd.Operator(),
 		runcmd.Shim(),
 		runcmd.Host(),

@@ -25,6 +25,9 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	}
 	since, until := moment(q.GetSince()), moment(q.GetUntil())
 	now := s.config.View().Time()
+	if clock := time.Now(); until.After(now) && clock.After(now) { // jobs run on while nothing is logged
+		now = clock
+	}
 	if until.IsZero() || until.After(now) {
 		until = now
 	}

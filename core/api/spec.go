@@ -133,8 +133,14 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 // Limits says what is taken of each limit.
 func (s specService) Limits(ctx context.Context, request *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error) {
 	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Limits,
-		func(ctx context.Context, _ *wire.LimitsRequest) (*wire.LimitsResponse, error) {
+		func(ctx context.Context, q *wire.LimitsRequest) (*wire.LimitsResponse, error) {
 			answer, sight := &wire.LimitsResponse{}, s.sightOf(ctx)
+			if q.GetAllowances() {
+				for a := range s.config.View().Allowances() {
+					answer.Allowances = append(answer.Allowances, wire.FromAllowance(a))
+				}
+				return answer, nil
+			}
 			for _, l := range s.config.View().Limits() {
 				account := ""
 				if l.Scope == cluster.OfAccount || l.Scope == cluster.OfMember {

@@ -744,6 +744,7 @@ func (x *ReplaceSpecResponse) GetUnchanged() bool {
 type LimitsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
+	Allowances    bool                   `protobuf:"varint,2,opt,name=allowances,proto3" json:"allowances,omitempty"` // answer with those instead of the limits
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -785,9 +786,17 @@ func (x *LimitsRequest) GetStale() bool {
 	return false
 }
 
+func (x *LimitsRequest) GetAllowances() bool {
+	if x != nil {
+		return x.Allowances
+	}
+	return false
+}
+
 type LimitsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Limits        []*LimitUsage          `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
+	Allowances    []*Allowance           `protobuf:"bytes,2,rep,name=allowances,proto3" json:"allowances,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -825,6 +834,13 @@ func (*LimitsResponse) Descriptor() ([]byte, []int) {
 func (x *LimitsResponse) GetLimits() []*LimitUsage {
 	if x != nil {
 		return x.Limits
+	}
+	return nil
+}
+
+func (x *LimitsResponse) GetAllowances() []*Allowance {
+	if x != nil {
+		return x.Allowances
 	}
 	return nil
 }
@@ -1114,7 +1130,7 @@ var File_core_wire_spec_proto protoreflect.FileDescriptor
 
 const file_core_wire_spec_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/spec.proto\x12\browel.v1\"A\n" +
+	"\x14core/wire/spec.proto\x12\browel.v1\x1a\x1acore/wire/automation.proto\"A\n" +
 	"\x11ResetUsageRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\"\x14\n" +
@@ -1161,11 +1177,17 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"I\n" +
 	"\x13ReplaceSpecResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1c\n" +
-	"\tunchanged\x18\x02 \x01(\bR\tunchanged\"%\n" +
+	"\tunchanged\x18\x02 \x01(\bR\tunchanged\"E\n" +
 	"\rLimitsRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\">\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x1e\n" +
+	"\n" +
+	"allowances\x18\x02 \x01(\bR\n" +
+	"allowances\"s\n" +
 	"\x0eLimitsResponse\x12,\n" +
-	"\x06limits\x18\x01 \x03(\v2\x14.rowel.v1.LimitUsageR\x06limits\"\xa0\x01\n" +
+	"\x06limits\x18\x01 \x03(\v2\x14.rowel.v1.LimitUsageR\x06limits\x123\n" +
+	"\n" +
+	"allowances\x18\x02 \x03(\v2\x13.rowel.v1.AllowanceR\n" +
+	"allowances\"\xa0\x01\n" +
 	"\n" +
 	"LimitUsage\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
@@ -1233,6 +1255,7 @@ var (
 		(*SharesRequest)(nil),       // 16: rowel.v1.SharesRequest
 		(*SharesResponse)(nil),      // 17: rowel.v1.SharesResponse
 		(*FairShare)(nil),           // 18: rowel.v1.FairShare
+		(*Allowance)(nil),           // 19: rowel.v1.Allowance
 	}
 )
 
@@ -1242,26 +1265,27 @@ var file_core_wire_spec_proto_depIdxs = []int32{
 	4,  // 2: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
 	8,  // 3: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
 	15, // 4: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
-	18, // 5: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
-	9,  // 6: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
-	11, // 7: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
-	13, // 8: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
-	16, // 9: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
-	6,  // 10: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
-	2,  // 11: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
-	0,  // 12: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
-	10, // 13: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
-	12, // 14: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
-	14, // 15: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
-	17, // 16: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
-	7,  // 17: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
-	3,  // 18: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
-	1,  // 19: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
-	13, // [13:20] is the sub-list for method output_type
-	6,  // [6:13] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	19, // 5: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
+	18, // 6: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
+	9,  // 7: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
+	11, // 8: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
+	13, // 9: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
+	16, // 10: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
+	6,  // 11: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
+	2,  // 12: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
+	0,  // 13: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
+	10, // 14: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
+	12, // 15: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
+	14, // 16: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
+	17, // 17: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
+	7,  // 18: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
+	3,  // 19: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
+	1,  // 20: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
+	14, // [14:21] is the sub-list for method output_type
+	7,  // [7:14] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_spec_proto_init() }
@@ -1269,6 +1293,7 @@ func file_core_wire_spec_proto_init() {
 	if File_core_wire_spec_proto != nil {
 		return
 	}
+	file_core_wire_automation_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

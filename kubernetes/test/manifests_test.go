@@ -83,7 +83,7 @@ func TestAgentsMountNoKeys(t *testing.T) {
 // pod security standards, but for agents, which become other users.
 func TestPodsAskForNoMoreThanTheyNeed(t *testing.T) {
 	pods := map[string]corev1.PodSpec{}
-	for _, overlay := range []string{"single", "ha", "operator"} {
+	for _, overlay := range []string{"single", "ha", "operator", siteWithWeb} {
 		objects := build(t, overlay)
 		for _, set := range of[*appsv1.StatefulSet](objects) {
 			pods[overlay+"/"+set.Name] = set.Spec.Template.Spec

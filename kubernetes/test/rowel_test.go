@@ -129,7 +129,8 @@ func wipeDisk(t *testing.T, c *cluster) {
 }
 
 func loseQuorum(t *testing.T, c *cluster) {
-	left := c.pods[2]
+	left, overview := c.pods[2], c.addWeb()
+	c.until("the console shows a leader", func() bool { return strings.Contains(overview(), ">leader<") })
 	c.net.Isolate(1)
 	c.net.Isolate(2)
 	c.untilReady(0)
@@ -145,6 +146,7 @@ func loseQuorum(t *testing.T, c *cluster) {
 	if names := c.lookup("rowel-2.rowel" + domain); len(names) != 1 {
 		t.Error("the others cannot find it any more")
 	}
+	c.until("the console reports the lost quorum", func() bool { return strings.Contains(overview(), "There is no quorum") })
 	c.net.Heal()
 	c.untilReady(3)
 }

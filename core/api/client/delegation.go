@@ -13,14 +13,14 @@ import (
 )
 
 // WithDelegatedToken is for a server that passes on the API token or ID token of its own caller. The token alone
-// authenticates each request, also on a Unix socket. TCP connections use TLS as with [WithToken], unless the token is
+// authenticates each request, also on a Unix socket. TCP addresses require [WithTLS], unless the token is
 // from a cluster without TLS. Controllers up to 0.2.0 refuse the requests.
 func WithDelegatedToken(token string) Option {
+	pin, _ := TokenPin(token)
 	return func(o *rpc.Options) {
-		if pin, _ := TokenPin(token); pin != rpc.NoPin {
-			o.Token, o.PinnedTLS = token, true
+		o.Delegation = rpc.Delegation{
+			Prefix: rpc.DelegatedPrefix, Header: http.Header{rpc.DelegatedHeader: {token}}, Secret: pin != rpc.NoPin,
 		}
-		o.Delegation = rpc.Delegation{Prefix: rpc.DelegatedPrefix, Header: http.Header{rpc.DelegatedHeader: {token}}}
 	}
 }
 

@@ -85,3 +85,15 @@ func (c *Client) Limits(ctx context.Context, stale bool) ([]LimitUsage, error) {
 	})
 	return limits, err
 }
+
+// Allowances returns what is left of the accounts' budgets, by account and resource.
+func (c *Client) Allowances(ctx context.Context, stale bool) (all []core.Allowance, err error) {
+	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Spec().Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale, Allowances: true})))
+		for _, m := range response.GetAllowances() {
+			all = append(all, wire.ToAllowance(m))
+		}
+		return err
+	})
+	return all, err
+}

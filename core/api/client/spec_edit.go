@@ -19,12 +19,14 @@ type SpecFilter struct {
 	OnlyAccounts bool // those in Accounts, those of the users, and all above them
 	Users        []string
 	Accounts     []string
+	Stale        bool // allow a stale read
 }
 
 // PartOfSpec is [Client.Spec] with a filter. Do not pass its result to [Client.ReplaceSpec].
 func (c *Client) PartOfSpec(ctx context.Context, f SpecFilter) (spec *core.ClusterSpec, index uint64, err error) {
 	return c.spec(ctx, &wire.GetSpecRequest{
 		FeatureLevel: wire.FeatureLevel, OnlyUsers: f.OnlyUsers, Users: f.Users, OnlyAccounts: f.OnlyAccounts, Accounts: f.Accounts,
+		Stale: f.Stale,
 	})
 }
 

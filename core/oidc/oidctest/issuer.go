@@ -8,11 +8,14 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+	"golang.org/x/oauth2"
 )
 
 // Issuer is a provider on the loopback, which tells programs where its keys are and what they are. It ends with the test.
@@ -35,7 +38,10 @@ func New(t testing.TB) *Issuer {
 	i := &Issuer{t: t, Key: key}
 	answers := map[string]func() any{
 		"/.well-known/openid-configuration": func() any {
-			return map[string]any{"issuer": i.URL, "jwks_uri": i.URL + "/keys", "id_token_signing_alg_values_supported": []string{"RS256"}}
+			return map[string]any{
+				"authorization_endpoint": i.URL + "/authorize", "token_endpoint": i.URL + "/token",
+				"issuer": i.URL, "jwks_uri": i.URL + "/keys", "id_token_signing_alg_values_supported": []string{"RS256"},
+			}
 		},
 		"/keys": func() any {
 			i.Asked.Add(1)
@@ -43,6 +49,9 @@ func New(t testing.TB) *Issuer {
 		},
 	}
 	i.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if i.serveSignIn(w, r) {
+			return
+		}
 		answer, known := answers[r.URL.Path]
 		if !known || i.Down.Load() {
 			http.Error(w, "no", http.StatusServiceUnavailable)
@@ -85,4 +94,21 @@ func (i *Issuer) Forge(key any, algorithm jose.SignatureAlgorithm, changed map[s
 		i.t.Fatal(err)
 	}
 	return token
+}
+
+// serveSignIn signs ann in by the authorization code flow with PKCE. Her token is larger than one cookie.
+func (i *Issuer) serveSignIn(w http.ResponseWriter, r *http.Request) bool {
+	challenge, nonce, _ := strings.Cut(r.FormValue("code"), " ")
+	switch {
+	case r.URL.Path == "/authorize":
+		answer := url.Values{"state": {r.FormValue("state")}, "code": {r.FormValue("code_challenge") + " " + r.FormValue("nonce")}}
+		http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+answer.Encode(), http.StatusFound)
+	case r.URL.Path == "/token" && challenge == oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")):
+		w.Header().Set("Content-Type", "application/json")
+		token := i.Token(map[string]any{"nonce": nonce, "groups": strings.Repeat("g", 4096)})
+		_ = json.NewEncoder(w).Encode(map[string]string{"access_token": "unused", "id_token": token})
+	default:
+		return false
+	}
+	return true
 }

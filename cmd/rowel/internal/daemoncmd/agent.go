@@ -38,7 +38,7 @@ run this command once with --reset.`,
 			command.ExitUsage, "69 a required resource is unavailable",
 			"73 the spool directory or the socket cannot be created or is in use", "78 invalid configuration"),
 		Flags: []cli.Flag{
-			configFlag(),
+			ConfigFlag(),
 			&cli.BoolFlag{Name: "reset", Usage: "detach this node from its cluster and exit; the agent must be stopped"},
 			&cli.BoolFlag{Name: "kill-jobs", Usage: "with --reset, end running jobs (default: refuse to reset)"},
 		},

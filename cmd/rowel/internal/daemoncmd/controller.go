@@ -31,7 +31,7 @@ and exits. It also exits when it is removed from the cluster, unless raft.on_rem
 			"70 the Raft core failed: restart the controller",
 			"73 the data directory cannot be created, or is locked or corrupt",
 			"78 invalid configuration"),
-		Flags:  []cli.Flag{configFlag()},
+		Flags:  []cli.Flag{ConfigFlag()},
 		Before: command.Args(0, 0),
 		Action: runController,
 	}

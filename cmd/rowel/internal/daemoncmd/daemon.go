@@ -1,6 +1,7 @@
 package daemoncmd
 
 import (
+	"context"
 	"io"
 
 	"github.com/hashicorp/go-hclog"
@@ -11,7 +12,8 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 )
 
-func configFlag() cli.Flag {
+// ConfigFlag returns the --config flag.
+func ConfigFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "config", Aliases: []string{"f"},
 		Usage: "`FILE` configuration file; see config.hcl.example (default: built-in settings)",
@@ -42,4 +44,15 @@ func newLogger(c *config.Config, to io.Writer) hclog.Logger {
 		JSONFormat: c.Log.Format == "json",
 		Output:     to,
 	})
+}
+
+// Configure is for a daemon in another package. It loads the --config file, and reloads it on SIGHUP until ctx is done.
+func Configure(ctx context.Context, c *cli.Context, check func(*config.Config) error) (*config.Config, hclog.Logger, error) {
+	loaded, err := loadConfig(c, check)
+	if err != nil {
+		return nil, nil, err
+	}
+	logger := newLogger(loaded, c.App.ErrWriter)
+	reloadOnSIGHUP(ctx, c, loaded, check, logger)
+	return loaded, logger, nil
 }

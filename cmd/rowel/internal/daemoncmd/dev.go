@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
@@ -31,16 +32,19 @@ import (
 // defaultDevPort is the API port. Raft, metrics and probes use their usual offsets from it.
 const defaultDevPort = 6817
 
-// Dev returns the command "rowel dev".
-func Dev() *cli.Command {
+// Console serves the web console until ctx is done, and returns a link that signs the client's user in.
+type Console func(ctx context.Context, c *config.Config, owner *api.Client, logger hclog.Logger) (link string, wait func(), err error)
+
+// Dev returns the command "rowel dev". With a nil console, it requires a command.
+func Dev(console Console) *cli.Command {
 	return &cli.Command{
 		Name:      "dev",
 		Category:  command.CategoryDaemons,
 		Usage:     "run a local development cluster in one process",
 		ArgsUsage: "[-- COMMAND [arguments]]",
 		Description: command.Manual(`Runs a controller and an agent on the loopback interface. With a command, runs it
-as a job, shows its output and scheduling decision, and returns its exit code. Without one, runs until
-interrupted.`,
+as a job, shows its output and scheduling decision, and returns its exit code. Without one, also serves the web
+console and runs until interrupted.`,
 			`rowel dev
 			rowel dev --port 0 -- examples/hello.sh`,
 			"N the command's exit code; 128+signal if a signal killed it",
@@ -48,20 +52,20 @@ interrupted.`,
 			"69 a port is in use, or --wasm cannot build the policy", "70 the Raft core failed", "73 the data directory cannot be created or is locked",
 			"78 invalid configuration"),
 		Flags: []cli.Flag{
-			configFlag(),
+			ConfigFlag(),
 			&cli.StringFlag{Name: "data", Usage: "`DIR` data directory (default: a temporary one, removed on exit)"},
 			&cli.IntFlag{
 				Name: "port", Value: defaultDevPort,
-				Usage: "`N` API port; Raft uses N+4, metrics N+5, probes N+6; 0 picks free ports (default: 6817)",
+				Usage: "`N` API port; the console uses N+3, Raft N+4, metrics N+5, probes N+6; 0 picks free ports (default: 6817)",
 			},
 			&cli.BoolFlag{Name: "strict", Usage: "create the cluster in strict mode; an existing one keeps its mode (default: bootstrap.strict)"},
 			&cli.BoolFlag{Name: "wasm", Usage: "wait until the default policy runs as WebAssembly; it starts as native code"},
 		},
-		Action: runDev,
+		Action: func(c *cli.Context) error { return runDev(c, console) },
 	}
 }
 
-func runDev(c *cli.Context) error {
+func runDev(c *cli.Context, console Console) error {
 	loaded, err := loadConfig(c, func(*config.Config) error { return nil })
 	if err != nil {
 		return err
@@ -77,6 +81,8 @@ func runDev(c *cli.Context) error {
 		argv = argv[1:]
 	}
 	switch {
+	case console == nil && len(argv) == 0:
+		return command.UsageErrorf("dev: give a command")
 	case c.IsSet("data"):
 		if loaded.DataDir, err = filepath.Abs(c.String("data")); err != nil {
 			return command.UsageErrorf("--data: %w", err)
@@ -96,7 +102,7 @@ func runDev(c *cli.Context) error {
 	if len(argv) > 0 && !c.IsSet("config") {
 		loaded.Log.Level = "error" // keep logs out of the job's output
 	}
-	return devCluster(c, loaded, argv)
+	return devCluster(c, loaded, argv, console)
 }
 
 // linkCodeCache lets a temporary cluster reuse the machine code in ROWEL_CODE_CACHE.
@@ -126,12 +132,13 @@ func bindLoopback(c *config.Config, port int) error {
 	c.API = config.API{Listen: at(0)}
 	c.Raft.Listen, c.Raft.Advertise, c.Raft.Peers, c.Raft.BootstrapExpect = at(4), "", nil, 0
 	c.Metrics.Listen, c.Probes.Listen = at(5), at(6)
+	c.Web.Listen, c.Web.URL, c.Web.Cert, c.Web.Key = at(3), "", "", ""
 	c.Insecure = false
 	return nil
 }
 
 // devCluster runs a controller and an agent until the job finishes or the process is interrupted.
-func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
+func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Console) error {
 	// With a command, an interrupt cancels its job: see runcmd.Follow.
 	ctx, stop := context.WithCancel(c.Context)
 	if len(argv) == 0 {
@@ -175,7 +182,7 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string) error {
 		err = awaitWasm(ctx, replica, c.App.ErrWriter)
 	}
 	if err == nil {
-		err = devSession(ctx, c, client, loaded, argv)
+		err = devSession(ctx, c, client, loaded, argv, console)
 	} else if ctx.Err() != nil {
 		err = nil // the failed component reports the error
 	}
@@ -201,14 +208,12 @@ func awaitWasm(ctx context.Context, replica *controller.Controller, to io.Writer
 }
 
 // devSession runs argv as a job. Without argv it prints instructions and waits for ctx.
-func devSession(ctx context.Context, c *cli.Context, client *api.Client, loaded *config.Config, argv []string) error {
+func devSession(ctx context.Context, c *cli.Context, client *api.Client, loaded *config.Config, argv []string, console Console) error {
 	if err := waitForNode(ctx, client, loaded.Name); err != nil {
 		return err
 	}
 	if len(argv) == 0 {
-		printDevBanner(c.App.Writer, loaded)
-		<-ctx.Done()
-		return nil
+		return devConsole(ctx, c, client, *loaded, console)
 	}
 	payload, err := runcmd.CommandPayload(c, argv)
 	if err != nil {
@@ -249,18 +254,34 @@ func waitForNode(ctx context.Context, client *api.Client, name string) error {
 	}
 }
 
-func printDevBanner(to io.Writer, loaded *config.Config) {
-	fmt.Fprintf(to, `A single-node cluster is running: node %s, data in %s.
+// devConsole prints instructions, and serves the console until ctx is done.
+func devConsole(ctx context.Context, c *cli.Context, client *api.Client, loaded config.Config, console Console) error {
+	address := config.SocketPrefix + filepath.Join(loaded.DataDir, controller.SocketName)
+	loaded.Web.Controllers = []string{address}
+	link, wait, err := console(ctx, &loaded, client, newLogger(&loaded, c.App.ErrWriter).Named("web"))
+	if err != nil && ctx.Err() != nil {
+		return nil // interrupted, or the failed component reports the error
+	} else if err != nil {
+		return err
+	}
+	defer wait()
+	fmt.Fprintf(c.App.Writer, `A single-node cluster is running: node %s, data in %s.
 In another terminal:
 
-  export ROWEL_ADDR=unix:%s
+  export ROWEL_ADDR=%s
   rowel run -- hostname
   rowel submit examples/hello.sh
   rowel queue
   rowel status
 
+Web console, signed in as you:
+
+  %s
+
 Press Ctrl-C to stop it.
-`, loaded.Name, loaded.DataDir, filepath.Join(loaded.DataDir, controller.SocketName))
+`, loaded.Name, loaded.DataDir, address, link)
+	<-ctx.Done()
+	return nil
 }
 
 // printRunSummary prints the job's result and the policy that placed it. policy is the status at its submission.

@@ -26,7 +26,7 @@ limits that it cannot enforce. Needs no cluster. Run it as the agent's user, wit
 			"rowel node inspect --config /etc/rowel/config.hcl --save capture",
 			command.ExitDone, command.ExitUsage, "73 the capture cannot be written", "78 invalid configuration"),
 		Flags: []cli.Flag{
-			configFlag(), command.JSONFlag(),
+			ConfigFlag(), command.JSONFlag(),
 			&cli.StringFlag{Name: "root", Usage: "`DIR` directory with sys and proc to read, such as a capture (default: agent.hardware_root, or /)"},
 			&cli.StringFlag{Name: "save", Usage: "`DIR` new directory for the files that were read, which --root accepts (default: save nothing)"},
 		},

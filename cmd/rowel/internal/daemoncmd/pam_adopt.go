@@ -36,7 +36,7 @@ Root is always admitted. With --check it only reports whether a user has such a 
 			`rowel pam-adopt --check root`,
 			"0 admitted", "1 refused", command.ExitUsage, "69 the agent or the job is unavailable", "78 invalid configuration"),
 		Flags: []cli.Flag{
-			configFlag(),
+			ConfigFlag(),
 			&cli.StringFlag{Name: "check", Usage: "`USER` test this user's access, outside PAM (default: act on PAM_USER)"},
 			&cli.BoolFlag{
 				Name:  "require-source-job",

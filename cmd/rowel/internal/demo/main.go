@@ -13,7 +13,7 @@ import (
 )
 
 func main() {
-	app := command.NewApp(buildinfo.Version(""), nil, []*cli.Command{daemoncmd.Dev(), runcmd.Shim(), runcmd.Host()})
+	app := command.NewApp(buildinfo.Version(""), nil, []*cli.Command{daemoncmd.Dev(nil), runcmd.Shim(), runcmd.Host()})
 	app.Reader, app.Writer, app.ErrWriter = os.Stdin, os.Stdout, os.Stderr
 	os.Exit(command.Run(app, os.Args[1:]))
 }

@@ -1,12 +1,15 @@
 package remote
 
 import (
+	"cmp"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
@@ -73,12 +76,7 @@ func loadLogin() (*Login, error) {
 
 // Options returns the client options that authenticate with this login.
 func (l *Login) Options() ([]api.Option, error) {
-	if l.Token != "" && l.CA == "" {
-		pin, err := api.TokenPin(l.Token)
-		trust := &pki.Trust{Cluster: l.Cluster, Pin: pin}
-		return []api.Option{api.WithTLS(trust.Client(nil)), api.WithToken(l.Token)}, err
-	}
-	trust, err := pki.ReadTrust(l.Cluster, []byte(l.CA))
+	trust, err := l.trust()
 	if err != nil {
 		return nil, err
 	}
@@ -91,4 +89,27 @@ func (l *Login) Options() ([]api.Option, error) {
 			core.Errorf(core.Invalid, "read certificate %s and key %s: %s", l.Cert, l.Key, strings.TrimPrefix(err.Error(), "tls: "))
 	}
 	return []api.Option{api.WithTLS(trust.Client(func() *tls.Certificate { return &own }))}, nil
+}
+
+// Cluster returns the addresses that NewClient would use, and the CA of the saved login or nil. It is for a server, which
+// must not use that login's credential.
+func Cluster(c *cli.Context) (addresses []string, trust *pki.Trust, err error) {
+	addresses = command.SplitList(cmp.Or(c.String("address"), os.Getenv("ROWEL_ADDR")))
+	l, err := loadLogin()
+	if err != nil || l == nil {
+		return addresses, nil, err
+	}
+	if len(addresses) == 0 {
+		addresses = l.Addresses
+	}
+	trust, err = l.trust()
+	return addresses, trust, err
+}
+
+func (l *Login) trust() (*pki.Trust, error) {
+	if l.Token != "" && l.CA == "" {
+		pin, err := api.TokenPin(l.Token)
+		return &pki.Trust{Cluster: l.Cluster, Pin: pin}, err
+	}
+	return pki.ReadTrust(l.Cluster, []byte(l.CA))
 }

@@ -147,3 +147,11 @@ func ToSteps(records []Record) []Step {
 	}
 	return steps
 }
+
+// UsageOf returns a job's CPU time and its peak memory in bytes. While it runs, only its steps have them.
+func UsageOf(job *core.Job, steps []Record) (cpu time.Duration, memory uint64) {
+	for _, r := range steps {
+		cpu, memory = cpu+r.Step.Usage.CPUTime(), max(memory, r.Step.Usage.TotalRSS)
+	}
+	return max(cpu, job.Usage.CPUTime), max(memory, job.Usage.MaxRSS)
+}

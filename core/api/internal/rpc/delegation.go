@@ -16,4 +16,5 @@ const (
 type Delegation struct {
 	Prefix string
 	Header http.Header
+	Secret bool // it must not cross the network unencrypted
 }

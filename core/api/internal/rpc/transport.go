@@ -88,6 +88,9 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	if _, _, err := net.SplitHostPort(host); err != nil {
 		return nil, core.Errorf(core.Invalid, "invalid address %q: use host:port or unix:/path", address)
 	}
+	if o.TLS == nil && o.Delegation.Secret {
+		return nil, core.Errorf(core.Denied, "invalid token for %s without TLS: if the cluster uses TLS, this server needs its CA", address)
+	}
 	dial := dialer((&net.Dialer{Timeout: dialTimeout}).DialContext)
 	if e.dial, e.tls = dial, o.TLS; o.TLS != nil {
 		e.baseURL, e.token = "https://"+host, o.Token

@@ -1,4 +1,4 @@
-# An overlay as a site writes it, with every component.
+# An overlay as a site writes it, with every component but web.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,0 +1,77 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// Provider signs browsers in with OpenID Connect's authorization code flow and PKCE. The browser keeps the flow's one
+// secret in a cookie, so any replica can finish it.
+type Provider struct {
+	Issuer, ClientID, Secret string
+
+	discovered atomic.Pointer[oidc.Provider]
+}
+
+func (p *Provider) config(ctx context.Context, callback string) (*oauth2.Config, error) {
+	if p.discovered.Load() == nil {
+		found, err := oidc.NewProvider(oidc.ClientContext(ctx, &http.Client{Timeout: 5 * time.Second}), p.Issuer)
+		if err != nil {
+			return nil, core.Errorf(core.Unavailable, "cannot reach the identity provider %s: %.300s", p.Issuer, err)
+		}
+		p.discovered.Store(found)
+	}
+	return &oauth2.Config{
+		ClientID: p.ClientID, ClientSecret: p.Secret, Endpoint: p.discovered.Load().Endpoint(), RedirectURL: callback,
+		Scopes: []string{oidc.ScopeOpenID, "profile", "email"},
+	}, nil
+}
+
+// stateOf derives the state and the nonce, which are public, from the secret.
+func stateOf(secret string) string { return oauth2.S256ChallengeFromVerifier("state " + secret) }
+
+// Begin returns the provider's sign-in address, and the secret for Finish.
+func (p *Provider) Begin(ctx context.Context, callback string) (address, secret string, err error) {
+	flow, err := p.config(ctx, callback)
+	if err != nil {
+		return "", "", err
+	}
+	secret = oauth2.GenerateVerifier()
+	return flow.AuthCodeURL(stateOf(secret), oidc.Nonce(stateOf(secret)), oauth2.S256ChallengeOption(secret)), secret, nil
+}
+
+// Finish exchanges the callback's code for an ID token.
+func (p *Provider) Finish(ctx context.Context, callback, secret string, query url.Values) (string, error) {
+	if secret == "" || query.Get("state") != stateOf(secret) {
+		return "", core.Errorf(core.Denied, "the sign-in has expired or began in another browser: start again")
+	}
+	if query.Has("error") {
+		return "", core.Errorf(core.Denied, "the identity provider refused the sign-in: %.200s", cmp.Or(query.Get("error_description"), query.Get("error")))
+	}
+	flow, err := p.config(ctx, callback)
+	if err != nil {
+		return "", err
+	}
+	tokens, err := flow.Exchange(ctx, query.Get("code"), oauth2.VerifierOption(secret))
+	if err != nil {
+		return "", core.Errorf(core.Denied, "the identity provider gave no token: %.300s", err)
+	}
+	token, _ := tokens.Extra("id_token").(string)
+	verified, err := p.discovered.Load().Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, token)
+	if err != nil {
+		return "", core.Errorf(core.Denied, "invalid ID token: %w", err)
+	}
+	if verified.Nonce != stateOf(secret) {
+		return "", core.Errorf(core.Denied, "invalid ID token: it belongs to another sign-in; start again")
+	}
+	return token, nil
+}

@@ -1,0 +1,81 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"os/user"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/go-jose/go-jose/v4"
+	"github.com/go-jose/go-jose/v4/jwt"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmjwt"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// MinKeyBytes is the length that RFC 7518 requires of a key for HS256.
+const MinKeyBytes = 32
+
+// Portal accepts tokens that are signed as for Slurm's auth/jwt. For their users, this process acts as a login node.
+type Portal struct {
+	Key  []byte
+	Node string
+	TLS  *tls.Config // with the node's certificate; nil: none
+}
+
+// parseSigned returns nil for any other kind of token.
+func parseSigned(token string) *jwt.JSONWebToken {
+	signed, err := jwt.ParseSigned(token, []jose.SignatureAlgorithm{jose.HS256})
+	if err != nil || slurmjwt.Unwrap(token) != token {
+		return nil
+	}
+	return signed
+}
+
+// verify returns the user of a token. As in Slurm, root's token acts for the user whom the request names.
+func (p *Portal) verify(signed *jwt.JSONWebToken, claimed string, now time.Time) (string, error) {
+	if p == nil {
+		return "", core.Errorf(core.Denied, `invalid token: web.jwt_key_file is not set; use a token from "scontrol token"`)
+	}
+	var times jwt.Claims
+	var names struct {
+		Sun      string `json:"sun"`
+		Username string `json:"username"`
+	}
+	if err := signed.Claims(p.Key, &times, &names); err != nil {
+		return "", core.Errorf(core.Denied, "invalid token: it is malformed, or not signed with the key in web.jwt_key_file")
+	}
+	switch name := cmp.Or(names.Sun, names.Username); {
+	case name == "" || times.Expiry == nil || strings.ContainsFunc(name, unicode.IsControl):
+		return "", core.Errorf(core.Denied, "invalid token: it needs a user name in the claim sun, and the claim exp")
+	case !now.Before(times.Expiry.Time()) || now.Add(jwt.DefaultLeeway).Before(times.NotBefore.Time()):
+		return "", core.Errorf(core.Denied, "the token has expired or is not valid yet: sign another")
+	case name == "root":
+		return cmp.Or(claimed, name), nil
+	default:
+		return name, checkName(claimed, name)
+	}
+}
+
+func (a *Authenticator) portalUser(ctx context.Context, signed *jwt.JSONWebToken, claimed string) (*Caller, error) {
+	p := a.config.Portal
+	name, err := p.verify(signed, claimed, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	account, err := user.Lookup(name)
+	if err != nil {
+		return nil, core.Errorf(core.Denied, "not authenticated: user %.80q has no account on %s; create one", name, p.Node)
+	}
+	uid, err := strconv.ParseUint(account.Uid, 10, 32)
+	if err != nil {
+		return nil, err
+	}
+	key := account.Uid + " " + account.Username // no token has a space
+	return a.connect(ctx, key, client.WithTLS(p.TLS), client.WithDelegatedUser(p.Node, account.Username, uint32(uid)))
+}

@@ -1,0 +1,143 @@
+// Package console renders the pages of "rowel web". A page is a function from API reads to the data of a template. It
+// updates by being requested again; see docs/decisions/0025-web.md.
+package console
+
+import (
+	"cmp"
+	"context"
+	"embed"
+	"html/template"
+	"net/http"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/web/auth"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/web/readcache"
+	"github.com/rowelhq/rowel/core"
+)
+
+//go:embed templates static
+var files embed.FS
+
+const (
+	pageTimeout  = 20 * time.Second
+	maxFormBytes = 32 << 10
+)
+
+// Config is what the console needs.
+type Config struct {
+	Users    *auth.Authenticator
+	Provider *auth.Provider // nil: sign-in by token only
+	URL      string         // that users open; empty: the request's
+	Secure   bool           // users connect by HTTPS
+	Logger   hclog.Logger
+}
+
+type console struct {
+	Config
+	cache     readcache.Cache
+	templates map[string]*template.Template // by page
+}
+
+// New returns the console's handler. The caller must refuse cross-origin requests.
+func New(config Config) http.Handler {
+	c := &console{Config: config, templates: map[string]*template.Template{}}
+	layout := template.Must(template.New("layout.html").Funcs(functions()).ParseFS(files, "templates/layout.html", "templates/parts.html"))
+	for _, name := range []string{"overview", "jobs", "job", "nodes", "node", "plugins", "usage", "login", "error"} {
+		c.templates[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+name+".html"))
+	}
+	routes := http.NewServeMux()
+	for pattern, handler := range map[string]http.HandlerFunc{
+		"GET /{$}":          c.page("overview", overview),
+		"GET /jobs":         c.page("jobs", jobList),
+		"GET /jobs/{id}":    c.page("job", jobDetail),
+		"GET /nodes":        c.page("nodes", nodeList),
+		"GET /nodes/{name}": c.page("node", nodeDetail),
+		"GET /plugins":      c.page("plugins", pluginList),
+		"GET /usage":        c.page("usage", usage),
+
+		"GET /jobs/{id}/output":       c.signedIn(output),
+		"POST /jobs/{id}/{action}":    c.action(changeJob),
+		"POST /nodes/{name}/{action}": c.action(changeNode),
+		"POST /plugins/{action}":      c.action(changePlugin),
+
+		"GET /login":          c.open(showLogin),
+		"POST /login":         c.open(submitLogin),
+		"GET /login/oidc":     c.open(beginOIDC),
+		"GET /login/callback": c.open(finishOIDC),
+		"POST /logout":        c.open(logout),
+
+		"GET /static/{file}": http.FileServerFS(files).ServeHTTP,
+		"GET /":              c.open(func(*request) error { return errNoPage }),
+	} {
+		routes.Handle(pattern, handler)
+	}
+	return http.MaxBytesHandler(routes, maxFormBytes)
+}
+
+var errNoPage = core.Errorf(core.NotFound, "there is no such page")
+
+// open serves anyone.
+func (c *console) open(serve func(*request) error) http.HandlerFunc {
+	return func(w http.ResponseWriter, from *http.Request) {
+		ctx, cancel := context.WithTimeout(from.Context(), pageTimeout)
+		defer cancel()
+		r := &request{console: c, w: w, http: from, ctx: ctx, Now: time.Now()}
+		if err := from.ParseForm(); err != nil {
+			r.fail(core.Errorf(core.Invalid, "invalid request: %w", err))
+		} else if err := serve(r); err != nil {
+			r.fail(err)
+		}
+	}
+}
+
+// signedIn shows the sign-in form in place of the page unless the credential is valid now.
+func (c *console) signedIn(serve func(*request) error) http.HandlerFunc {
+	return c.open(func(r *request) (err error) {
+		token, next := cmp.Or(auth.Bearer(r.http), r.cookie(sessionCookie)), "/"
+		if r.http.Method == http.MethodGet {
+			next = r.http.URL.RequestURI()
+		}
+		if token == "" {
+			return r.renderLogin(http.StatusUnauthorized, next, nil)
+		}
+		if r.Caller, err = c.Users.Token(r.ctx, token); core.KindOf(err) == core.Denied {
+			r.setCookie(sessionCookie, "")
+			return r.renderLogin(http.StatusUnauthorized, next, err)
+		} else if err != nil {
+			return err
+		}
+		return serve(r)
+	})
+}
+
+func (c *console) page(name string, build func(*request) (any, error)) http.HandlerFunc {
+	return c.signedIn(func(r *request) (err error) {
+		if r.Caller.Leader == "" {
+			r.seekLeader()
+		}
+		if r.Status, err = r.status(); err != nil {
+			return err
+		}
+		data, err := build(r)
+		if err != nil {
+			return err
+		}
+		r.Live = true
+		return r.render(http.StatusOK, name, data)
+	})
+}
+
+// action makes a change, and sends the browser to the page that change returns.
+func (c *console) action(change func(r *request, action string) (string, error)) http.HandlerFunc {
+	return c.signedIn(func(r *request) error {
+		action := r.http.PathValue("action")
+		page, err := change(r, action)
+		if err != nil {
+			return err
+		}
+		c.cache.Invalidate()
+		return r.redirect(page + "?done=" + action)
+	})
+}

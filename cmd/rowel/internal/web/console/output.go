@@ -1,0 +1,46 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	tailBytes    = 64 << 10
+	writeTimeout = 30 * time.Second
+)
+
+// output streams a job's output as plain text: all that exists or, with "follow", its end until the job finishes.
+func output(r *request) error {
+	ref, err := r.jobRef()
+	if err != nil {
+		return err
+	}
+	r.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	r.w.Header().Set("X-Accel-Buffering", "no") // for nginx
+	stream, started := http.NewResponseController(r.w), false
+	_, _ = stream.SetReadDeadline(time.Time{}), stream.SetWriteDeadline(time.Time{}) // a job may be silent for days
+	write := func(_ wire.OutputStream, data []byte) error {
+		started = true
+		_ = stream.SetWriteDeadline(time.Now().Add(writeTimeout))
+		_, err := r.w.Write(data)
+		return errors.Join(err, stream.Flush(), stream.SetWriteDeadline(time.Time{}))
+	}
+	if ctx := r.http.Context(); r.http.Form.Has("follow") {
+		err = r.Caller.Client.Tail(ctx, ref, tailBytes, func() { r.w.Header().Set("Rowel-Truncated", "true") }, write)
+	} else {
+		err = r.Caller.Client.Logs(ctx, ref, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, false, write)
+	}
+	if err != nil && started {
+		_ = write(0, []byte("\n[rowel: "+err.Error()+"]\n"))
+		if kind := core.KindOf(err); kind == core.Unavailable || kind == core.Unknown {
+			panic(http.ErrAbortHandler) // so that the page reconnects
+		}
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,34 @@
+// Every page works without scripts. This one adds local times, updates, live output and keyboard shortcuts.
+import { followOutput } from "./output.js";
+import { keepUpdated, localizeTimes } from "./update.js";
+
+localizeTimes(document);
+
+// Keeps the address fit to share.
+const address = new URL(location.href);
+for (const [name, value] of [...address.searchParams]) {
+  if (value === "" || name === "done" || name === "token") address.searchParams.delete(name);
+}
+history.replaceState(null, "", address);
+
+const updates = document.getElementById("updates");
+if (updates) keepUpdated(updates);
+
+const output = document.getElementById("output");
+const outputState = document.getElementById("output-state");
+if (output && outputState) followOutput(output, outputState);
+
+/** @type {Record<string, string>} */
+const shortcuts = { go: "/", gj: "/jobs", gn: "/nodes", gp: "/plugins", gu: "/usage" };
+let lastKey = "";
+addEventListener("keydown", (event) => {
+  if (event.ctrlKey || event.metaKey || event.altKey || document.activeElement?.matches("input, select")) return;
+  const search = document.querySelector("input[type=search]");
+  if (event.key === "/" && search instanceof HTMLInputElement) {
+    event.preventDefault();
+    search.focus();
+  } else if (shortcuts[lastKey + event.key]) {
+    location.assign(shortcuts[lastKey + event.key]);
+  }
+  lastKey = event.key;
+});
