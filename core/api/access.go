@@ -41,7 +41,9 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 	}
 	life := time.Duration(q.GetLifeSeconds()) * time.Second
 	if life == 0 && token.Role == core.TokenUser {
-		life = tokenLife
+		if life = tokenLife; id.limitedByNode() {
+			life = min(life, s.config.LoginTokenLife)
+		}
 	} else if life == 0 && token.Reusable {
 		life = reusableLife
 	} else if life == 0 {

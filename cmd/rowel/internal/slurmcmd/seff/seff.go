@@ -94,15 +94,10 @@ func measure(job *core.Job, steps []core.Step, now time.Time) efficiency {
 	allocated := slurmfmt.Allocated(job)
 	e := efficiency{
 		job: job, cpus: max(allocated.CPUs, 1), nodes: max(allocated.Nodes, 1),
-		cpuTime: job.Usage.CPUTime, elapsed: job.Ran(now).Truncate(time.Second),
-		usedMemory: job.Usage.MaxRSS, allocatedMemory: allocated.MemoryMiB << 20,
+		elapsed: job.Ran(now).Truncate(time.Second), allocatedMemory: allocated.MemoryMiB << 20,
 	}
-	var stepTime time.Duration // a running job has no usage of its own yet
-	for _, r := range view.StepRecords(job, steps) {
-		stepTime += r.Step.Usage.CPUTime()
-		e.usedMemory = max(e.usedMemory, r.Step.Usage.TotalRSS)
-	}
-	e.cpuTime = max(e.cpuTime, stepTime).Round(time.Second)
+	e.cpuTime, e.usedMemory = view.UsageOf(job, view.StepRecords(job, steps))
+	e.cpuTime = e.cpuTime.Round(time.Second)
 	return e
 }
 
