@@ -72,6 +72,8 @@ var updateErrors = []pattern{
 }
 
 var jobErrors = []pattern{
+	{`^job \S+ (not found|has no steps|is not an array)|^step \S+ is not running`, InvalidJob},
+	{`^permission denied: job .* jobs are private`, InvalidJob},
 	{`^job \S+ is \S+ and can no longer be updated`, Code{2084, "Job has already finished"}},
 	{`^job \S+ is (RUNNING|SUSPENDED|COMPLETING)`, Code{2073, "Job is no longer pending execution"}},
 	{`^job \S+ is PENDING`, Code{2024, "Job is pending execution"}},

@@ -73,6 +73,22 @@ func JSON(ctx context.Context, from *client.Client, jobs []*Job) (iter.Seq[objec
 	}, cmp.Or(LoadExpected(ctx, from, jobs), LoadNodeCounts(ctx, from, jobs), LoadDerived(ctx, from, jobs))
 }
 
+// mailJSON returns the events of --mail-type under their names in Slurm's schema.
+func mailJSON(events string) []string {
+	names := []string{}
+	for _, event := range slurmfmt.List(strings.ReplaceAll(events, "ALL", "BEGIN,END,FAIL,REQUEUE,INVALID_DEPEND")) {
+		if percent, ok := strings.CutPrefix(event, "TIME_LIMIT"); ok {
+			event = "TIME=" + cmp.Or(strings.TrimPrefix(percent, "_"), "100") + "%"
+		} else if event == "INVALID_DEPEND" {
+			event = "INVALID_DEPENDENCY"
+		}
+		if !slices.Contains(names, event) {
+			names = append(names, event)
+		}
+	}
+	return names
+}
+
 // tresJSON respells "gres:gpu:2" as data parser v0.0.42 has it: "gres/gpu:2".
 func tresJSON(list string) string { return strings.ReplaceAll(","+list, ",gres:", ",gres/")[1:] }
 
@@ -93,7 +109,7 @@ func (j *Job) identityJSON() object {
 		"batch_flag": !j.Interactive, "command": s.From().Command, "allocating_node": s.From().Host,
 		"current_working_directory": s.WorkDir, "standard_input": j.File(j.Input(), true),
 		"standard_output": j.File(s.Output, true), "standard_error": j.File(view.ErrorFile(s), true),
-		"mail_type": slurmfmt.List(on.MailOn), "mail_user": cmp.Or(on.MailTo, s.User),
+		"mail_type": mailJSON(on.MailOn), "mail_user": cmp.Or(on.MailTo, s.User),
 	}
 }
 
