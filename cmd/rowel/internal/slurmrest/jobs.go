@@ -1,7 +1,6 @@
 package slurmrest
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -51,14 +50,17 @@ func getJobs(c *call) (any, error) {
 	if err != nil {
 		return nil, invalidf("job_id: %w", err)
 	}
-	jobs, err := c.client.Jobs(c.Context(), client.JobFilter{IDs: ids, All: true})
+	slices.Sort(ids)
+	jobs, _, err := slurmjob.Fetch(c.Context(), c.client, nil) // the controller's filter refuses IDs that have left the queue
 	if err != nil {
 		return nil, err
 	}
-	if accounts := c.query["account"]; len(accounts) > 0 {
-		jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !slices.Contains(accounts, j.Spec.Account) })
-	}
-	slices.SortFunc(jobs, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
+	accounts := c.query["account"]
+	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
+		_, named := slices.BinarySearch(ids, j.ID)
+		_, inArray := slices.BinarySearch(ids, j.PayloadID())
+		return len(ids) > 0 && !named && !inArray || len(accounts) > 0 && !slices.Contains(accounts, j.Spec.Account)
+	})
 	return slurmjob.JSON(c.Context(), c.client, slurmjob.Wrap(jobs, c.settings.Name()))
 }
 

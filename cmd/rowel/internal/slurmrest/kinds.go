@@ -36,6 +36,7 @@ var (
 	point   = scalar(object{"anyOf": []object{reference("number"), typed("string")}}, parsePoint)
 	signal  = scalar(typed("string"), parseSignal)
 
+	span        = kind{typed("string"), parseSpan}
 	array       = kind{arrayOf(typed("string")), parseArray}
 	list        = kind{array.schema, parseList}
 	hosts       = kind{array.schema, parseHosts}
@@ -146,6 +147,12 @@ func parseArray(value any) (items []string, err error) {
 		}
 	}
 	return items, nil
+}
+
+// parseSpan also takes MIN-MAX as a list of two numbers.
+func parseSpan(value any) ([]string, error) {
+	items, err := parseArray(value)
+	return []string{strings.Join(items, "-")}, err
 }
 
 func parseList(value any) ([]string, error) {

@@ -23,12 +23,13 @@ type field struct {
 func submitFields() []field {
 	return slices.Concat(
 		plain(text, `account array comment constraints:constraint dependency distribution licenses mail_user:mail-user
-			name:job-name nodes partition prefer qos reservation standard_error:error standard_input:input
+			name:job-name partition prefer qos reservation standard_error:error standard_input:input
 			standard_output:output tres_bind:tres-bind wckey`),
 		plain(number, `cpus_per_task:cpus-per-task minimum_cpus_per_node:mincpus nice ntasks_per_tres:ntasks-per-gpu
 			segment_size:segment sockets_per_node:sockets-per-node tasks:ntasks tasks_per_core:ntasks-per-core
 			tasks_per_node:ntasks-per-node tasks_per_socket:ntasks-per-socket threads_per_core:threads-per-core`),
 		plain(memory, "memory_per_cpu:mem-per-cpu memory_per_node:mem temporary_disk_per_node:tmp"),
+		plain(span, "nodes"),
 		plain(bound, "time_limit:time time_minimum:time-min"),
 		plain(point, "begin_time:begin deadline"),
 		plain(hosts, "excluded_nodes:exclude required_nodes:nodelist"),

@@ -63,7 +63,7 @@ func (u *update) fields(now time.Time) []change {
 			return d, err
 		}),
 		{parameter{"priority", bound}, u.setPriority},
-		{parameter{"nodes", text}, u.setNodes},
+		{parameter{"nodes", span}, u.setNodes},
 		into("hold", boolean, &u.hold, strconv.ParseBool), into("requeue", boolean, &u.Requeue, strconv.ParseBool),
 		into("minimum_nodes", number, &size.Nodes, parseCount), into("maximum_nodes", number, &size.MaxNodes, parseCount),
 		into("tasks", number, &size.Tasks, parseCount), into("tasks_per_node", number, &size.TasksPerNode, parseCount),

@@ -1,0 +1,169 @@
+package slurmrest
+
+import (
+	"bytes"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmjwt"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
+)
+
+const maxTestBody = 1 << 16
+
+// site is a "rowel dev" behind the handler, as the owner of one token sees it.
+type site struct {
+	*testing.T
+	dir, address, token string
+}
+
+func newSite(t *testing.T) site {
+	s := site{T: t, dir: t.TempDir()}
+	s.write("config.hcl", "name = \"n1\"\nagent {\ncpus = 8\nmemory = \"8GiB\"\ngres = \"gpu:a100:2\"\nkill_wait = \"1s\"\n}\n")
+	dev := s.command("dev", "--port=0", "--config=config.hcl", "--data="+filepath.Join(s.dir, "d"))
+	dev.Env = append(dev.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
+	dev.Cancel = func() error { return dev.Process.Signal(os.Interrupt) }
+	log, err := os.Create(filepath.Join(s.dir, "log"))
+	s.check(err)
+	defer log.Close()
+	dev.Stdout, dev.Stderr = log, log
+	s.check(dev.Start())
+	t.Cleanup(func() { _ = dev.Wait() })
+	s.await("the controller's socket", func() bool {
+		s.address = strings.TrimSpace(regexp.MustCompile(`unix:\S+\n`).FindString(s.read("log")))
+		return s.address != ""
+	})
+	s.run("slurm-links", "bin")
+	s = s.withToken()
+	s.await("the node", func() bool { return s.get(controller+"nodes").at("nodes.*.name") == "[n1]" })
+	return s
+}
+
+func (s site) check(err error) {
+	if s.Helper(); err != nil {
+		s.Fatal(err)
+	}
+}
+
+func (s site) write(name, content string) {
+	s.check(os.WriteFile(filepath.Join(s.dir, name), []byte(content), 0o600))
+}
+
+func (s site) read(name string) string {
+	content, _ := os.ReadFile(filepath.Join(s.dir, name)) // it may not exist yet
+	return string(content)
+}
+
+func (s site) await(subject string, holds func() bool) {
+	s.Helper()
+	for deadline := time.Now().Add(time.Minute); !holds(); <-time.After(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			s.Fatalf("timed out waiting for %s\n%s", subject, s.read("log"))
+		}
+	}
+}
+
+func (s site) command(args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(s.Context(), testenv.Binary(s.T), args...)
+	cmd.Dir, cmd.Env = s.dir, []string{"PATH=/usr/bin:/bin", "HOME=" + s.dir, "ROWEL_ADDR=" + s.address}
+	return cmd
+}
+
+func (s site) run(args ...string) string {
+	s.Helper()
+	cmd, stderr := s.command(args...), &bytes.Buffer{}
+	cmd.Stderr = stderr
+	out, err := cmd.Output()
+	if err != nil {
+		s.Fatalf("%v: %v\n%s", args, err, stderr)
+	}
+	return string(out)
+}
+
+func (s site) withToken(args ...string) site {
+	_, s.token, _ = strings.Cut(strings.TrimSpace(s.run(append([]string{"scontrol", "token"}, args...)...)), "SLURM_JWT=")
+	return s
+}
+
+type reply struct {
+	*testing.T
+	request string
+	body    object // with the HTTP status as "http"
+}
+
+func (s site) get(path string) reply { return s.send("GET", path, "") }
+
+func (s site) send(method, path, body string) reply {
+	from, err := client.New([]string{s.address}, client.WithDelegatedToken(slurmjwt.Unwrap(s.token)))
+	s.check(err)
+	defer from.Close()
+	request, w := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
+	if body != "" {
+		request.Header.Set("Content-Type", "application/json")
+	}
+	http.MaxBytesHandler(Handler(func(r *http.Request) (*client.Client, client.Identity, error) {
+		id, err := from.Identity(r.Context())
+		return from, id, err
+	}), maxTestBody).ServeHTTP(w, request)
+	r := reply{s.T, fmt.Sprintf("%s %s %.200s", method, path, body), object{}}
+	if w.Header().Get("Content-Type") == "application/json" {
+		r.body, err = parseBody(w.Body.Bytes())
+		s.check(err)
+	}
+	r.body["http"] = w.Code
+	return r
+}
+
+func (s site) submit(script, fields string) reply {
+	return s.send("POST", controller+"job/submit", fmt.Sprintf(
+		`{"job": {"account": "physics", %s, "current_working_directory": %q, "environment": [%q, "OWN=1"]}, "script": %q}`,
+		fields, s.dir, "PATH="+s.dir+"/bin:/usr/bin:/bin", "#!/bin/sh\n"+script))
+}
+
+// at prints the member with a dotted path, in which * stands for all items of a list.
+func (r reply) at(path string) string { return fmt.Sprint(member(r.body, path)) }
+
+func member(value any, path string) any {
+	if path == "" {
+		return value
+	}
+	key, rest, _ := strings.Cut(path, ".")
+	if o, ok := value.(object); ok {
+		return member(o[key], rest)
+	}
+	items, _ := value.([]any)
+	var members []any
+	for i, item := range items {
+		if members = append(members, member(item, rest)); key == strconv.Itoa(i) {
+			return members[i]
+		}
+	}
+	return members
+}
+
+// want checks the status, and members given as PATH=VALUE.
+func (r reply) want(status int, members ...string) reply {
+	r.Helper()
+	for _, m := range append(members, fmt.Sprint("http=", status)) {
+		if path, want, _ := strings.Cut(m, "="); r.at(path) != want {
+			r.Errorf("%s: %s is %.300s, want %s; errors %s, warnings %s", r.request, path, r.at(path), want, r.at("errors"), r.at("warnings"))
+		}
+	}
+	return r
+}
+
+func (r reply) fails(status, number int) {
+	r.Helper()
+	r.want(status, fmt.Sprint("errors.0.error_number=", number))
+}
