@@ -20,7 +20,7 @@ func smallSite() *booking {
 	}
 	nodes := []*core.Node{{Name: "n1", Jobs: 1}, {Name: "n2", Drain: true}, {Name: "n3", Labels: map[string]string{"ssd": ""}}, {Name: "n4"}}
 	job := &core.Job{ID: 7, State: core.JobRunning, StartedAt: noon, Spec: &core.JobSpec{TimeLimit: time.Hour}, Placements: []core.Placement{{Node: "n1"}}}
-	return &booking{inventory: (&session{now: func() time.Time { return noon }}).newInventory(spec, nodes), jobs: []*core.Job{job}}
+	return &booking{inventory: newInventory(spec, nodes, noon), jobs: []*core.Job{job}}
 }
 
 func assignments(line string) []assignment {
