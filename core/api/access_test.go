@@ -89,7 +89,7 @@ func TestTokensThatDoNotCount(t *testing.T) {
 	if _, err := rpc.ParseToken("rowel_a_b_c"); core.KindOf(err) != core.Denied {
 		t.Errorf("half a token: %v", err)
 	}
-	_, _, err := alone(t, false).local().CreateToken(t.Context(), NewToken{})
+	_, _, err := alone(t, false).local().CreateToken(t.Context(), NewToken{Role: "agent", Name: "n1"})
 	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "TLS") {
 		t.Errorf("without TLS: %v", err)
 	}

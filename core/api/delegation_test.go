@@ -75,3 +75,12 @@ func TestTokensFromLoginNodesAreLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestUnauthenticatedViewerGetsNoToken(t *testing.T) {
+	c, err := client.New([]string{alone(t, false).address})
+	must(t, err)
+	defer c.Close()
+	if _, _, err := c.CreateToken(t.Context(), NewToken{}); core.KindOf(err) != core.Denied {
+		t.Errorf("got %v, want a denial", err)
+	}
+}

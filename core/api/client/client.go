@@ -69,6 +69,9 @@ func New(addresses []string, options ...Option) (*Client, error) {
 	for _, option := range options {
 		option(&o)
 	}
+	if o.Delegation.Prefix != "" { // a server has a connection for each user, and their pings would add up
+		o.FastFailover = false
+	}
 	c := &Client{retryTimeout: cmp.Or(o.RetryTimeout, DefaultRetryTimeout)}
 	for _, address := range addresses {
 		conn, err := rpc.NewLazyConn(address, o)

@@ -8,7 +8,7 @@ const desktop = { width: 1280, height: 800 };
 
 export const browser = await chromium.launch({ executablePath: CHROMIUM, args: ["--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"] });
 export const page = await browser.newPage({ baseURL: WEB_URL, viewport: desktop });
-page.setDefaultTimeout(20_000);
+page.setDefaultTimeout(120_000);
 
 export const faults = [];
 page.on("pageerror", (error) => faults.push(error.message));

@@ -28,7 +28,7 @@ func siblingRules() []rule {
 		{Unsupported, "topology.yaml", "", "not read: write the topology as topology.conf, and give it with --topology"},
 		{Unsupported, "jobcomp.lua", "", "not run: use the automation export (docs/plugins/automations.md)"},
 		{Unsupported, "nss_slurm.conf", "", "nodes need their own source of users and groups"},
-		{Unsupported, "slurmrestd.conf", "", "Rowel's own API is described in docs/api.md"},
+		{Unsupported, "slurmrestd.conf", "", "rowel web serves the REST API (docs/rest-api.md)"},
 		{Unneeded, "job_submit.lua", "", "has no effect without JobSubmitPlugins=lua"},
 	}
 }

@@ -4,6 +4,6 @@ web {
   key    = "/etc/rowel-web-tls/tls.key"
   ca     = "/etc/rowel-tls/ca.pem"
 
-  # Without a quorum no controller is ready, and only the headless Service still lists them.
-  controllers = ["rowel-client:6817", "rowel:6817"]
+  # Without a quorum, rowel-client has no ready controller.
+  controllers = ["rowel-0.rowel:6817", "rowel-1.rowel:6817", "rowel-2.rowel:6817", "rowel-client:6817"]
 }

@@ -114,11 +114,11 @@ func (c *console) signedIn(serve func(*request) error) http.HandlerFunc {
 
 func (c *console) page(name string, build func(*request) (any, error)) http.HandlerFunc {
 	return c.signedIn(func(r *request) (err error) {
-		if r.Caller.Leader == "" {
-			r.seekLeader()
-		}
 		if r.Status, err = r.status(); err != nil {
 			return err
+		}
+		if r.Caller.Leader == "" {
+			r.seekLeader()
 		}
 		data, err := build(r)
 		if err != nil {

@@ -17,14 +17,15 @@ import (
 func functions() template.FuncMap {
 	return template.FuncMap{
 		"number": func(n any) string { return number(float(n)) }, "duration": duration, "tone": tone,
-		"memory":  func(mib any) string { return size(float(mib) * (1 << 20)) },
-		"bytes":   func(n any) string { return size(float(n)) },
-		"hours":   func(seconds any) string { return number(float(seconds) / 3600) },
-		"percent": func(part, whole any) int { return int(math.Round(100 * ratio(part, whole))) },
-		"mean":    func(seconds, count any) string { return duration(time.Duration(ratio(seconds, count) * 1e9)) },
-		"word":    func(state any) string { return strings.ToLower(strings.ReplaceAll(fmt.Sprint(state), "_", " ")) },
-		"list":    func(items ...any) []any { return items },
-		"hosts":   core.FoldHosts, "join": strings.Join, "nodesOf": view.PlacementNodes, "cpusOf": view.CPUCount, "gpusOf": gpusOf,
+		"memory":     func(mib any) string { return size(float(mib) * (1 << 20)) },
+		"bytes":      func(n any) string { return size(float(n)) },
+		"hours":      func(seconds any) string { return number(float(seconds) / 3600) },
+		"percent":    func(part, whole any) int { return int(math.Round(100 * ratio(part, whole))) },
+		"mean":       func(seconds, count any) string { return duration(time.Duration(ratio(seconds, count) * 1e9)) },
+		"word":       func(state any) string { return strings.ToLower(strings.ReplaceAll(fmt.Sprint(state), "_", " ")) },
+		"list":       func(items ...any) []any { return items },
+		"trimPrefix": strings.TrimPrefix,
+		"hosts":      core.FoldHosts, "join": strings.Join, "nodesOf": view.PlacementNodes, "cpusOf": view.CPUCount, "gpusOf": gpusOf,
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/auth"
@@ -158,5 +159,9 @@ func changeJob(r *request, action string) (string, error) {
 	default:
 		err = errNoPage
 	}
-	return "/jobs/" + url.PathEscape(r.http.PathValue("id")), cmp.Or(err, cmp.Or(result.Errors...))
+	if refusal := cmp.Or(result.Errors...); refusal != nil { // the API has only its text
+		kinds := map[slurmerr.Code]core.Kind{slurmerr.AccessDenied: core.Denied, slurmerr.InvalidJob: core.NotFound}
+		err = core.Errorf(cmp.Or(kinds[slurmerr.OfJob(refusal)], core.Conflict), "%s", refusal)
+	}
+	return "/jobs/" + url.PathEscape(r.http.PathValue("id")), err
 }

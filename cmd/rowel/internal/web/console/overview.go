@@ -37,9 +37,7 @@ type controller struct {
 
 // overview fails only for a wrong address: it shows as much as one controller can tell.
 func overview(r *request) (any, error) {
-	key := public("controllers", r.Caller.Leader)
-	key.Every = 3 * time.Second
-	members, err := read(r, key, func(*client.Client) (controllers, error) { return r.askControllers(), r.ctx.Err() })
+	members, err := r.controllers()
 	if err != nil {
 		return nil, err
 	}
@@ -65,6 +63,12 @@ func overview(r *request) (any, error) {
 		newPlot("Pending jobs", "warn", report.GetWaiting(), 0),
 	}
 	return page, nil
+}
+
+func (r *request) controllers() (controllers, error) {
+	key := public("controllers", r.Caller.Leader)
+	key.Every = 5 * time.Second
+	return read(r, key, func(*client.Client) (controllers, error) { return r.askControllers(), r.ctx.Err() })
 }
 
 func (r *request) askControllers() (all controllers) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/readcache"
@@ -64,7 +65,10 @@ func fromLeader[T any](r *request, what string, key readcache.Read, fetch func(c
 
 // seekLeader moves the client away from a controller that is cut off while the others have a leader.
 func (r *request) seekLeader() {
-	ctx, cancel := context.WithTimeout(r.ctx, 200*time.Millisecond)
+	if all, _ := r.controllers(); !slices.ContainsFunc(all.Controllers, func(c controller) bool { return c.Role == "leader" }) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.ctx, time.Second)
 	defer cancel()
 	if _, _, err := r.Caller.Client.Members(ctx, false); err == nil {
 		if id, err := r.Caller.Client.Identity(r.ctx); err == nil {
