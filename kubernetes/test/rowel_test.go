@@ -130,7 +130,7 @@ func wipeDisk(t *testing.T, c *cluster) {
 
 func loseQuorum(t *testing.T, c *cluster) {
 	left, overview := c.pods[2], c.addWeb()
-	c.until("the console shows a leader", func() bool { return strings.Contains(overview(), ">leader<") })
+	c.until("the console shows all controllers", func() bool { return strings.Count(overview(), ">ready<") == 3 })
 	c.net.Isolate(1)
 	c.net.Isolate(2)
 	c.untilReady(0)

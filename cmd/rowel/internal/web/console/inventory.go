@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -93,13 +92,7 @@ func groupBy(nodes []*node, label string) []*group {
 			g.add(n)
 		}
 	}
-	return slices.SortedFunc(maps.Values(groups), func(a, b *group) int { return compareNames(a.Name, b.Name) })
-}
-
-// compareNames puts n2 before n10.
-func compareNames(a, b string) int {
-	stem := func(name string) string { return strings.TrimRightFunc(name, unicode.IsDigit) }
-	return cmp.Or(cmp.Compare(stem(a), stem(b)), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
+	return slices.SortedFunc(maps.Values(groups), func(a, b *group) int { return core.CompareHosts(a.Name, b.Name) })
 }
 
 // inventory is all nodes.
@@ -117,7 +110,7 @@ func (r *request) nodes() (*inventory, error) {
 	}
 	return read(r, r.replicated(public("nodes", partitionsKey(spec))), func(c *client.Client) (*inventory, error) {
 		nodes, err := c.Nodes(r.ctx, true)
-		slices.SortFunc(nodes, func(a, b *core.Node) int { return compareNames(a.Name, b.Name) })
+		slices.SortFunc(nodes, func(a, b *core.Node) int { return core.CompareHosts(a.Name, b.Name) })
 		all, rules := &inventory{Labels: map[string]bool{}, States: map[string]int{}}, cluster.New(spec)
 		for _, record := range nodes {
 			n := newNode(record, rules)

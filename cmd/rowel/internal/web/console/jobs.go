@@ -4,8 +4,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode"
+	"unicode/utf8"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -33,13 +34,28 @@ func newQueue(jobs []*core.Job, truncated bool) queue {
 	jobs = slices.Clone(slices.DeleteFunc(jobs, func(j *core.Job) bool { return j.Spec.User == "" })) // redacted
 	return queue{jobs, sync.OnceValue(func() []string {
 		texts := make([]string, len(jobs))
+		var text []byte
 		for i, j := range jobs {
 			s := j.Spec
-			words := []string{j.DisplayID(), s.Name, s.User, s.Account, s.Partition, j.State.String(), string(j.Reason)}
-			texts[i] = strings.ToLower(strings.Join(append(words, view.PlacementNodes(j)...), " "))
+			text = append(text[:0], j.DisplayID()...)
+			for _, word := range [...]string{s.Name, s.User, s.Account, s.Partition, j.State.String(), string(j.Reason)} {
+				text = appendLower(text, word)
+			}
+			for _, p := range j.Placements {
+				text = appendLower(text, p.Node)
+			}
+			texts[i] = string(text)
 		}
 		return texts
 	}), truncated}
+}
+
+func appendLower(text []byte, word string) []byte {
+	text = append(text, ' ')
+	for _, r := range word {
+		text = utf8.AppendRune(text, unicode.ToLower(r))
+	}
+	return text
 }
 
 // inState returns the test for the parameter "state", or nil.
