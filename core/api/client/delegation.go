@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 
 	"connectrpc.com/connect"
 
@@ -18,9 +17,7 @@ import (
 func WithDelegatedToken(token string) Option {
 	pin, _ := TokenPin(token)
 	return func(o *rpc.Options) {
-		o.Delegation = rpc.Delegation{
-			Prefix: rpc.DelegatedPrefix, Header: http.Header{rpc.DelegatedHeader: {token}}, Secret: pin != rpc.NoPin,
-		}
+		o.Delegation = rpc.Delegation{Prefix: rpc.DelegatedPrefix, Token: token, Secret: pin != rpc.NoPin}
 	}
 }
 
@@ -29,9 +26,7 @@ func WithDelegatedToken(token string) Option {
 func WithDelegatedUser(node, user string, uid uint32) Option {
 	claim, _ := json.Marshal(rpc.NodeCaller{Node: node, User: user, UID: uid, Web: true}) // it has only plain values
 	return func(o *rpc.Options) {
-		o.Delegation = rpc.Delegation{
-			Prefix: rpc.NodePrefix, Header: http.Header{rpc.NodeCallerHeader: {string(claim)}, rpc.AnyReplicaHeader: {"true"}},
-		}
+		o.Delegation = rpc.Delegation{Prefix: rpc.NodePrefix, Claim: string(claim)}
 	}
 }
 

@@ -15,6 +15,17 @@ const (
 // Delegation is added to every request of a client that acts for another user.
 type Delegation struct {
 	Prefix string
-	Header http.Header
-	Secret bool // it must not cross the network unencrypted
+	Token  string // for DelegatedPrefix
+	Claim  string // a NodeCaller, for NodePrefix
+	Secret bool   // it must not cross the network unencrypted
+}
+
+func (d Delegation) header() http.Header {
+	switch d.Prefix {
+	case DelegatedPrefix:
+		return http.Header{DelegatedHeader: {d.Token}}
+	case NodePrefix:
+		return http.Header{NodeCallerHeader: {d.Claim}, AnyReplicaHeader: {"true"}}
+	}
+	return nil
 }

@@ -67,7 +67,7 @@ type endpoint struct {
 
 // newEndpoint parses an address; see NewConn.
 func newEndpoint(address string, o Options) (*endpoint, error) {
-	e := &endpoint{address: address, delegated: o.Delegation.Header}
+	e := &endpoint{address: address, delegated: o.Delegation.header()}
 	if path, ok := strings.CutPrefix(address, "unix:"); ok {
 		e.baseURL = "http://rowel.sock" + o.Delegation.Prefix
 		e.dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return DialUnix(ctx, path) }
