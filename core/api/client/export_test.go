@@ -3,18 +3,18 @@ package client
 import (
 	"testing"
 	"time"
+
+	"github.com/rowelhq/rowel/core/api/internal/batching"
 )
 
-const MaxInFlight = maxInFlight
+const MaxInFlight = batching.MaxInFlight
 
 // AwaitBatcher waits until the first controller has the given numbers of requests in flight and queued submissions.
 func (c *Client) AwaitBatcher(t *testing.T, inFlight, waiting int) {
 	t.Helper()
 	b := c.endpoints[0].(*endpoint).batcher
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(time.Millisecond) {
-		b.mu.Lock()
-		nowInFlight, nowWaiting := b.inFlight, len(b.waiting)
-		b.mu.Unlock()
+		nowInFlight, nowWaiting := b.Load()
 		if nowInFlight == inFlight && nowWaiting == waiting {
 			return
 		}

@@ -38,7 +38,7 @@ func (c *Client) Submit(ctx context.Context, key string, jobs []core.Submission)
 	}
 	var result Submitted
 	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.batcher.submit(ctx, request)
+		response, err := e.batcher.Submit(ctx, request)
 		if err != nil {
 			return err
 		}

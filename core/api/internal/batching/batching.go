@@ -1,4 +1,5 @@
-package client
+// Package batching combines concurrent submissions into shared requests, for the client and for forwarding.
+package batching
 
 import (
 	"context"
@@ -10,19 +11,24 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Limits of batching.
 const (
 	maxBatchedBytes = 32 << 10 // a larger submission is sent alone
-	maxInFlight     = 2        // requests per controller: one is prepared while the other waits for the disk
+	MaxInFlight     = 2        // requests per controller: one is prepared while the other waits for the disk
 )
 
-// batcher combines concurrent submissions to one controller into one request, like group commit: under load, requests
+// Service is the part of the job service that takes submissions.
+type Service interface {
+	Submit(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error)
+	SubmitEach(context.Context, *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error)
+}
+
+// Batcher combines concurrent submissions to one controller into one request, like group commit: under load, requests
 // cost more than the disk. A lone submission is sent at once. Each submission gets its own result.
-type batcher struct {
-	jobs func() wireconnect.JobServiceClient
+type Batcher struct {
+	Jobs func() Service
 
 	mu       sync.Mutex
 	inFlight int             // guarded by mu
@@ -38,13 +44,20 @@ type queuedSubmit struct {
 	done     chan struct{}
 }
 
-// submit sends a request alone or in a batch. The result is the same either way.
-func (b *batcher) submit(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
+// Load returns the numbers of requests in flight and of queued submissions.
+func (b *Batcher) Load() (inFlight, waiting int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.inFlight, len(b.waiting)
+}
+
+// Submit sends a request alone or in a batch. The result is the same either way.
+func (b *Batcher) Submit(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
 	if proto.Size(request) > maxBatchedBytes {
 		return b.sendOne(ctx, request)
 	}
 	b.mu.Lock()
-	if b.inFlight < maxInFlight { // so the queue is empty
+	if b.inFlight < MaxInFlight { // so the queue is empty
 		b.inFlight++
 		b.mu.Unlock()
 		defer b.release()
@@ -61,8 +74,8 @@ func (b *batcher) submit(ctx context.Context, request *wire.SubmitRequest) (*wir
 	}
 }
 
-func (b *batcher) sendOne(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
-	response, err := b.jobs().Submit(ctx, connect.NewRequest(request))
+func (b *Batcher) sendOne(ctx context.Context, request *wire.SubmitRequest) (*wire.SubmitResponse, error) {
+	response, err := b.Jobs().Submit(ctx, connect.NewRequest(request))
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +83,7 @@ func (b *batcher) sendOne(ctx context.Context, request *wire.SubmitRequest) (*wi
 }
 
 // release frees an in-flight slot, or hands it to the queue.
-func (b *batcher) release() {
+func (b *Batcher) release() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.waiting) == 0 {
@@ -81,7 +94,7 @@ func (b *batcher) release() {
 }
 
 // drain sends queued submissions until there are none, then frees its in-flight slot.
-func (b *batcher) drain() {
+func (b *Batcher) drain() {
 	for {
 		b.mu.Lock()
 		n := min(len(b.waiting), rpc.MaxBatch)
@@ -100,7 +113,7 @@ func (b *batcher) drain() {
 }
 
 // sendEach sends each submission in its own request.
-func (b *batcher) sendEach(batch []*queuedSubmit) {
+func (b *Batcher) sendEach(batch []*queuedSubmit) {
 	var group sync.WaitGroup
 	for _, item := range batch {
 		group.Go(func() {
@@ -113,14 +126,14 @@ func (b *batcher) sendEach(batch []*queuedSubmit) {
 
 // sendBatch sends the submissions in one request and completes each. It returns false and completes none if the
 // controller rejects the whole request, as one without SubmitEach does.
-func (b *batcher) sendBatch(batch []*queuedSubmit) bool {
+func (b *Batcher) sendBatch(batch []*queuedSubmit) bool {
 	ctx, release := batchContext(batch)
 	defer release()
 	request := &wire.SubmitEachRequest{Requests: make([]*wire.SubmitRequest, len(batch))}
 	for i, item := range batch {
 		request.Requests[i] = item.request
 	}
-	response, err := b.jobs().SubmitEach(ctx, connect.NewRequest(request))
+	response, err := b.Jobs().SubmitEach(ctx, connect.NewRequest(request))
 	switch kind := core.KindOf(rpc.FromStatus(err)); {
 	case err == nil && len(response.Msg.GetOutcomes()) != len(batch):
 		return false
