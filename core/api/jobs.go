@@ -21,7 +21,17 @@ type jobService struct{ *Server }
 
 // Submit queues jobs.
 func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Submit, s.submit)
+	var response *wire.SubmitResponse
+	leader, err := s.leaderStubs(request.Header())
+	if leader != nil {
+		response, err = s.forwardSubmission(ctx, request.Msg)
+	} else if err == nil {
+		response, err = s.submit(ctx, callerOf(ctx), request.Msg)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(response), nil
 }
 
 // SubmitEach queues the jobs of several requests.
@@ -43,7 +53,7 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 		}
 		command, response, err := s.draftSafely(ctx, id, one)
 		outcomes[i] = outcomeOf(response, err)
-		if errors.Is(err, activation.ErrLoading) {
+		if s.denied(id, err); errors.Is(err, activation.ErrLoading) {
 			loading = err
 		}
 		if err == nil && !one.GetTestOnly() && len(command.State) == 0 {
@@ -54,6 +64,7 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 		outcome := outcomes[drafted[n]]
 		if err, failed := result.(error); failed {
 			*outcome = *outcomeOf(nil, err)
+			s.denied(id, err)
 		} else {
 			accept(outcome.GetResponse(), result.(core.Submitted))
 		}

@@ -148,6 +148,7 @@ type Server struct {
 	trail  trail
 	log    hclog.Logger
 
+	forwarders  forwarders
 	checkIns    checkIns
 	refusals    refusalLog
 	revocations revocationWatch
@@ -174,7 +175,7 @@ func NewServer(config Config) *Server {
 		config.Steps = &StepConfig{noSteps{}, noSteps{}, noSteps{}, noSteps{}.ended}
 	}
 	return &Server{
-		config: config, self: uint32(os.Getuid()), log: config.Logger,
+		config: config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
 		trail: trail{ready: make(chan struct{}, 1)}, strangers: maxStrangers, userLimits: authenticatedLimits,
 		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
 	}
