@@ -2,6 +2,7 @@ package squeue
 
 import (
 	"cmp"
+	"maps"
 	"runtime/debug"
 	"slices"
 	"time"
@@ -78,19 +79,25 @@ func inSummary(field string) bool {
 	return false
 }
 
-// sortStable needs far fewer comparisons than slices.SortStableFunc, above all for a list that is nearly sorted.
+// sortStable needs far fewer comparisons than slices.SortStableFunc. The controller lists jobs by priority, so grouping
+// them by partition and state leaves them sorted for the default order, which the sort then only confirms.
 func sortStable(jobs []job, compare func(a, b job) int) {
-	type numbered struct {
-		job
-		position int
+	type kind struct {
+		partitions string
+		state      core.JobState
+		held       bool
 	}
-	list := make([]numbered, len(jobs))
+	byKind := map[kind][]int{}
 	for i, j := range jobs {
-		list[i] = numbered{j, i}
+		k := kind{j.Partitions(), j.State, j.Held != core.NotHeld}
+		byKind[k] = append(byKind[k], i)
 	}
-	slices.SortFunc(list, func(a, b numbered) int { return cmp.Or(compare(a.job, b.job), a.position-b.position) })
-	for i := range list {
-		jobs[i] = list[i].job
+	before := slices.Clone(jobs)
+	order := func(a, b int) int { return cmp.Or(compare(before[a], before[b]), a-b) }
+	positions := slices.Concat(slices.SortedFunc(maps.Values(byKind), func(a, b []int) int { return order(a[0], b[0]) })...)
+	slices.SortFunc(positions, order)
+	for i, position := range positions {
+		jobs[i] = before[position]
 	}
 }
 
