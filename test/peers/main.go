@@ -13,35 +13,49 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // isolatedVariable is set in the process that runs inside the namespaces.
 const isolatedVariable = "ROWEL_PEERS_ISOLATED"
+
+// The accounts user0 to user99 exist inside the namespaces.
+const firstUID, usersGID = 20000, 100
 
 type options struct {
 	rowel, setups string
 	rows          *regexp.Regexp
 	runs, pending int
 	shell         string
+	suites        string
+	seed          uint64
+	window        time.Duration
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.rowel, "rowel", "bin/rowel", "the rowel `binary`")
-	flag.StringVar(&o.setups, "setups", "plain,tls,ha", "comma-separated Rowel setups: plain, tls, ha")
+	flag.StringVar(&o.setups, "setups", "ha,tls", "comma-separated Rowel setups: plain, tls, ha")
 	rows := flag.String("rows", "", "measure only the rows whose title matches this `regexp`")
 	flag.IntVar(&o.runs, "runs", 5, "runs of each slow measurement; quick commands run ten times as often")
-	flag.IntVar(&o.pending, "pending", 50_000, "held jobs in the long queue")
+	flag.IntVar(&o.pending, "pending", 50_000, "jobs in the long queue")
 	flag.StringVar(&o.shell, "shell", "", "at the end, run this shell `command` with the first Rowel setup's commands on PATH")
+	flag.StringVar(&o.suites, "suites", "commands,queue,replay", "comma-separated tables; each gets new clusters")
+	flag.Uint64Var(&o.seed, "seed", 1, "of the replayed workload")
+	flag.DurationVar(&o.window, "window", 6*time.Minute, "in which the replayed jobs arrive")
 	flag.Parse()
 	var err error
-	if o.rows, err = regexp.Compile(*rows); err == nil && (o.runs < 1 || o.pending < 1 || flag.NArg() > 0) {
-		err = errors.New("-runs and -pending must be positive, and there are no arguments")
+	if o.rows, err = regexp.Compile(*rows); err == nil && (o.runs < 1 || o.pending < 1 || o.window <= 0 || flag.NArg() > 0) {
+		err = errors.New("-runs, -pending and -window must be positive, and there are no arguments")
 	}
 	switch {
 	case err != nil:
 	case os.Getenv(isolatedVariable) == "":
-		err = isolate()
+		for suite := range strings.SplitSeq(o.suites, ",") {
+			if err = isolate(suite); err != nil {
+				break
+			}
+		}
 	default:
 		err = run(o)
 	}
@@ -53,7 +67,7 @@ func main() {
 
 // isolate runs this program again in new namespaces. Every daemon ends with the PID namespace, whose first process is
 // a shell that reaps orphans.
-func isolate() error {
+func isolate(suite string) error {
 	if os.Geteuid() != 0 {
 		return errors.New("requires root, to create namespaces")
 	}
@@ -76,7 +90,7 @@ func isolate() error {
 	}
 	defer os.RemoveAll(work)
 	inner := exec.Command("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-c", `"$@"; exit`, "-", self)
-	inner.Args = append(inner.Args, os.Args[1:]...)
+	inner.Args = append(append(inner.Args, os.Args[1:]...), "-suites", suite)
 	inner.Env = []string{"PATH=" + path, "HOME=" + work, "LC_ALL=C", isolatedVariable + "=" + work}
 	inner.Stdout, inner.Stderr = os.Stdout, os.Stderr
 	inner.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -86,6 +100,13 @@ func isolate() error {
 func run(o options) (err error) {
 	if o.rowel, err = filepath.Abs(o.rowel); err != nil {
 		return err
+	}
+	suite := map[string]func([]*system, options) error{"commands": compareCommands, "queue": compareQueries, "replay": compareSchedules}[o.suites]
+	if suite == nil {
+		return fmt.Errorf("unknown suite %q: use commands, queue or replay", o.suites)
+	}
+	if first, _, _ := strings.Cut(o.setups, ","); o.suites == "replay" { // one cluster for each policy
+		o.setups = first + "," + first
 	}
 	work := os.Getenv(isolatedVariable)
 	if err := prepareNamespaces(work); err != nil {
@@ -97,13 +118,13 @@ func run(o options) (err error) {
 	}
 	systems := []*system{slurm}
 	for i, name := range strings.Split(o.setups, ",") {
-		rowel, err := startRowel(filepath.Join(work, name), o.rowel, name, 18000+100*i)
+		rowel, err := startRowel(filepath.Join(work, fmt.Sprint(name, i)), o.rowel, name, 18000+100*i)
 		if err != nil {
 			return err
 		}
 		systems = append(systems, rowel)
 	}
-	if err := printTable(systems, o); err != nil || o.shell == "" {
+	if err := suite(systems, o); err != nil || o.shell == "" {
 		return err
 	}
 	shell := systems[1].command("/bin/sh", "-c", o.shell)
@@ -124,8 +145,11 @@ func prepareNamespaces(work string) error {
 		echo 1 >/proc/sys/net/ipv4/tcp_tw_reuse
 		echo "127.0.0.1 localhost $2 ${2%%.*} n0 n1 n2 n3" >"$1/hosts"
 		mount --bind "$1/hosts" /etc/hosts
+		cp /etc/passwd "$1/passwd"
+		for i in $(seq 0 99); do echo "user$i:x:$(($3 + i)):100::/:/bin/sh"; done >>"$1/passwd"
+		mount --bind "$1/passwd" /etc/passwd
 		mount -t tmpfs -o mode=755 none /run
-		mkdir /run/munge`, "-", work, host).CombinedOutput()
+		mkdir /run/munge`, "-", work, host, fmt.Sprint(firstUID)).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("set up the namespaces: %w: %s", err, out)
 	}

@@ -26,9 +26,9 @@ type setup struct {
 }
 
 var setups = map[string]setup{
-	"plain": {"Rowel", 1, false},
-	"tls":   {"with TLS", 1, true},
-	"ha":    {"TLS, 3 controllers", 3, true},
+	"plain": {"Rowel, 1 controller, no TLS", 1, false},
+	"tls":   {"Rowel, 1 controller", 1, true},
+	"ha":    {"Rowel, 3 controllers", 3, true},
 }
 
 // rowelCluster is a system of Rowel daemons. Controller i listens on port+10*i and the two ports after it.
@@ -47,6 +47,7 @@ func startRowel(dir, binary, name string, port int) (*system, error) {
 	}
 	c := &rowelCluster{setup: chosen, binary: binary, port: port}
 	c.system = system{title: chosen.title, dir: dir, bin: filepath.Join(dir, "bin"), submit: c.submitJSON, controllers: c.processes}
+	c.fill, c.tune = c.fillQueue, func(string) error { return nil }
 	c.env = []string{"ROWEL_ADDR=unix:" + filepath.Join(dir, "c0", "rowel.sock")}
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, err

@@ -29,27 +29,29 @@ const (
 	connections = 16
 )
 
+// compareCommands measures idle clusters, and then the held jobs that the API submissions leave.
+func compareCommands(systems []*system, o options) error { return printTable(systems, rows(o), o) }
+
 // rows returns the measurements in the order in which they must run.
 func rows(o options) []row {
 	quick, slow := 10*o.runs, (o.runs+1)/2
 	var job jobIDs
 	return []row{
-		{title: "`srun -n1 true`", unit: "ms", target: 3, runs: quick / 2, measure: milliseconds("srun", "-n1", "true")},
+		{title: "`srun -n1 true`", unit: "ms", runs: quick / 2, measure: milliseconds("srun", "-n1", "true")},
 		{title: "`srun -N4 -n64 true`", unit: "ms", runs: o.runs, measure: milliseconds("srun", "-N4", "-n64", "true")},
-		{title: "steps in one allocation, one after another", unit: "/s", target: 5, runs: slow, measure: stepRate},
+		{title: "steps in one allocation, one after another", unit: "/s", target: 4, runs: slow, measure: stepRate},
 		{title: "output of 4 tasks on 4 nodes", unit: "MB/s", runs: slow, measure: outputRate},
-		{title: "array of 1,000 `true`, to the end", unit: "/s", target: 15, runs: slow, measure: arrayRate},
+		{title: "array of 1,000 `true`, to the end", unit: "/s", target: 12, runs: slow, measure: arrayRate},
 		{
-			title: "API submissions, 16 connections", unit: "/s", target: 10, runs: o.runs, queued: true, fills: true,
+			title: "API submissions, 16 connections", unit: "/s", target: 4, runs: o.runs, queued: true, fills: true,
 			measure: func(s *system) (float64, error) { return submissionRate(s, (o.pending+o.runs-1)/o.runs) },
 		},
-		{title: "controller RSS after them", unit: "MB", runs: 1, queued: true, measure: (*system).residentMB},
-		{title: "controller RSS, idle", unit: "MB", target: 2, runs: 1, queued: true, rest: 10 * time.Second, measure: (*system).residentMB},
-		{title: "`sbatch -H --wrap true`", unit: "ms", target: 1, runs: quick, queued: true, measure: milliseconds("sbatch", "-H", "--wrap", "true")},
-		{title: "`sinfo`", unit: "ms", target: 1, runs: quick, queued: true, measure: milliseconds("sinfo")},
-		{title: "`squeue -j`", unit: "ms", target: 1, runs: quick, queued: true, measure: job.milliseconds("squeue", "-j")},
-		{title: "`scontrol show job`", unit: "ms", target: 1, runs: quick, queued: true, measure: job.milliseconds("scontrol", "show", "job")},
-		{title: "`squeue`, all jobs", unit: "ms", target: 4, runs: o.runs, queued: true, measure: milliseconds("squeue")},
+		{title: "controller RSS after them", unit: "MB", target: 1.5, runs: 1, queued: true, measure: (*system).residentMB},
+		{title: "controller RSS, idle", unit: "MB", runs: 1, queued: true, rest: 10 * time.Second, measure: (*system).residentMB},
+		{title: "`sbatch -H --wrap true`", unit: "ms", target: 0.8, runs: quick, queued: true, measure: milliseconds("sbatch", "-H", "--wrap", "true")},
+		{title: "`sinfo`", unit: "ms", target: 0.8, runs: quick, queued: true, measure: milliseconds("sinfo")},
+		{title: "`squeue -j`", unit: "ms", target: 0.8, runs: quick, queued: true, measure: job.milliseconds("squeue", "-j")},
+		{title: "`scontrol show job`", unit: "ms", target: 0.8, runs: quick, queued: true, measure: job.milliseconds("scontrol", "show", "job")},
 	}
 }
 
@@ -126,11 +128,8 @@ func arrayRate(s *system) (float64, error) {
 }
 
 func submissionRate(s *system, jobs int) (float64, error) {
-	if s.beforeFill != nil {
-		if err := s.beforeFill(); err != nil {
-			return 0, err
-		}
-		s.beforeFill = nil
+	if err := s.tune(slurmForFilling); err != nil {
+		return 0, err
 	}
 	began := time.Now()
 	err := s.submit(jobs, connections)

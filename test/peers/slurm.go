@@ -32,10 +32,12 @@ NodeName=n[0-3] NodeHostname=HOST NodeAddr=127.0.0.1 Port=[17000-17003] CPUs=16 
 PartitionName=main Nodes=ALL Default=YES State=UP
 `
 
-// Slurm gets its best settings for each task: starting jobs at once, and accepting many.
+// Slurm gets its best settings for each task: starting jobs at once, accepting many, and backfilling short ones.
 const (
-	slurmForRunning = "SchedulerParameters=batch_sched_delay=0,sched_min_interval=50000\n"
-	slurmForFilling = "SchedulerParameters=defer\n"
+	slurmForRunning  = "SchedulerParameters=batch_sched_delay=0,sched_min_interval=50000\n"
+	slurmForFilling  = "SchedulerParameters=defer\n"
+	slurmForBackfill = "SchedulerParameters=batch_sched_delay=0,sched_min_interval=50000,sched_interval=1," +
+		"bf_interval=1,bf_resolution=1,bf_continue,bf_max_job_test=1000\n"
 )
 
 func startSlurm(dir string) (*system, error) {
@@ -61,8 +63,14 @@ func startSlurm(dir string) (*system, error) {
 		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
 		return [][]int{{pid}}, err
 	}
-	s.beforeFill = func() error {
-		if err := configure(slurmForFilling); err != nil {
+	s.fill = func(jobs []queuedJob) error { return fillSlurm(s, jobs) }
+	current := slurmForRunning
+	s.tune = func(settings string) error {
+		if settings == current {
+			return nil
+		}
+		current = settings
+		if err := configure(settings); err != nil {
 			return err
 		}
 		_, err := s.output("scontrol", "reconfigure")

@@ -24,8 +24,10 @@ type system struct {
 	submit func(jobs, connections int) error
 	// controllers returns the process IDs of each controller.
 	controllers func() ([][]int, error)
-	// beforeFill prepares for a long queue; nil: nothing to do.
-	beforeFill func() error
+	// tune replaces the end of slurm.conf. It does nothing for Rowel.
+	tune func(settings string) error
+	// fill creates the partitions of a mixed queue and submits its jobs.
+	fill func([]queuedJob) error
 }
 
 // command returns a program in bin, or one with an absolute path.

@@ -8,14 +8,13 @@ import (
 )
 
 // printTable measures the selected rows. The first system is Slurm.
-func printTable(systems []*system, o options) error {
+func printTable(systems []*system, all []row, o options) error {
 	header := "| | target |"
 	for _, s := range systems {
 		header += " " + s.title + " |"
 	}
-	fmt.Printf("In parentheses: times better than Slurm. The API submissions leave %d held jobs for the rows below them.\n\n", o.pending)
+	fmt.Print("\nIn parentheses: times better than Slurm.\n\n")
 	fmt.Printf("%s\n|%s\n", header, strings.Repeat(" --- |", 2+len(systems)))
-	all := rows(o)
 	needsQueue := slices.ContainsFunc(all, func(r row) bool { return r.queued && o.rows.MatchString(r.title) })
 	for _, r := range all {
 		if !o.rows.MatchString(r.title) && !(r.fills && needsQueue) {
