@@ -19,17 +19,18 @@ type summaryKey struct {
 	interactive bool
 }
 
-// summaryKeyOf returns false for a job that is sent whole.
-func summaryKeyOf(job *core.Job) (summaryKey, bool) {
+// set returns false for a job that is sent whole.
+func (k *summaryKey) set(job *core.Job) bool {
 	if job.State != core.JobPending || job.ArrayID != 0 || len(job.Placements) > 0 ||
 		job.Paused() != (core.Pause{Released: job.Paused().Released}) ||
 		!job.StartedAt.IsZero() || !job.EndedAt.IsZero() {
-		return summaryKey{}, false
+		return false
 	}
-	key := summaryKey{*job.Spec, job.Spec.On().Partitions, job.Reason, job.Attempt, job.Held, job.Interactive}
-	spec := &key.spec
+	k.spec, k.partitions, k.reason = *job.Spec, job.Spec.On().Partitions, job.Reason
+	k.attempt, k.held, k.interactive = job.Attempt, job.Held, job.Interactive
+	spec := &k.spec
 	spec.Name, spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Terms, spec.Origin = "", "", "", "", "", nil, nil
-	return key, true
+	return true
 }
 
 func (k summaryKey) job() *core.Job {
@@ -52,7 +53,6 @@ type summarizer struct {
 	sight     sight
 	answer    *wire.ListJobsResponse
 	templates map[summaryKey]template
-	names     map[string]uint32
 
 	// Of the previous row.
 	key       summaryKey
@@ -81,10 +81,10 @@ func summarize(sight sight, priorities *cluster.Priorities, jobs []*core.Job) *w
 	n := len(jobs)
 	rows := &wire.JobRows{
 		Templates: make([]uint32, 0, n), IdDeltas: make([]int64, 0, n), SubmittedDeltas: make([]int64, 0, n),
-		Priorities: make([]uint32, 0, n), Names: make([]uint32, 0, n),
+		Priorities: make([]uint32, 0, n), Names: make([]uint32, 0, n), NameTable: make([]string, 0, n),
 	}
 	s := summarizer{
-		sight: sight, answer: &wire.ListJobsResponse{Rows: rows}, templates: map[summaryKey]template{}, names: map[string]uint32{},
+		sight: sight, answer: &wire.ListJobsResponse{Rows: rows}, templates: make(map[summaryKey]template, n/16),
 	}
 	for _, e := range entries {
 		s.addRow(e.job, e.priority)
@@ -102,16 +102,14 @@ func (s *summarizer) addRow(job *core.Job, priority uint32) {
 		name = job.Spec.Name
 	}
 	rows, submitted := s.answer.Rows, unixNanoseconds(job.SubmittedAt)
-	position, known := s.names[name]
-	if !known {
-		position = uint32(len(rows.NameTable))
-		s.names[name], rows.NameTable = position, append(rows.NameTable, name)
+	if last := len(rows.NameTable) - 1; last < 0 || rows.NameTable[last] != name { // compression removes other repeats
+		rows.NameTable = append(rows.NameTable, name)
 	}
 	rows.Templates = append(rows.Templates, t.position)
 	rows.IdDeltas = append(rows.IdDeltas, int64(job.ID-s.id))
 	rows.SubmittedDeltas = append(rows.SubmittedDeltas, submitted-s.submitted)
 	rows.Priorities = append(rows.Priorities, priority)
-	rows.Names = append(rows.Names, position)
+	rows.Names = append(rows.Names, uint32(len(rows.NameTable)-1))
 	s.id, s.submitted = job.ID, submitted
 }
 
@@ -123,8 +121,8 @@ func unixNanoseconds(t time.Time) int64 {
 }
 
 func (s *summarizer) templateOf(job *core.Job) template {
-	key, shared := summaryKeyOf(job)
-	if !shared {
+	var key summaryKey
+	if !key.set(job) {
 		return s.addTemplate(job)
 	}
 	if s.template == nil || key != s.key { // neighbours are often alike, and comparing is cheaper than hashing

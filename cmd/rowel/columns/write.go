@@ -69,12 +69,13 @@ func appendASCII(out []byte, text string, width int) []byte {
 	if size := max(width, -width); size > 0 && len(text) > size {
 		text = text[:size]
 	}
-	for range width - len(text) {
-		out = append(out, ' ')
-	}
-	out = append(out, text...)
-	for range -width - len(text) {
-		out = append(out, ' ')
+	return appendSpaces(append(appendSpaces(out, width-len(text)), text...), -width-len(text))
+}
+
+func appendSpaces(out []byte, n int) []byte {
+	const spaces = "                                "
+	for ; n > 0; n -= len(spaces) {
+		out = append(out, spaces[:min(n, len(spaces))]...)
 	}
 	return out
 }

@@ -21,8 +21,8 @@ import (
 type Job struct {
 	*core.Job
 	Cluster  string
-	Expected core.ExpectedStart // set by LoadExpected
-	Derived  Status             // set by LoadDerived
+	Expected *core.ExpectedStart // set by LoadExpected; shared, and never nil
+	Derived  Status              // set by LoadDerived
 
 	fewestNodes uint32 // set by LoadNodeCounts
 }
@@ -34,13 +34,14 @@ type Status struct{ Code, Signal int32 }
 func (s Status) String() string { return fmt.Sprintf("%d:%d", s.Code, s.Signal) }
 
 // Of returns the Job of one record, without further data.
-func Of(record *core.Job) *Job { return &Job{Job: record} }
+func Of(record *core.Job) *Job { return &Job{Job: record, Expected: new(core.ExpectedStart)} }
 
 // Wrap returns a Job for each record.
 func Wrap(records []*core.Job, cluster string) []*Job {
 	jobs, values := make([]*Job, len(records)), make([]Job, len(records))
+	unknown := new(core.ExpectedStart)
 	for i, record := range records {
-		values[i] = Job{Job: record, Cluster: cluster}
+		values[i] = Job{Job: record, Expected: unknown, Cluster: cluster}
 		jobs[i] = &values[i]
 	}
 	return jobs

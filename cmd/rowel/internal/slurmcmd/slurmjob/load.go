@@ -26,7 +26,7 @@ func LoadExpected(ctx context.Context, from *client.Client, jobs []*Job) error {
 	}
 	for _, j := range jobs {
 		if j.State == core.JobPending {
-			j.Expected = byID[j.ID]
+			j.Expected = new(byID[j.ID])
 		}
 	}
 	return err

@@ -37,7 +37,11 @@ func listJobs(c *cli.Context, now time.Time) error {
 	}
 	summary := !c.Bool("start") && !slurmcli.WantsDocument(c) &&
 		!slices.ContainsFunc(usedFields(c, layout, fields), func(name string) bool { return !inSummary(name) })
-	defer debug.SetGCPercent(debug.SetGCPercent(800)) // nearly all that is allocated is needed until the end
+	gcPercent := 800 // nearly all that is allocated is needed until the end
+	if summary {
+		gcPercent = -1
+	}
+	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	return query(c, shows(c, layout, fields, "Cluster"), func(from *client.Client, cluster string) error {
 		records, err := wanted.fetch(c, from, summary)
 		if err != nil {
