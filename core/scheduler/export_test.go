@@ -1,5 +1,10 @@
 package scheduler
 
+import "context"
+
+// Step is Cycle as Run calls it after a log entry: not forced.
+func (s *Scheduler) Step(ctx context.Context) (Outcome, error) { return s.cycle(ctx, s.view(), false) }
+
 // Surveys returns how often the caches of a policy have been filled or refreshed since they were last dropped.
 func (s *Scheduler) Surveys(policy Policy) uint64 {
 	if p := s.pipelines[policy]; p != nil {
