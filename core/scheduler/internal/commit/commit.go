@@ -15,7 +15,8 @@ import (
 
 // The bounds on one log entry, so that no plan holds up other commands.
 const (
-	maxWeight       = 4096 // a reason or an expiry weighs 1, a start 1 plus its nodes
+	maxWeight       = 4096 // an expiry weighs 1, a start 1 plus its nodes
+	reasonWeight    = 4    // reasons are less urgent than the requests that wait behind them
 	maxPreempts     = 64   // each examines all jobs on its nodes
 	maxReservations = 256  // each names its nodes
 )
@@ -57,7 +58,7 @@ func split(plan core.Plan) (parts []core.Plan) {
 			weight += 1 + len(starts[n].Nodes)
 		}
 		if n == len(starts) {
-			m = min(len(waits), max(maxWeight-weight, 0))
+			m = min(len(waits), max(maxWeight-weight, 0)/reasonWeight)
 		}
 		parts = append(parts, core.Plan{Starts: starts[:n], Waits: waits[:m], State: changes})
 		starts, waits, changes = starts[n:], waits[m:], nil
