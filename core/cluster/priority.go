@@ -31,11 +31,12 @@ func (f Factors) Priority() uint32 {
 // Priorities weighs jobs as of one moment, for one goroutine. What jobs of a class have in
 // common is found once.
 type Priorities struct {
-	rules   *Rules
-	weights core.PriorityRules
-	now     time.Time
-	maxAge  time.Duration
-	fair    *fairTree // nil: it has no weight
+	rules    *Rules
+	weights  core.PriorityRules
+	now      time.Time
+	unixNano int64 // of now
+	maxAge   time.Duration
+	fair     *fairTree // nil: it has no weight
 
 	nodes, cpus uint64 // of the cluster; 0: size has no weight
 
@@ -49,6 +50,7 @@ type Priorities struct {
 func (r *Rules) Priorities(now time.Time, nodes iter.Seq[*core.Node], bills iter.Seq2[Payer, Bill]) *Priorities {
 	w := r.spec.Priority
 	p := &Priorities{rules: r, weights: w, now: now, maxAge: time.Duration(cmp.Or(w.MaxAge, core.Duration(defaultPeriod))), known: map[Key]Factors{}}
+	p.unixNano = nanoseconds(now)
 	if w.FairShare > 0 {
 		p.fair = r.newFairTree(r.Costs(now, bills))
 	}
@@ -114,20 +116,30 @@ func (p *Priorities) Factors(job *core.Job) Factors {
 
 // Weight is what the priority of a job that waits is made of and does not change as long as the cluster has the same nodes.
 type Weight struct {
-	since time.Time // when it began to age
-	base  uint64    // and its size
-	nice  uint32
-	fixed bool
+	since int64 // when it began to age, in Unix nanoseconds, or fixedWeight
+	base  int64 // with its size, less its nice value
 }
+
+// fixedWeight marks a Weight whose base is the whole priority.
+const fixedWeight = math.MaxInt64
+
+// nanoseconds is time.Time.UnixNano for any year: it saturates.
+func nanoseconds(t time.Time) int64 { return min(int64(t.Sub(time.Unix(0, 0))), fixedWeight-1) }
 
 // Weigh returns the weight of a job that waits.
 func (p *Priorities) Weigh(job *core.Job) Weight {
 	if !p.Moving() || fixed(job) {
-		return Weight{base: uint64(job.Priority), fixed: true}
+		return Weight{since: fixedWeight, base: int64(job.Priority)}
 	}
-	f := p.Factors(job)
-	return Weight{since: agesSince(job), base: uint64(f.Base) + uint64(f.JobSize), nice: f.Nice}
+	w := Weight{since: nanoseconds(agesSince(job)), base: int64(core.BasePriority - min(job.Spec.Nice, core.BasePriority))}
+	if p.cpus > 0 {
+		w.base += int64(p.size(job.Spec))
+	}
+	return w
 }
+
+// ClusterSize returns the numbers of nodes and CPUs on which weights depend: zero without a job size factor.
+func (p *Priorities) ClusterSize() [2]uint64 { return [2]uint64{p.nodes, p.cpus} }
 
 // OfClass returns what the priorities of all jobs of a job's class have in common.
 func (p *Priorities) OfClass(job *core.JobSpec) uint64 {
@@ -137,11 +149,28 @@ func (p *Priorities) OfClass(job *core.JobSpec) uint64 {
 
 // At returns what Of does of a job with this weight and class.
 func (p *Priorities) At(w Weight, class uint64) uint32 {
-	if w.fixed {
+	if w.since == fixedWeight {
 		return uint32(w.base)
 	}
-	sum := w.base + class + uint64(part(p.weights.Age, uint64(max(p.now.Sub(w.since), 0)), uint64(p.maxAge)))
-	return uint32(min(sum-min(sum, uint64(w.nice)), math.MaxUint32))
+	return uint32(min(uint64(w.base)+class+uint64(p.ageFactor(w)), math.MaxUint32))
+}
+
+func (p *Priorities) ageFactor(w Weight) uint32 {
+	return part(p.weights.Age, uint64(max(p.unixNano, w.since)-w.since), uint64(p.maxAge))
+}
+
+// AgesAt returns when the age factor of a weight next rises, in Unix nanoseconds, or math.MaxInt64 for never.
+func (p *Priorities) AgesAt(w Weight) int64 {
+	if w.since == fixedWeight {
+		return math.MaxInt64
+	}
+	factor := p.ageFactor(w)
+	if factor == p.weights.Age {
+		return math.MaxInt64
+	}
+	high, low := bits.Mul64(uint64(factor)+1, uint64(p.maxAge))
+	age, rest := bits.Div64(high, low, uint64(p.weights.Age))
+	return w.since + int64(min(age+min(rest, 1), uint64(math.MaxInt64-w.since)))
 }
 
 // age returns for how long a job has waited since it was submitted, released, or could begin.

@@ -1,14 +1,12 @@
 package scheduler
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
@@ -60,7 +58,8 @@ func (s *Scheduler) Estimates() []core.ExpectedStart {
 func (s *Scheduler) estimate(view *state.View, now time.Time) []core.ExpectedStart {
 	var p pipeline
 	scope := s.scopeOf(assignment{splits: true}, view, now)
-	scope.Source, scope.Hidden = firstJobs(view, scope.Now), s.absent.hiddenNodes()
+	view, first := s.ranking.First(maxEstimates, scope.Now)
+	scope.Source, scope.Hidden = shortQueue{view, first}, s.absent.hiddenNodes()
 	p.input.Optional.Names, p.input.Optional.View = []string{abi.InputShares}, view
 	p.selectJobs(scope, maxEstimates)
 	p.input.Build(&p.window, view.Index())
@@ -81,37 +80,3 @@ type shortQueue struct {
 }
 
 func (q shortQueue) Pending() iter.Seq[*core.Job] { return slices.Values(q.jobs) }
-
-// firstJobs selects the jobs of the highest priority among those that wait for resources or for their turn.
-func firstJobs(view *state.View, now time.Time) shortQueue {
-	type ranked struct {
-		job      *core.Job
-		priority uint32
-	}
-	var first []ranked
-	var least uint32 // a later job must exceed it
-	trim := func() {
-		slices.SortStableFunc(first, func(a, b ranked) int { return cmp.Compare(b.priority, a.priority) })
-		if len(first) > maxEstimates {
-			first, least = first[:maxEstimates], first[maxEstimates-1].priority
-		}
-	}
-	priorities := view.Priorities(now)
-	for job := range view.Pending() {
-		if job.Reason != core.ReasonNone && !eligible.HasQueueReason(job) {
-			continue
-		}
-		if priority := priorities.Of(job); priority > least || len(first) < maxEstimates {
-			if first = append(first, ranked{job, priority}); len(first) == 2*maxEstimates {
-				trim()
-			}
-		}
-	}
-	trim()
-	q := shortQueue{View: view}
-	for _, r := range first {
-		q.jobs = append(q.jobs, r.job)
-	}
-	slices.SortFunc(q.jobs, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
-	return q
-}

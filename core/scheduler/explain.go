@@ -8,7 +8,7 @@ import (
 )
 
 // Explain says why a pending job waits, from the newest state and the last plan. Any goroutine may call it. It passes
-// once over the nodes and the queue, which takes a few milliseconds for a hundred thousand jobs.
+// once over the nodes and over a compact copy of the queue.
 func (s *Scheduler) Explain(job *core.Job) core.Explanation {
 	e := s.explain(job, false)
 	for _, expected := range s.Expected() {
@@ -32,7 +32,9 @@ func (s *Scheduler) explain(job *core.Job, forecast bool) core.Explanation {
 	}
 	scope := s.scopeOf(own, s.view(), s.clock())
 	scope.Hidden = s.absent.hiddenNodes()
-	return eligible.Explain(scope, job, forecast)
+	e := eligible.Explain(scope, job, forecast)
+	e.Ahead = s.ranking.Ahead(job, scope.Now)
+	return e
 }
 
 // Expected returns when and where the last plans expect pending jobs to start. A policy reserves for the first few.

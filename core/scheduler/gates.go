@@ -46,7 +46,9 @@ func (s *Scheduler) Gated() bool {
 }
 
 // prepareGated is prepare with the active gates. It commits their state changes.
-func (s *Scheduler) prepareGated(ctx context.Context, p *pipeline, policy Policy, scope eligible.Scope, view *state.View) error {
+func (s *Scheduler) prepareGated(
+	ctx context.Context, p *pipeline, policy Policy, scope eligible.Scope, view *state.View, reuse bool,
+) error {
 	var active []Gate
 	if s.config.Gates != nil {
 		var done func()
@@ -55,7 +57,7 @@ func (s *Scheduler) prepareGated(ctx context.Context, p *pipeline, policy Policy
 	}
 	if len(active) == 0 {
 		p.gates = gate.Stage{}
-		s.prepare(p, policy, scope, view, s.number)
+		s.prepare(p, policy, scope, view, s.number, reuse)
 		return nil
 	}
 	cycle := gate.Cycle{View: view}
@@ -78,5 +80,6 @@ func (s *Scheduler) prepareGated(ctx context.Context, p *pipeline, policy Policy
 		return err
 	}
 	p.input.Build(&p.window, s.number)
+	p.built = builtInput{fingerprint: p.input.Fingerprint()}
 	return nil
 }

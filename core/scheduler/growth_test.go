@@ -69,6 +69,7 @@ var growthSteps = []growthStep{
 	{"drain", 3, func(l *busyCluster) { l.drain(fmt.Sprint("n", l.random.IntN(l.nodes)), "repair") }, (*busyCluster).step},
 	{"explain", 5, (*busyCluster).addAndStep, func(l *busyCluster) { l.s.Explain(l.job(l.store.View().NextJob() - 1)) }},
 	{"estimates", 3, (*busyCluster).addAndStep, func(l *busyCluster) { l.s.Estimates() }},
+	{"priority", 9, func(*busyCluster) {}, func(l *busyCluster) { l.store.View().Priorities(l.now).Of(l.job(1)) }},
 	{"first", 1, (*busyCluster).restart, (*busyCluster).step},
 }
 
@@ -139,7 +140,8 @@ func (l *busyCluster) step() {
 
 // settle runs a new scheduler until it proposes nothing more, and returns the megabytes of its caches.
 func (l *busyCluster) settle(weights core.PriorityRules) float64 {
-	l.must(core.ReplaceSpec{Spec: core.ClusterSpec{Priority: weights}, By: "root", Bills: true})
+	_, seen := l.store.View().Spec()
+	l.must(core.ReplaceSpec{Spec: core.ClusterSpec{Priority: weights}, Seen: seen, By: "root", Bills: true})
 	l.restart()
 	for again := true; again; again = len(l.commands) > 0 {
 		l.now = l.now.Add(time.Second)

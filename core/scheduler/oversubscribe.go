@@ -24,7 +24,7 @@ func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool,
 	first := s.pipelineOf(a.policy)
 	previous := first.shared
 	first.shared = nil
-	if len(first.queue.Entries) == 0 {
+	if first.queue.Len() == 0 {
 		return nil
 	}
 	for _, name := range first.queue.Limits.Rules.Oversubscribed() {
@@ -74,10 +74,10 @@ func (s *Scheduler) scheduleShared(
 	ctx context.Context, p *sharedPipeline, policy Policy, scope eligible.Scope, view *state.View, force bool,
 ) (Outcome, error) {
 	s.number = max(s.number+1, view.Index())
-	if err := s.prepareGated(ctx, &p.pipeline, policy, scope, view); err != nil {
+	if err := s.prepareGated(ctx, &p.pipeline, policy, scope, view, false); err != nil {
 		return Outcome{}, err
 	}
-	out, fingerprint := Outcome{Cycle: s.number}, p.input.Fingerprint()
+	out, fingerprint := Outcome{Cycle: s.number}, p.built.fingerprint
 	if len(p.window.Jobs) == 0 || !force && fingerprint == p.fingerprint {
 		return out, nil
 	}

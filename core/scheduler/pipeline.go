@@ -36,9 +36,19 @@ type pipeline struct {
 
 	turn   int // of the window's rotating share
 	turned time.Time
+	built  builtInput
 }
 
-// selectJobs runs the first two stages, which fill all caches that grow with the queue.
+// builtInput describes a pipeline's window and input, and their sources other than the queue.
+type builtInput struct {
+	update      uint64 // the last of the queue's for which they are right; 0 behind gates
+	fingerprint uint64
+	turn        int
+	names       []string
+	reserved    []core.ExpectedStart
+}
+
+// selectJobs runs the first two stages.
 func (p *pipeline) selectJobs(scope eligible.Scope, maxJobs int) {
 	p.queue.Update(scope)
 	p.window.Select(&p.queue, p.windowOptions(maxJobs))
@@ -74,11 +84,21 @@ func (p *pipeline) claimsOf(starts []core.ExpectedStart) []eligible.Claim {
 	return claims
 }
 
-// prepare runs the stages before the call. view supplies the policy's state and feeds.
-func (s *Scheduler) prepare(p *pipeline, policy Policy, scope eligible.Scope, view *state.View, cycle uint64) {
+// prepare runs the stages before the call. view supplies the policy's state and feeds. With reuse, it keeps the last
+// input if only the passage of time has changed it, which the safety cycle shows. The policy must then not be called.
+func (s *Scheduler) prepare(p *pipeline, policy Policy, scope eligible.Scope, view *state.View, cycle uint64, reuse bool) {
 	s.declareInputs(p, policy, view)
-	p.selectJobs(scope, s.config.MaxJobs)
+	p.queue.Update(scope)
+	q, built := &p.queue, &p.built
+	if reuse && q.Unchanged && built.update+1 == q.Updates && built.turn == p.turn &&
+		slices.Equal(built.names, p.input.Optional.Names) && slices.EqualFunc(built.reserved, q.Backfill.Starts, sameStart) &&
+		p.input.Keep(q) {
+		built.update++
+		return
+	}
+	p.window.Select(q, p.windowOptions(s.config.MaxJobs))
 	p.input.Build(&p.window, cycle)
+	*built = builtInput{q.Updates, p.input.Fingerprint(), p.turn, p.input.Optional.Names, q.Backfill.Starts}
 }
 
 func (s *Scheduler) declareInputs(p *pipeline, policy Policy, view *state.View) {
@@ -106,12 +126,12 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		}
 	}
 	p.queue.Backfill.Load(s.reserved.of(a.policy))
-	if err := s.prepareGated(ctx, p, a.policy, scope, view); err != nil {
+	last, called := s.fingerprints[a.policy]
+	if err := s.prepareGated(ctx, p, a.policy, scope, view, !force && called && last == p.built.fingerprint); err != nil {
 		return Outcome{}, 0, err
 	}
 
-	fingerprint := p.input.Fingerprint()
-	last, called := s.fingerprints[a.policy]
+	fingerprint := p.built.fingerprint
 	out := Outcome{
 		Cycle: s.number, Unchanged: !force && called && fingerprint == last, Durations: Durations{Picture: s.clock().Sub(now)},
 		Nodes: len(p.queue.Nodes.List), Jobs: len(p.window.Jobs), Running: p.input.Picture.Running.Len(),
@@ -122,10 +142,10 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		plan, err = s.decide(ctx, p, a.policy, view, &out)
 		if err == nil && p.validator.RevertReservations() {
 			s.number++
-			if err := s.prepareGated(ctx, p, a.policy, scope, view); err != nil {
+			if err := s.prepareGated(ctx, p, a.policy, scope, view, false); err != nil {
 				return out, 0, err
 			}
-			fingerprint = p.input.Fingerprint()
+			fingerprint = p.built.fingerprint
 			plan, err = s.decide(ctx, p, a.policy, view, &out)
 		}
 		if err == nil && !out.FellBack { // the fallback reserves nothing in the policy's name

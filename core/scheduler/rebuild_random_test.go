@@ -1,9 +1,12 @@
 package scheduler_test
 
 import (
+	"cmp"
 	"context"
+	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -17,22 +20,35 @@ import (
 // TestPicturesStandFromCycleToCycle lets a cluster live at random, and has every picture that a policy is shown drawn
 // from scratch as well: what is kept from one to the next must make no difference.
 func TestPicturesStandFromCycleToCycle(t *testing.T) {
-	for range 12 {
-		seed := rand.Uint64()
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { newLife(t, seed).live(60) })
+	for i := range *lives {
+		seed := cmp.Or(*lifeSeed, rand.Uint64()/4*4+uint64(i%4))
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { newLife(t, seed).live(100) })
 	}
 }
+
+var (
+	lives    = flag.Int("lives", 12, "random clusters in TestPicturesStandFromCycleToCycle")
+	lifeSeed = flag.Uint64("seed", 0, "their seed; 0: random")
+)
 
 // life is a cluster to which things happen.
 type life struct {
 	*cluster
 	*rand.Rand
-	drawn int
+	drawn  int
+	window int
+	nices  uint32 // with only one, the queue can be in the order of submission
 }
 
 func newLife(t *testing.T, seed uint64) *life {
-	l := &life{newCluster(t, size(8, 1000), size(8, 1000), size(4, 500)), rand.New(rand.NewPCG(seed, 0)), 0}
-	l.ruled()
+	l := &life{newCluster(t, size(8, 1000), size(8, 1000), size(4, 500)), rand.New(rand.NewPCG(seed, 0)), 0, 12, 1 + uint32(seed/4%2)*2}
+	if l.ruled(); seed%4 == 0 { // a queue of many blocks and chunks
+		l.window = 48
+		for range 150 {
+			l.submitAlike(10)
+			l.pass(time.Minute)
+		}
+	}
 	return l
 }
 
@@ -43,21 +59,24 @@ func (l *life) live(cycles int) {
 		if diff := s.Rebuild(p); diff != "" {
 			l.t.Fatalf("cycle %d: what stood from earlier pictures (+) is not what is drawn from scratch (-):\n%s", p.Cycle, diff)
 		}
-		return firstFit(p)
+		return pick(l, firstFit, easy)(p)
 	}
 	seat := newSeat(newPolicy("one@1.0.0", checked))
 	seat.own = map[string]scheduler.Policy{"second": newPolicy("two@1.0.0", checked)}
-	s = scheduler.New(scheduler.Config{MaxJobs: 12}, l.store.View, l, seat, newPolicy("fallback@1.0.0", firstFit), l.clock, hclog.NewNullLogger())
+	s = scheduler.New(scheduler.Config{MaxJobs: l.window}, l.store.View, l, seat, newPolicy("fallback@1.0.0", firstFit), l.clock, hclog.NewNullLogger())
 	for range cycles {
-		for range l.IntN(6) {
+		for range l.IntN(pick(l, 2, 6)) {
 			l.happen()
 		}
 		if l.IntN(10) == 0 {
 			delete(seat.own, "second")
 		}
-		l.pass(time.Duration(l.IntN(1200)) * time.Second)
-		if _, err := s.Cycle(context.Background()); err != nil {
+		l.pass(time.Duration(l.IntN(pick(l, 2, 2, 1200))) * time.Second)
+		if _, err := pick(l, s.Cycle, s.Step, s.Step)(context.Background()); err != nil {
 			l.t.Fatal(err)
+		}
+		if diff := s.RebuildKept() + s.RebuildRanking(l.Uint64()); diff != "" {
+			l.t.Fatalf("a cache (+) differs from a rebuild (-):\n%s", diff)
 		}
 	}
 	if l.drawn == 0 {
@@ -75,14 +94,15 @@ func (l *life) pass(d time.Duration) {
 func (l *life) happen() {
 	node := fmt.Sprintf("n%d", 1+l.IntN(5))
 	job := core.JobSelection{Refs: []core.JobRef{{ID: core.JobID(1 + l.IntN(int(l.store.View().NextJob())))}}}
-	switch n := l.IntN(40); {
+	switch n := l.IntN(44); {
 	case n < 18:
-		_, _ = l.apply(core.SubmitJobs{RequestKey: fmt.Sprint(l.Uint64()), Jobs: []core.Submission{{
-			Spec: l.spec(), Payload: core.Payload{Argv: []string{"true"}},
-		}}})
+		l.submitAlike(1)
 	case n < 27:
 		for running := range l.store.View().Allocated() {
 			if l.IntN(3) == 0 {
+				if l.IntN(6) == 0 {
+					_, _ = l.apply(core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: running.ID}}}, By: "root"})
+				}
 				l.end(running.ID)
 				break
 			}
@@ -107,34 +127,45 @@ func (l *life) happen() {
 			Name: node, Agent: fmt.Sprint(l.Uint64()), Labels: map[string]string{"rack": fmt.Sprint(l.IntN(2))},
 			Capacity: core.Resources{CPUs: uint32(4 << l.IntN(2)), MemoryMiB: 1000, Gres: pick[core.Gres](l, "", "gpu:2", "gpu:a:1,nic:1")},
 		})
+	case n < 41:
+		l.submitAlike(1 + l.IntN(20))
+	case n < 43: // perhaps before any cycle has seen the job end
+		_, _ = l.apply(core.CancelJobs{JobSelection: job, By: "ada"})
+		l.must(core.Forget{EndedBefore: l.clock().Add(time.Second), HistoryIndex: l.store.View().Index()})
 	default:
 		l.ruled()
 	}
 }
 
+func (l *life) submitAlike(jobs int) {
+	job := core.Submission{Spec: l.spec(), Payload: core.Payload{Argv: []string{"true"}}}
+	_, _ = l.apply(core.SubmitJobs{RequestKey: fmt.Sprint(l.Uint64()), Jobs: slices.Repeat([]core.Submission{job}, jobs)})
+}
+
 // ruled gives the cluster other rules, of which some depend on the time and on what runs.
 func (l *life) ruled() {
-	l.specify(func(s *core.ClusterSpec) {
-		s.Partitions = []core.Partition{{Name: "main", Default: true}, {Name: "second", Nodes: "n[1-2]", Tier: uint32(l.IntN(2))}}
-		s.QOS = []core.QOS{{Name: "small", Priority: 5, Limits: core.Limits{Group: core.Bounds{CPUs: bound(6)}}}, {Name: "boss", Preempts: []string{"small"}}}
-		s.Licenses, s.Reservations, s.Priority = "matlab:2", nil, core.PriorityRules{}
-		if l.IntN(3) == 0 {
-			from := l.clock().Add(time.Duration(l.IntN(4)) * time.Hour)
-			s.Reservations = []core.Reservation{{Name: "course", Start: from, End: from.Add(2 * time.Hour), Nodes: "n1", Users: []string{"ada"}}}
-		}
-		if l.IntN(2) == 0 {
-			s.Priority = core.PriorityRules{Age: 1000, FairShare: 1000, JobSize: 1000, Partition: 10, QOS: 100}
-		}
-	})
+	s, seen := l.store.View().Spec()
+	s.Partitions = []core.Partition{{Name: "main", Default: true}, {Name: "second", Nodes: "n[1-2]", Tier: uint32(l.IntN(2))}}
+	s.QOS = []core.QOS{{Name: "small", Priority: 5, Limits: core.Limits{Group: core.Bounds{CPUs: bound(6)}}}, {Name: "boss", Preempts: []string{"small"}}}
+	s.QOS[1].Limits.Group = pick(l, core.Bounds{}, core.Bounds{Nodes: bound(2)}, core.Bounds{CPUs: bound(24)})
+	s.Licenses, s.Reservations, s.Priority = "matlab:2", nil, core.PriorityRules{}
+	if l.IntN(3) == 0 {
+		from := l.clock().Add(time.Duration(l.IntN(4)) * time.Hour)
+		s.Reservations = []core.Reservation{{Name: "course", Start: from, End: from.Add(2 * time.Hour), Nodes: "n1", Users: []string{"ada"}}}
+	}
+	if l.IntN(2) == 0 {
+		s.Priority = core.PriorityRules{Age: 1000, FairShare: 1000, JobSize: 1000, Partition: 10, QOS: 100}
+	}
+	l.must(core.ReplaceSpec{Spec: s, Seen: seen, By: "root", Bills: true})
 }
 
 // spec asks for something that most jobs do, or for what few do.
 func (l *life) spec() core.JobSpec {
 	nodes := uint32(1 + l.IntN(2))
 	spec := core.JobSpec{
-		Name: "job", User: pick(l, "ada", "bob"), Partition: pick(l, "main", "main", "second"), QOS: pick(l, "", "", "small", "boss"),
+		Name: "job", User: pick(l, "ada", "bob", "cy"), Partition: pick(l, "main", "main", "second"), QOS: pick(l, "", "", "small", "boss"),
 		Nodes: nodes, Tasks: nodes, CPUsPerTask: uint32(1 + l.IntN(9)), MemoryMiB: uint64(l.IntN(3) * 400), TimeLimit: time.Duration(1+l.IntN(5)) * time.Hour,
-		Nice: uint32(l.IntN(3)), Gres: pick[core.Gres](l, "", "", "gpu:1", "nic:1"), Exclusive: l.IntN(8) == 0,
+		Nice: l.Uint32N(l.nices), Gres: pick[core.Gres](l, "", "", "gpu:1", "nic:1"), Exclusive: l.IntN(8) == 0,
 	}
 	terms := core.Terms{}
 	switch l.IntN(24) {

@@ -1,12 +1,14 @@
 package scheduler
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -18,10 +20,7 @@ func (s *Scheduler) Rebuild(input *abi.Picture) string {
 			cached = p
 		}
 	}
-	fresh := &pipeline{turn: cached.turn}
-	fresh.queue.Backfill = cached.queue.Backfill
-	fresh.selectJobs(cached.queue.Scope, s.config.MaxJobs)
-	fresh.input.Build(&fresh.window, input.Cycle)
+	fresh := s.rebuilt(cached)
 	results := func(p *pipeline) map[string]any {
 		q, noted := &p.queue, len(p.queue.Waits)
 		defer func() { q.Waits = q.Waits[:noted] }()
@@ -31,7 +30,63 @@ func (s *Scheduler) Rebuild(input *abi.Picture) string {
 			jobs = append(jobs, c.Need, c.Forgoes != nil)
 		}
 		waits := slices.SortedFunc(slices.Values(q.Waits), func(a, b core.Wait) int { return int(a.Job) - int(b.Job) })
-		return map[string]any{"input": p.input.Picture, "jobs": jobs, "waits": waits, "timed": q.Timed, "next": q.Next, "expired": q.Expired}
+		var lines []byte // cmp is slow on long slices
+		byPriority, byAge := q.Lines()
+		for _, e := range slices.Concat(slices.Concat(byPriority, byAge)...) {
+			lines = fmt.Appendln(lines, q.ID(&e), e.Priority)
+		}
+		return map[string]any{
+			"input": p.input.Picture, "jobs": jobs, "waits": fmt.Sprint(waits), "timed": q.Timed, "next": q.Next,
+			"expired": q.Expired, "lines": string(lines),
+		}
 	}
 	return cmp.Diff(results(fresh), results(cached), cmpopts.EquateEmpty())
+}
+
+func (s *Scheduler) rebuilt(cached *pipeline) *pipeline {
+	fresh := &pipeline{turn: cached.turn}
+	fresh.queue.Backfill = cached.queue.Backfill
+	fresh.selectJobs(cached.queue.Scope, s.config.MaxJobs)
+	fresh.input.Build(&fresh.window, cached.input.Picture.Cycle)
+	return fresh
+}
+
+// RebuildKept compares the inputs that the last cycle may have kept with new ones, unless time reorders the queue.
+func (s *Scheduler) RebuildKept() (diff string) {
+	for _, p := range s.pipelines {
+		if p.queue.Unchanged && !p.queue.Priorities.Moving() {
+			diff += cmp.Diff(s.rebuilt(p).input.Fingerprint(), p.built.fingerprint)
+		}
+	}
+	return diff
+}
+
+// RebuildRanking compares the ranking's answers, about a job that the number selects, with a sort of all pending jobs.
+func (s *Scheduler) RebuildRanking(number uint64) string {
+	jobs, priorities := slices.Collect(s.view().Pending()), s.view().Priorities(s.clock())
+	if len(jobs) == 0 {
+		return ""
+	}
+	priority := map[*core.Job]int64{}
+	for _, job := range jobs {
+		priority[job] = int64(priorities.Of(job))
+	}
+	slices.SortStableFunc(jobs, func(a, b *core.Job) int { return int(priority[b] - priority[a]) })
+	own, ahead := int(number%uint64(len(jobs))), uint32(0)
+	var want, got []core.JobID
+	for i, job := range jobs {
+		placeable := job.Reason == core.ReasonNone || eligible.HasQueueReason(job)
+		if i < own && job.Spec.Partition == jobs[own].Spec.Partition && (placeable || job.Reason == core.ReasonResources) {
+			ahead += job.Startable()
+		}
+		if placeable && len(want) < 5 {
+			want = append(want, job.ID)
+		}
+	}
+	slices.Sort(want)
+	_, first := s.ranking.First(5, s.clock())
+	for _, job := range first {
+		got = append(got, job.ID)
+	}
+	return cmp.Diff([]any{ahead, want}, []any{s.Explain(jobs[own]).Ahead, got})
 }

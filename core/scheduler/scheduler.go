@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/call"
 	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
+	"github.com/rowelhq/rowel/core/scheduler/internal/ranking"
 	"github.com/rowelhq/rowel/core/scheduler/internal/validate"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -155,6 +156,7 @@ type Scheduler struct {
 	committer commit.Committer
 
 	estimates estimates
+	ranking   ranking.Ranking
 	assigned  atomic.Pointer[[]assignment] // in the last cycle; for Explain, which must not call their policies
 
 	active sync.Mutex // held throughout Run, and by Standby while it fills the caches
@@ -190,6 +192,7 @@ func New(
 		absent:    absentNodes{agents: config.Agents},
 		caller:    call.Caller{Fallback: fallback, Clock: clock, Log: log},
 		committer: commit.Committer{Proposer: proposer, Timeout: config.ProposeTimeout, Log: log},
+		ranking:   ranking.Ranking{View: view},
 		pipelines: map[Policy]*pipeline{},
 		throttle:  commit.Throttle{Interval: config.ReasonInterval, Disabled: config.SkipReasons},
 	}

@@ -13,9 +13,11 @@ const standbyInterval = time.Minute
 
 // Standby keeps the caches of a long queue current while Run is not running, until ctx is done. Building them would
 // delay a new leader's first cycle by seconds, at a time when all agents reconnect. It calls no policy and proposes
-// nothing. It may run concurrently with Run, but not with Cycle.
+// nothing. It also releases the cache of Explain and Estimates once they are no longer called.
+// It may run concurrently with Run, but not with Cycle.
 func (s *Scheduler) Standby(ctx context.Context) error {
 	for retry.Sleep(ctx, standbyInterval) {
+		s.ranking.Expire()
 		if s.active.TryLock() {
 			s.warm(s.view())
 			s.active.Unlock()
@@ -34,7 +36,9 @@ func (s *Scheduler) warm(view *state.View) {
 	pipelines := make(map[Policy]*pipeline, len(assignments))
 	for _, a := range assignments {
 		pipelines[a.policy] = s.pipelineOf(a.policy)
-		pipelines[a.policy].selectJobs(s.scopeOf(a, view, s.clock()), s.config.MaxJobs)
+		queue := &pipelines[a.policy].queue
+		queue.Update(s.scopeOf(a, view, s.clock()))
+		queue.Lines()
 	}
 	s.pipelines = pipelines
 }

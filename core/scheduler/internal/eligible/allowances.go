@@ -3,6 +3,7 @@ package eligible
 import (
 	"iter"
 	"math"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -14,14 +15,16 @@ type allowances interface {
 	AllowancesOf(account string) []*core.Allowance
 }
 
-// allowancesIn returns a source's allowances, or nil if it has none.
-func allowancesIn(source Source) allowances {
-	if view, ok := source.(allowances); ok {
-		for range view.Allowances() {
-			return view
-		}
+// checkAllowances reads the allowances, and marks all records if any has changed.
+func (q *Queue) checkAllowances() {
+	var current []*core.Allowance
+	if view, ok := q.Source.(allowances); ok {
+		current = slices.Collect(view.Allowances())
 	}
-	return nil
+	if !slices.Equal(current, q.allowances) {
+		q.allowances = current
+		q.markAll()
+	}
 }
 
 // affordable returns how many starts of a request the allowances of its account leave room for.
@@ -33,5 +36,5 @@ func (q *Queue) affordable(r *Request) (uint32, cluster.Verdict) {
 	if r.Split == nil && r.Spec.Exclusive || r.Spec.On().Layout.HoldsCores() && r.Spec.Tasks%r.Nodes == 0 {
 		size.CPUs = max(size.CPUs, uint64(r.Allocation().CPUs)*uint64(r.Nodes))
 	}
-	return q.Limits.Rules.Affords(r.Spec, &size, q.allowances.AllowancesOf(r.Spec.Account))
+	return q.Limits.Rules.Affords(r.Spec, &size, q.Source.(allowances).AllowancesOf(r.Spec.Account))
 }

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"hash/maphash"
 	"maps"
+	"math"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -18,17 +20,18 @@ type cohort struct {
 	entry       Entry  // without Record and Priority
 	association uint32 // of the request as submitted, which decides its priority
 	eligible    bool   // request.Count and affordable are not 0
-
-	generation uint64 // of the caches that its numbers refer to
-	version    uint32 // changes with the reason; never 0 once assessed
-	volatile   bool   // depends on the time or on running jobs, so every cycle assesses it again
+	limited     bool   // request.Takes is not empty
+	licensed    bool   // it includes licenses
+	generation  uint64 // of the caches that its numbers refer to
+	version     uint32 // changes with the reason; never 0 once assessed
+	volatile    bool   // depends on the time or on running jobs, so every cycle assesses it again
+	affordable  uint32 // how many starts the allowances of its account leave room for
 
 	submitted *core.JobSpec
 	request   Request
 	refusal   cluster.Verdict
 
-	affordable uint32          // how many starts the allowances of its account leave room for
-	unfunded   cluster.Verdict // why that is none
+	unfunded cluster.Verdict // why affordable is 0
 }
 
 // reason returns why the cohort's jobs cannot start.
@@ -77,12 +80,11 @@ func (cs *cohorts) hash(s *core.JobSpec) uint64 {
 	})
 }
 
-// prune drops the cohorts that a cycle did not use, once they are the majority.
+// prune drops the cohorts that a visit of all records did not use, once they are the majority.
 func (cs *cohorts) prune(update uint64) {
 	if len(cs.known) > 2*cs.live+64 {
 		maps.DeleteFunc(cs.known, func(_ uint64, c *cohort) bool { return c.update != update })
 	}
-	cs.live = 0
 }
 
 // sameRequest compares all fields except those known not to affect Assessor.assess.
@@ -104,6 +106,9 @@ func sameRequest(a, b *core.JobSpec) bool {
 func (q *Queue) refresh(c *cohort) {
 	c.update = q.Updates
 	q.cohorts.live++
+	if c.generation == q.generation && !c.volatile && !c.limited && q.allowances == nil && c.affordable == math.MaxUint32 {
+		return
+	}
 	r := &c.request
 	reached := r.reached
 	if c.volatile || c.generation != q.generation {
@@ -126,7 +131,7 @@ func (q *Queue) reassess(c *cohort) {
 	next, refusal := q.assess(c.submitted)
 	old, fresh := &c.request, c.generation != q.generation
 	if fresh {
-		c.association = q.associations.of(c.submitted, q.Priorities)
+		c.association, c.entry = q.associations.of(c.submitted, q.Priorities), Entry{}
 	}
 	if fresh || refusal != c.refusal {
 		c.version++
@@ -135,13 +140,20 @@ func (q *Queue) reassess(c *cohort) {
 		if next.Association = c.association; next.Spec.Partition != c.submitted.Partition {
 			next.Association = q.associations.of(next.Spec, q.Priorities)
 		}
-		e := &c.entry
+		k := q.Groups.Kinds[c.entry.Kind]
 		if fresh || next.Set != old.Set || next.Nodes != old.Nodes || next.Split != old.Split ||
 			next.TimeLimit != old.TimeLimit {
-			e.Footprint, e.Bucket = q.Groups.of(&next, q.Limits.Level(next.Spec))
+			k.Footprint, k.Bucket = q.Groups.of(&next, q.Limits.Level(next.Spec))
 		}
-		e.Tier, e.Set, e.Association = next.Tier, next.Set, next.Association
-		e.Memory, e.TimeLimit = MiB(next.least().MemoryMiB), next.TimeLimit
+		k.Tier, k.Set, k.Memory, k.TimeLimit = next.Tier, next.Set, MiB(next.least().MemoryMiB), next.TimeLimit
+		if c.entry.Association = next.Association; c.entry.Kind == 0 || k != q.Groups.Kinds[c.entry.Kind] {
+			c.entry.Kind = q.Groups.number(k)
+		}
+	}
+	c.limited = len(next.Takes) > 0
+	c.licensed = slices.ContainsFunc(next.Takes, func(t cluster.Take) bool { return t.Scope == cluster.OfLicense })
+	if !q.volatile {
+		q.watchLimits(c.association, next.Takes)
 	}
 	c.request, c.refusal, c.volatile, c.generation = next, refusal, q.volatile, q.generation
 }

@@ -10,14 +10,12 @@ import (
 )
 
 // Explain assesses one job without any cache. With forecast, it also says when and where an eligible job could start if
-// every running job runs to its limit and no pending job takes the room.
+// every running job runs to its limit and no pending job takes the room. It leaves Ahead to the caller.
 func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	var a Assessor
 	a.begin(scope)
 	a.resetCaches()
-	e := core.Explanation{
-		Job: job, Total: uint32(len(a.Nodes.List)), Reason: job.Reason, Message: job.Message, Ahead: jobsAhead(scope, job),
-	}
+	e := core.Explanation{Job: job, Total: uint32(len(a.Nodes.List)), Reason: job.Reason, Message: job.Message}
 	var assessed cohort
 	ready := checkReady(job, scope.Now, &arrayCounts{source: scope.Source})
 	if assessed.refusal = ready.reason; ready.starts > 0 {
@@ -40,22 +38,6 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 		e.Expected = a.forecast(job.ID, r)
 	}
 	return e
-}
-
-// jobsAhead counts the jobs of the same partition that precede a job and wait only for resources or their turn.
-func jobsAhead(scope Scope, job *core.Job) (ahead uint32) {
-	priorities := scope.Source.Priorities(scope.Now)
-	own := priorities.Of(job)
-	for other := range scope.Source.Pending() {
-		competes := other.Reason == core.ReasonNone || other.Reason == core.ReasonPriority || other.Reason == core.ReasonResources
-		if !competes || other.Spec.Partition != job.Spec.Partition {
-			continue
-		}
-		if priority := priorities.Of(other); priority > own || priority == own && other.ID < job.ID {
-			ahead += other.Startable()
-		}
-	}
-	return ahead
 }
 
 // forecast returns the first nodes to have room for a request. It has no time if they wait for a job without a limit.

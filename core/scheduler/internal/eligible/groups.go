@@ -20,10 +20,21 @@ type Footprint struct {
 	AllGres core.Gres
 }
 
+// Kind is the values of a request by which the window is selected.
+type Kind struct {
+	Tier, Set         uint32
+	Memory            uint32 // MiB per node
+	TimeLimit         uint32
+	Footprint, Bucket uint32
+}
+
 // Groups numbers similar requests. A bucket is one footprint, with memory and time limit within a factor of two.
 type Groups struct {
 	Footprints []Footprint
+	Kinds      []Kind   // number 0 is unused
+	Jobs       []uint32 // by kind: how many are eligible
 
+	kinds      map[Kind]uint32
 	footprints map[Footprint]uint32
 	buckets    map[[3]uint32]uint32
 }
@@ -33,6 +44,15 @@ func (g *Groups) Buckets() int { return len(g.buckets) }
 
 func (g *Groups) reset() {
 	*g = Groups{footprints: map[Footprint]uint32{}, buckets: map[[3]uint32]uint32{}}
+	g.Kinds, g.Jobs, g.kinds = []Kind{{}}, []uint32{0}, map[Kind]uint32{}
+}
+
+func (g *Groups) number(kind Kind) uint32 {
+	number, isNew := buffer.Number(g.kinds, kind)
+	if isNew {
+		g.Kinds, g.Jobs = append(g.Kinds, kind), append(g.Jobs, 0)
+	}
+	return number + 1
 }
 
 func (g *Groups) of(r *Request, level cluster.Level) (footprint, bucket uint32) {
@@ -55,11 +75,14 @@ func (g *Groups) of(r *Request, level cluster.Level) (footprint, bucket uint32) 
 type association struct {
 	spec     *core.JobSpec // of one of them
 	priority uint64        // the part that they share
+	limits   []uint32      // the numbers of those that are watched for it
 }
 
 type associations struct {
 	numbers map[cluster.Key]uint32
 	all     []association
+	jobs    []uint32 // how many are eligible
+	changed []bool   // its records must be visited
 }
 
 func (as *associations) reset() { *as = associations{numbers: map[cluster.Key]uint32{}} }
@@ -67,7 +90,8 @@ func (as *associations) reset() { *as = associations{numbers: map[cluster.Key]ui
 func (as *associations) of(spec *core.JobSpec, priorities *cluster.Priorities) uint32 {
 	number, isNew := buffer.Number(as.numbers, cluster.KeyOf(spec))
 	if isNew {
-		as.all = append(as.all, association{spec, priorities.OfClass(spec)})
+		as.all = append(as.all, association{spec: spec, priority: priorities.OfClass(spec)})
+		as.jobs, as.changed = append(as.jobs, 0), append(as.changed, false)
 	}
 	return number
 }
@@ -78,6 +102,8 @@ func (as *associations) updatePriorities(priorities *cluster.Priorities) {
 		return
 	}
 	for i := range as.all {
-		as.all[i].priority = priorities.OfClass(as.all[i].spec)
+		if priority := priorities.OfClass(as.all[i].spec); priority != as.all[i].priority {
+			as.all[i].priority, as.changed[i] = priority, true
+		}
 	}
 }

@@ -93,24 +93,27 @@ func (q *Queue) claimLicenses() {
 		}
 		claim.spare = left - min(left, claim.Amount)
 	}
-	q.Entries = slices.DeleteFunc(q.Entries, q.delaysLicenseClaim)
+	for _, record := range q.licensed {
+		if q.delaysLicenseClaim(q.Entries[record]) {
+			q.Remove(record)
+		}
+	}
 }
 
 // delaysLicenseClaim reports whether an entry must wait for a claimant. Otherwise it counts what the entry may take.
 func (q *Queue) delaysLicenseClaim(e Entry) bool {
-	r := &q.records.list[e.Record]
+	r, kind := &q.records.list[e.Record], &q.Groups.Kinds[e.Kind]
 	for _, take := range r.cohort.request.Takes {
 		at := q.licenseClaimOf(take)
 		if at < 0 {
 			continue
 		}
 		claim := &q.licenses[at]
-		if claim.Rank.compare(Rank{e.Tier, e.Priority, r.id}) >= 0 || !q.outlasts(e.TimeLimit, claim.at) {
+		if claim.Rank.compare(Rank{kind.Tier, e.Priority, r.id}) >= 0 || !q.outlasts(kind.TimeLimit, claim.at) {
 			continue
 		}
 		amount := take.Amount * uint64(min(r.starts, r.cohort.request.Count))
 		if amount > claim.spare {
-			r.eligible = false
 			return true
 		}
 		claim.spare -= amount

@@ -79,18 +79,21 @@ func (l *Limits) VictimGroup(job *core.Job) uint32 {
 // room loads the usage of the limits in takes, and calls Usage.Room.
 func (l *Limits) room(takes []cluster.Take) (uint32, *cluster.Limit) {
 	for i := range takes {
-		limit := takes[i].Limit
-		for int(limit.Number) >= len(l.loaded) {
-			l.loaded, l.Usage = append(l.loaded, false), append(l.Usage, 0)
-		}
-		if !l.loaded[limit.Number] {
-			l.loaded[limit.Number], l.Usage[limit.Number] = true, l.source.Used(&limit.Count)
-			if limit.Measure == cluster.Nodes && !l.classes.RoundUp {
-				l.Usage[limit.Number] = l.nodesInUse().With(limit.Count, nil)
-			}
-		}
+		l.load(takes[i].Limit)
 	}
 	return l.Usage.Room(takes)
+}
+
+func (l *Limits) load(limit *cluster.Limit) {
+	for int(limit.Number) >= len(l.loaded) {
+		l.loaded, l.Usage = append(l.loaded, false), append(l.Usage, 0)
+	}
+	if !l.loaded[limit.Number] {
+		l.loaded[limit.Number], l.Usage[limit.Number] = true, l.source.Used(&limit.Count)
+		if limit.Measure == cluster.Nodes && !l.classes.RoundUp {
+			l.Usage[limit.Number] = l.nodesInUse().With(limit.Count, nil)
+		}
+	}
 }
 
 func (l *Limits) nodesInUse() cluster.NodesInUse {

@@ -1,32 +1,19 @@
 package eligible
 
 import (
+	"cmp"
 	"math"
+	"sort"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// Entry is an eligible job. It repeats the values that select the window, so that a pass over the queue reads memory in
-// sequence.
-type Entry struct {
-	Record      uint32 // the job's position among all pending jobs
-	Tier        uint32
-	Priority    uint32
-	Set         uint32
-	Association uint32
-	Memory      uint32 // MiB per node
-	TimeLimit   uint32
-	Footprint   uint32 // in Groups
-	Bucket      uint32
-	Fits        bool // set by package window: the job could start now if it were alone
-}
-
 // Queue is the eligible jobs of one policy. The zero value is ready for Update, which fills the exported fields.
 type Queue struct {
 	Assessor
-	Entries    []Entry // by job ID
+	Entries    []Entry // one for each record, by job ID; zero unless the job is eligible
 	Priorities *cluster.Priorities
 	Groups     Groups
 	Backfill   Backfill     // loaded by the caller
@@ -37,11 +24,22 @@ type Queue struct {
 	Kept       []Claim      // the nodes of jobs that were requeued after a fault
 	Updates    uint64       // counts calls of Update
 
+	// Unchanged reports that the last Update found the same nodes, running jobs and candidates as the one before,
+	// except for their age and fair-share factors.
+	Unchanged bool
+
 	records      records
+	blocks       []block
+	owners       []uint32 // by record: the association of its cohort
+	listed       int      // entries that are not zero
+	lines        lines
+	watches      []limitWatch // by number of the limit
+	licensed     []uint32     // the eligible records that take licenses
+	capacity     [2]uint64    // the nodes and CPUs by which the records were weighed
 	cohorts      cohorts
 	associations associations
 	claims       claims
-	allowances   allowances // nil: there are none
+	allowances   []*core.Allowance
 	licenses     []licenseClaim
 	generation   uint64 // counts resets of the caches
 	baseSize     int    // of the caches, after the first pass since their reset
@@ -49,32 +47,49 @@ type Queue struct {
 
 // Update assesses the pending jobs of a scope.
 func (q *Queue) Update(scope Scope) {
+	earlier := q.Source
 	sameRules, rebuilt := q.begin(scope)
+	q.Unchanged = !q.Nodes.Changed && len(q.claims.list) == 0
 	q.Priorities = scope.Source.Priorities(scope.Now)
-	q.associations.updatePriorities(q.Priorities)
+	if q.Updates++; q.Updates == 1 {
+		q.allocate()
+	}
+	all := !sameRules || !q.readChanges(earlier)
+	if all {
+		q.readAll()
+	}
 	if rebuilt || q.cacheSize() > 2*q.baseSize+64 { // the caches also hold results for jobs that are gone
 		q.resetCaches()
 		q.associations.reset()
 		q.Groups.reset()
-		q.generation, q.baseSize = q.generation+1, 0
+		q.generation, q.baseSize, q.watches, all = q.generation+1, 0, nil, true
 	}
-	// Only the job size factor makes a record depend on the nodes. They change in every cycle while agents reconnect.
-	if !sameRules || rebuilt && q.Priorities.Weights().JobSize > 0 {
+	if capacity := q.Priorities.ClusterSize(); !sameRules || capacity != q.capacity {
 		q.records.invalidate()
+		q.capacity, all = capacity, true
 	}
-	if q.Updates++; q.Updates == 1 {
-		q.allocate()
+	if all {
+		q.clearEntries()
 	}
-	q.allowances = allowancesIn(scope.Source)
-	q.collect()
+	q.associations.updatePriorities(q.Priorities)
+	q.checkLimits()
+	q.checkAllowances()
+	q.markAssociations()
+
+	q.Waits, q.Expired, q.Next = q.Waits[:0], q.Expired[:0], time.Time{}
+	q.licenses, q.licensed, q.Kept, q.cohorts.live = q.licenses[:0], q.licensed[:0], q.Kept[:0], 0
+	if q.visitDirty(); all {
+		q.cohorts.prune(q.Updates)
+	}
 	q.claimLicenses()
 	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
+	q.Unchanged = q.Unchanged && len(q.claims.list) == 0
 	if q.baseSize == 0 {
 		q.baseSize = q.cacheSize()
 	}
 }
 
-func (q *Queue) cacheSize() int { return q.Match.CacheSize() + q.Associations() + q.Groups.Buckets() }
+func (q *Queue) cacheSize() int { return q.Match.CacheSize() + q.Associations() + len(q.Groups.Kinds) }
 
 // allocate saves a new leader from growing its buffers step by step to the length of the queue.
 func (q *Queue) allocate() {
@@ -84,59 +99,73 @@ func (q *Queue) allocate() {
 			n++
 		}
 	}
-	q.records.list, q.Entries = make([]record, 0, n+n/8), make([]Entry, 0, n+n/8)
+	q.records.list = make([]record, 0, n+n/12)
 }
 
-func (q *Queue) collect() {
-	q.Entries, q.Waits, q.Expired, q.Next = q.Entries[:0], q.Waits[:0], q.Expired[:0], time.Time{}
-	q.licenses, q.Kept = q.licenses[:0], q.Kept[:0]
-	arrays := arrayCounts{source: q.Source}
-	q.records.beginPass()
-	for job := range q.Source.Pending() {
-		if q.Partitions != nil && !q.Has(job.Spec) {
-			continue
-		}
-		r := q.records.advance(job)
-		if !r.valid || r.until != nil && !q.Now.Before(*r.until) {
-			q.renew(r, &arrays)
-		}
-		if r.until != nil && r.until.After(q.Now) {
-			q.WakeAt(*r.until)
-		}
-		if r.starts == 0 {
-			continue
-		}
-		c := r.cohort
-		if c.update != q.Updates {
-			q.refresh(c)
-		}
-		if r.eligible, r.withheld = c.eligible, false; r.eligible {
-			e := c.entry
-			e.Record = uint32(len(q.records.list) - 1)
-			e.Priority = q.Priorities.At(r.weight, q.associations.all[c.association].priority)
-			q.Entries = append(q.Entries, e)
-			if r.recovering {
-				q.keepNodes(r.job, Rank{e.Tier, math.MaxUint32, r.id})
-			}
-		} else if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense {
-			priority := q.Priorities.At(r.weight, q.associations.all[c.association].priority)
-			q.noteWaiting(LicenseWait{Rank{c.request.Tier, priority, r.id}, c.request.Spec}, c.request.Takes, false)
+// visit brings a record and its bits in its block up to date, and returns its entry.
+func (q *Queue) visit(record uint32, arrays *arrayCounts) Entry {
+	r := &q.records.list[record]
+	if r.job == nil {
+		return Entry{}
+	}
+	b, bit := q.blockOf(record)
+	stale := !r.valid || r.until != nil && !q.Now.Before(*r.until)
+	if stale {
+		submitted := r.submitted
+		if q.renew(r, arrays); r.submitted != submitted && (q.Entries[record].Kind != 0 || b.moved&bit != 0) {
+			q.lines.ageSorted = false // it has the job by its former time
 		}
 	}
-	q.records.endPass()
-	q.cohorts.prune(q.Updates)
+	if r.until != nil {
+		b.timed |= bit
+	}
+	if !r.valid {
+		b.dirty |= bit
+	}
+	if r.starts == 0 {
+		return Entry{}
+	}
+	c := r.cohort
+	if c.update != q.Updates {
+		q.refresh(c)
+	}
+	if r.withheld, q.owners[record] = false, c.association; c.volatile || c.licensed || r.recovering {
+		b.dirty |= bit
+	}
+	if c.eligible && !r.queued || !c.eligible && r.reported != c.version {
+		b.backlog |= bit
+	}
+	if !c.eligible && !c.licensed {
+		return Entry{}
+	}
+	e := c.entry
+	e.Record, e.Priority = record, q.Priorities.At(r.weight, q.associations.all[c.association].priority)
+	if !c.eligible {
+		if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense {
+			q.noteWaiting(LicenseWait{Rank{c.request.Tier, e.Priority, r.id}, c.request.Spec}, c.request.Takes, false)
+		}
+		return Entry{}
+	}
+	b.aging, q.Unchanged = min(b.aging, q.Priorities.AgesAt(r.weight)), q.Unchanged && !stale && !c.volatile
+	if c.licensed {
+		q.licensed = append(q.licensed, record)
+	}
+	if r.recovering {
+		q.keepNodes(r.job, Rank{c.request.Tier, math.MaxUint32, r.id})
+	}
+	return e
 }
 
 // renew checks whether a job is ready, and notes the reason if it is not.
 func (q *Queue) renew(r *record, arrays *arrayCounts) {
 	job := r.job
 	ready := checkReady(job, q.Now, arrays)
-	*r = record{job: job, id: job.ID, cohort: r.cohort, starts: ready.starts, valid: !isThrottledElement(job)}
+	*r = record{job: job, id: job.ID, cohort: r.cohort, starts: ready.starts, submitted: job.SubmittedAt.UnixMilli()}
+	if r.valid = !isThrottledElement(job) && !ready.expired; ready.expired {
+		q.Expired = append(q.Expired, job.ID)
+	}
 	if !ready.until.IsZero() {
 		r.until = new(ready.until)
-	}
-	if ready.expired {
-		q.Expired = append(q.Expired, job.ID)
 	}
 	if ready.starts == 0 {
 		r.valid = !q.SetReason(job, ready.reason) && r.valid // renewed until the job has the reason
@@ -145,7 +174,7 @@ func (q *Queue) renew(r *record, arrays *arrayCounts) {
 	if r.cohort == nil {
 		r.cohort = q.cohorts.of(job.Spec)
 	}
-	r.submitted, r.weight = job.SubmittedAt.UnixMilli(), q.Priorities.Weigh(job)
+	r.weight = q.Priorities.Weigh(job)
 	r.recovering = job.Paused().Recovery.Nodes != ""
 	r.queued, r.unexplained = HasQueueReason(job), job.Reason == core.ReasonNone
 }
@@ -157,8 +186,15 @@ func (q *Queue) WakeAt(at time.Time) {
 	}
 }
 
-// Records returns the number of pending jobs, eligible or not.
-func (q *Queue) Records() int { return len(q.records.list) }
+// Find returns the record of a job, or where it would be. A job that is no longer pending may still have one.
+func (q *Queue) Find(id core.JobID) (record uint32, found bool) {
+	list := q.records.list
+	at, found := sort.Find(len(list), func(at int) int { return cmp.Compare(id, list[at].id) })
+	return uint32(at), found
+}
+
+// JobsByAssociation returns the number of eligible jobs in each association. The caller must not change it.
+func (q *Queue) JobsByAssociation() []uint32 { return q.associations.jobs }
 
 // Associations returns the number of associations.
 func (q *Queue) Associations() int { return len(q.associations.all) }
@@ -166,15 +202,17 @@ func (q *Queue) Associations() int { return len(q.associations.all) }
 // ID returns the ID of an entry's job.
 func (q *Queue) ID(e *Entry) core.JobID { return q.records.list[e.Record].id }
 
-// Submitted returns when an entry's job was submitted, in Unix milliseconds.
-func (q *Queue) Submitted(e *Entry) int64 { return q.records.list[e.Record].submitted }
-
-// Takes returns the amounts by which one start of an entry's job uses each limit.
-func (q *Queue) Takes(e *Entry) []cluster.Take { return q.records.list[e.Record].cohort.request.Takes }
+// Takes returns the amounts by which one start of an eligible job uses each limit.
+func (q *Queue) Takes(record uint32) []cluster.Take {
+	return q.records.list[record].cohort.request.Takes
+}
 
 // Expand fills c with the job of an entry. A backfill reservation may move it to a partition of another tier.
 func (q *Queue) Expand(e *Entry, c *Candidate) {
 	r := &q.records.list[e.Record]
+	if r.cohort.update != q.Updates && r.cohort.limited {
+		q.refresh(r.cohort) // its limits may allow another number of starts
+	}
 	c.Request, c.Job, c.ID, c.Submitted = r.cohort.request, r.job, r.id, r.submitted
 	c.Priority, c.Record, c.Forgoes = e.Priority, e.Record, nil
 	if r.cohort.volatile && q.Backfill.Of(r.id) != nil {

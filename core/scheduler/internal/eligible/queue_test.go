@@ -19,9 +19,11 @@ func TestQueueSeparatesEligibleJobsAndExplainsTheOthers(t *testing.T) {
 	check := func(at time.Time, next time.Time, wantIDs []core.JobID, wantReasons map[core.JobID]core.Reason) {
 		t.Helper()
 		q.Update(Scope{Source: source, Now: at})
-		inWindow, ids, reasons := make([]uint32, q.Records()), []core.JobID{}, map[core.JobID]core.Reason{}
+		inWindow, ids, reasons := make([]uint32, len(q.Entries)), []core.JobID{}, map[core.JobID]core.Reason{}
 		for _, e := range q.Entries {
-			inWindow[e.Record], ids = 1, append(ids, q.ID(&e))
+			if e.Kind != 0 {
+				inWindow[e.Record], ids = 1, append(ids, q.ID(&e))
+			}
 		}
 		q.SetBacklogReasons(inWindow, q.Limits.Usage)
 		for _, wait := range q.Waits {

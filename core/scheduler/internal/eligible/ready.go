@@ -19,7 +19,7 @@ func checkReady(job *core.Job, now time.Time, arrays *arrayCounts) (r readiness)
 	stored := cluster.Verdict{Reason: job.Reason, Message: job.Message}
 	if latest, limited := job.Latest(); limited {
 		if now.After(latest) {
-			return readiness{reason: stored, until: now, expired: true}
+			return readiness{reason: stored, expired: true}
 		}
 		r.until = latest.Add(time.Millisecond)
 	}

@@ -1,6 +1,7 @@
 package eligible
 
 import (
+	"math/bits"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
@@ -28,27 +29,32 @@ func HasQueueReason(job *core.Job) bool {
 }
 
 // Withhold notes that a gate keeps the job of a record pending in this cycle, so that it keeps the gate's reason.
-func (q *Queue) Withhold(record uint32) { q.records.list[record].withheld = true }
+func (q *Queue) Withhold(record uint32) {
+	q.records.list[record].withheld = true
+	q.markDirty(record)
+}
 
 // SetBacklogReasons sets the reasons of ready jobs outside the window, newest first, and reports whether it stopped
 // early. inWindow is indexed by Entry.Record and 0 for these jobs. usage includes the cycle's starts.
 func (q *Queue) SetBacklogReasons(inWindow []uint32, usage Usage) (more bool) {
 	end := len(q.Waits) + maxBacklogReasons
-	for i := len(q.records.list) - 1; i >= 0; i-- {
-		r := &q.records.list[i]
-		if r.starts == 0 || r.withheld || r.eligible && r.queued || inWindow[i] != 0 {
-			continue
-		}
-		if len(q.Waits) >= end {
-			return true
-		}
-		switch c := r.cohort; {
-		case !c.eligible:
-			if r.reported != c.version && !q.SetReason(r.job, c.reason()) {
-				r.reported = c.version
+	for i := len(q.blocks) - 1; i >= 0; i-- {
+		b := &q.blocks[i]
+		for left := b.backlog; left != 0; {
+			at := bits.Len64(left) - 1
+			left &^= 1 << at
+			r := &q.records.list[i*blockSize+at]
+			switch c := r.cohort; {
+			case r.withheld || inWindow[i*blockSize+at] != 0:
+			case len(q.Waits) >= end:
+				return true
+			case !c.eligible:
+				if !q.SetReason(r.job, c.reason()) {
+					r.reported, b.backlog = c.version, b.backlog&^(1<<at)
+				}
+			case r.unexplained || usage.Allows(c.request.Takes): // else it is at its limit again
+				q.SetReason(r.job, cluster.Verdict{Reason: core.ReasonPriority})
 			}
-		case !r.queued && (r.unexplained || usage.Allows(c.request.Takes)): // else it is at its limit again
-			q.SetReason(r.job, cluster.Verdict{Reason: core.ReasonPriority})
 		}
 	}
 	return false

@@ -9,8 +9,8 @@ import (
 
 // record caches the facts about one pending job.
 type record struct {
-	job       *core.Job
-	cohort    *cohort // nil until the job is first ready
+	job       *core.Job // nil: a gap, left by a job that is no longer pending
+	cohort    *cohort   // nil until the job is first ready
 	id        core.JobID
 	submitted int64
 	until     *time.Time // when the record expires; nil: never
@@ -22,13 +22,13 @@ type record struct {
 	queued      bool // see HasQueueReason
 	unexplained bool // the job has no reason
 	recovering  bool // the job may keep the nodes of its last attempt
-	eligible    bool // in this cycle; only set if starts is not 0
-	withheld    bool // likewise; see Queue.Withhold
+	withheld    bool // in this cycle; see Queue.Withhold
 }
 
 // records holds those of all pending jobs, by ID. A pass merges the pending jobs into the list, in place if it can.
 type records struct {
 	list []record
+	gaps int
 
 	// During a pass.
 	before int      // the length of the list at its start
@@ -37,19 +37,38 @@ type records struct {
 	moved  []record // backs old once an insertion would overwrite it
 }
 
+// setJob gives a record the new version of its job.
+func (r *record) setJob(job *core.Job) {
+	if r.job == nil || r.job.Spec != job.Spec {
+		r.cohort = nil
+	}
+	r.job, r.valid = job, false
+}
+
+func (r *records) replace(at uint32, job *core.Job) {
+	if r.list[at].job == nil {
+		r.gaps--
+	}
+	r.list[at].setJob(job)
+}
+
+// release turns a record into a gap, so that the others keep their positions.
+func (r *records) release(at uint32) {
+	if old := &r.list[at]; old.job != nil {
+		*old = record{id: old.id, submitted: old.submitted}
+		r.gaps++
+	}
+}
+
 func (r *records) beginPass() { r.before, r.old, r.next, r.list = len(r.list), r.list, 0, r.list[:0] }
 
-// advance returns the record of the next pending job. It is not valid if the job is new or has changed.
-func (r *records) advance(job *core.Job) *record {
+// advance adds the record of the next pending job. It is not valid if the job is new or has changed.
+func (r *records) advance(job *core.Job) {
 	for r.next < len(r.old) && r.old[r.next].job != job && r.old[r.next].id < job.ID {
 		r.next++
 	}
 	if r.next < len(r.old) && r.old[r.next].job != job && r.old[r.next].id == job.ID {
-		changed := &r.old[r.next]
-		if changed.job.Spec != job.Spec {
-			changed.cohort = nil
-		}
-		changed.job, changed.valid = job, false
+		r.old[r.next].setJob(job)
 	}
 	here := len(r.list)
 	switch {
@@ -59,14 +78,13 @@ func (r *records) advance(job *core.Job) *record {
 			r.old, r.next = r.moved, 0
 		}
 		r.list = append(r.list, record{job: job, id: job.ID})
-		return &r.list[here]
+		return
 	case here == r.next && len(r.moved) == 0:
 		r.list = r.list[:here+1] // already in place
 	default:
 		r.list = append(r.list, r.old[r.next])
 	}
 	r.next++
-	return &r.list[here]
 }
 
 // endPass releases the jobs that are no longer pending.
@@ -74,8 +92,7 @@ func (r *records) endPass() {
 	if len(r.list) < r.before {
 		clear(r.list[len(r.list):r.before])
 	}
-	clear(r.moved)
-	r.old, r.moved = nil, r.moved[:0]
+	r.old, r.moved, r.gaps = nil, nil, 0
 }
 
 func (r *records) invalidate() {

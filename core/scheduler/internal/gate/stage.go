@@ -72,7 +72,7 @@ func (s *Stage) Select(
 	ctx context.Context, c Cycle, q *eligible.Queue, w *window.Window, options window.Options,
 ) (changes []core.StateChange, _ error) {
 	s.turn, s.sets, s.Restricts, s.Deferred = s.turn+1, map[setKey]uint32{}, false, s.Deferred[:0]
-	long := len(q.Entries) > options.Size
+	long := q.Len() > options.Size
 	again := s.park(q, long, options.Size)
 	w.Select(q, options)
 	jobs := slices.Concat(w.Jobs, again)
@@ -117,14 +117,15 @@ func (s *Stage) park(q *eligible.Queue, long bool, limit int) (again []*eligible
 		asked uint64
 	}
 	var all []waiting
-	q.Entries = slices.DeleteFunc(q.Entries, func(e eligible.Entry) bool {
-		p := s.parked[q.ID(&e)]
-		if p != nil {
-			p.seen, all = s.turn, append(all, waiting{e, p.asked})
-			q.Withhold(e.Record)
+	for i := 0; i < len(q.Entries) && len(all) < len(s.parked); i++ {
+		if e := q.Entries[i]; e.Kind != 0 {
+			if p := s.parked[q.ID(&e)]; p != nil {
+				p.seen, all = s.turn, append(all, waiting{e, p.asked})
+				q.Withhold(e.Record)
+				q.Remove(e.Record)
+			}
 		}
-		return p != nil
-	})
+	}
 	if len(all) < len(s.parked) {
 		maps.DeleteFunc(s.parked, func(_ core.JobID, p *parkedJob) bool { return p.seen != s.turn })
 	}

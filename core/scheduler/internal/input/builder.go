@@ -34,7 +34,8 @@ type Builder struct {
 
 	sets         []uint32 // by node set: 1 + its number in the picture
 	associations []associationColumns
-	timeLimits   uint64 // a hash of those of the running jobs
+	timeLimits   uint64    // a hash of those of the running jobs
+	until        time.Time // when the level of a running job next changes; zero: never
 }
 
 // associationColumns caches the values that the jobs of an association share.
@@ -56,6 +57,24 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 	if b.Optional.add(p, &b.strings, w); b.Optional.Has(abi.InputShares) {
 		b.addSplits(w)
 	}
+}
+
+// Keep stands in for Build if the nodes, the running jobs and the window are the same as before. It reports false if the
+// fingerprint may have changed all the same.
+func (b *Builder) Keep(q *eligible.Queue) bool {
+	for _, name := range b.Optional.Names {
+		switch name {
+		case abi.InputShares, abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputPeers, abi.InputFinished:
+		case abi.InputLoad, abi.InputState: // not in the fingerprint
+		default:
+			return false
+		}
+	}
+	if b.until.After(q.Now) {
+		q.WakeAt(b.until)
+		return true
+	}
+	return b.until.IsZero()
 }
 
 // addNodes rewrites the rows whose records have changed, and all rows if the table was rebuilt.
@@ -121,12 +140,13 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 	c.Job, c.Node, c.CPUs = c.Job[:0], c.Node[:0], c.CPUs[:0]
 	c.Memory, c.End, c.Priority = c.Memory[:0], c.End[:0], c.Priority[:0]
 	c.Demand, c.Level, c.Ending = c.Demand[:0], c.Level[:0], c.Ending[:0]
-	b.timeLimits = 0
+	b.timeLimits, b.until = 0, time.Time{}
 	b.placed.begin(&q.Nodes)
 	for job := range q.Source.Allocated() {
 		b.timeLimits = mix(b.timeLimits, uint64(job.Spec.TimeLimit))
 		current, until := q.Limits.RunningLevel(job)
-		if until.After(q.Now) {
+		if until.After(q.Now) && (b.until.IsZero() || until.Before(b.until)) {
+			b.until = until
 			q.WakeAt(until)
 		}
 		level, ending := b.levels.row(current), uint8(0)

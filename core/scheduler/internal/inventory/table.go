@@ -26,6 +26,7 @@ type Table struct {
 	Rows    map[string]uint32 // by name
 	Owners  Owners
 	Version uint64 // counts rebuilds; between two, Free changes only in rows whose node record is replaced
+	Changed bool   // the last Update replaced a record, or rebuilt the table
 
 	source   Source
 	claimed  map[claimKey]uint32 // the CPUs that suspended jobs claim
@@ -39,6 +40,7 @@ type Table struct {
 func (t *Table) Update(source Source, hidden map[string]bool, sharing Sharing, rebuild bool) (rebuilt bool) {
 	t.source, t.releases, t.Owners = source, nil, findOwners(source)
 	suspended, row := findSuspended(source), 0
+	t.Changed = false
 	clear(t.claimed)
 	clear(t.hidden)
 	var running map[string][]*core.Job // nil until needed
@@ -69,7 +71,7 @@ func (t *Table) Update(source Source, hidden map[string]bool, sharing Sharing, r
 		}
 		if old := t.List[row]; old != node {
 			rebuild = rebuild || !equivalent(old, node)
-			t.List[row], t.Free[row] = node, t.free(node)
+			t.List[row], t.Free[row], t.Changed = node, t.free(node), true
 		}
 		row++
 	}
@@ -86,7 +88,7 @@ func (t *Table) Update(source Source, hidden map[string]bool, sharing Sharing, r
 		weight, extra := source.Rules().Weight(node.Name), extraWeight(t.Asleep(node.Name))
 		t.Weights = append(t.Weights, extra+min(weight, math.MaxUint32-extra))
 	}
-	t.Version++
+	t.Version, t.Changed = t.Version+1, true
 	return true
 }
 

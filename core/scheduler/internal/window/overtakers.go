@@ -22,11 +22,11 @@ func (w *Window) Overtakers(plan *abi.Plan, started []uint32) map[core.JobID]boo
 	}
 	found := map[core.JobID]bool{}
 	byPriority, byAge := w.ordersOf(plan)
-	if byAge = byAge && w.order.byAge != nil; byAge {
-		w.replay(w.order.byAge, started, found)
+	if byAge = byAge && w.byAge != nil; byAge {
+		w.replay(w.byAge, w.Queue.ByAge, started, found)
 	}
 	if byPriority || !byAge {
-		w.replay(w.order.byPriority, started, found)
+		w.replay(w.byPriority, w.Queue.ByPriority, started, found)
 	}
 	return found
 }
@@ -51,9 +51,9 @@ func (w *Window) ordersOf(plan *abi.Plan) (byPriority, byAge bool) {
 
 // contention records the nodes that visible jobs wait for.
 type contention struct {
-	nodes   inventory.Set
-	checked []bool // by node set: a hidden job of this set was compared with nodes
-	added   []bool // by node set: nodes has it
+	nodes inventory.Set
+	open  []bool // by node set: it has jobs, and no hidden one was compared with nodes yet
+	added []bool // by node set: nodes has it
 }
 
 func newContention(q *eligible.Queue) contention {
@@ -67,47 +67,86 @@ func (c *contention) add(set uint32, nodes inventory.Set) {
 	}
 }
 
-// replay follows the plan along the whole queue, and adds the overtakers to found.
-func (w *Window) replay(line []eligible.Entry, starts []uint32, found map[core.JobID]bool) {
-	q, sets := w.Queue, &w.Queue.Match.Sets
-	all := newContention(q)
-	fitting := newContention(q)                  // a job that is too large says nothing about one that fits
-	owed := q.Nodes.NewSet()                     // to hidden jobs
-	starting := make([]bool, q.Groups.Buckets()) // the last visible job of the bucket started
-	usage := slices.Clone(q.Limits.Usage)
-	for i, left := 0, len(w.Jobs); left > 0; i++ {
-		e, like := &line[i], &all
-		if e.Fits {
-			like = &fitting
+// replay is the state of one pass along the queue.
+type replay struct {
+	*Window
+	// Of all jobs, and of those that fit: a job that is too large says nothing about one that fits.
+	contentions [2]contention
+	owed        inventory.Set // to hidden jobs
+	starting    []bool        // by bucket: its last visible job started
+	open        int           // true values in starting and contention.open; without any, hidden jobs change nothing
+	usage       eligible.Usage
+}
+
+// replay follows the plan along a line that is sorted by compare, and adds the overtakers to found.
+func (w *Window) replay(line eligible.Line, compare func(a, b eligible.Entry) int, starts []uint32, found map[core.JobID]bool) {
+	q := w.Queue
+	r := replay{
+		Window: w, contentions: [2]contention{newContention(q), newContention(q)}, owed: q.Nodes.NewSet(),
+		starting: make([]bool, q.Groups.Buckets()), usage: slices.Clone(q.Limits.Usage),
+	}
+	for _, e := range w.firsts {
+		r.set(&r.contentions[w.vacancy.fits[e.Kind]].open[q.Groups.Kinds[e.Kind].Set], true)
+	}
+	chosen := w.selected.chosen
+	slices.SortFunc(chosen, compare)
+	for i := 0; len(chosen) > 0; i++ {
+		if r.open == 0 && compare(line[i][len(line[i])-1], chosen[0]) < 0 {
+			continue
 		}
-		row := w.selected.rows[e.Record]
-		if row == 0 {
-			next := e.Fits && starting[e.Bucket]
-			switch {
-			case like.checked[e.Set] && !next, !usage.Allows(q.Takes(e)):
-			case next:
-				starting[e.Bucket] = false
-				owed.Add(sets.Nodes(e.Set))
-			default:
-				like.checked[e.Set] = true
-				owed.AddExcept(sets.Nodes(e.Set), like.nodes)
+		for _, e := range line[i] {
+			if len(chosen) > 0 && e.Record == chosen[0].Record {
+				chosen = chosen[1:]
+				if row := w.selected.rows[e.Record]; row != dropped && r.overtakes(e, w.Jobs[row-1], starts[row-1]) {
+					found[w.Jobs[row-1].ID] = true
+				}
+			} else if r.open > 0 {
+				r.passHidden(e)
 			}
-			continue
-		}
-		left--
-		c, started, nodes := w.Jobs[row-1], starts[row-1], sets.Nodes(e.Set)
-		if nodes.Overlaps(owed) {
-			found[c.ID] = true
-			owed.Add(nodes)
-			continue
-		}
-		starting[e.Bucket] = started == c.Count
-		for range started {
-			usage.Add(c.Takes)
-		}
-		if started < c.Count && usage.Allows(c.Takes) {
-			all.add(e.Set, nodes)
-			like.add(e.Set, nodes)
 		}
 	}
+}
+
+// set changes one of the values that open counts.
+func (r *replay) set(value *bool, to bool) {
+	if to && !*value {
+		r.open++
+	} else if !to && *value {
+		r.open--
+	}
+	*value = to
+}
+
+func (r *replay) passHidden(e eligible.Entry) {
+	q := r.Queue
+	kind, fits := &q.Groups.Kinds[e.Kind], r.vacancy.fits[e.Kind]
+	like, next := &r.contentions[fits], r.starting[kind.Bucket] && fits != 0
+	switch {
+	case !like.open[kind.Set] && !next, !r.usage.Allows(q.Takes(e.Record)):
+	case next:
+		r.set(&r.starting[kind.Bucket], false)
+		r.owed.Add(q.Match.Sets.Nodes(kind.Set))
+	default:
+		r.set(&like.open[kind.Set], false)
+		r.owed.AddExcept(q.Match.Sets.Nodes(kind.Set), like.nodes)
+	}
+}
+
+// overtakes passes a visible job, and reports whether it may use a node that a hidden job is owed.
+func (r *replay) overtakes(e eligible.Entry, c *eligible.Candidate, started uint32) bool {
+	kind := &r.Queue.Groups.Kinds[e.Kind]
+	nodes := r.Queue.Match.Sets.Nodes(kind.Set)
+	if nodes.Overlaps(r.owed) {
+		r.owed.Add(nodes)
+		return true
+	}
+	r.set(&r.starting[kind.Bucket], started == c.Count)
+	for range started {
+		r.usage.Add(c.Takes)
+	}
+	if started < c.Count && r.usage.Allows(c.Takes) {
+		r.contentions[0].add(kind.Set, nodes)
+		r.contentions[r.vacancy.fits[e.Kind]].add(kind.Set, nodes)
+	}
+	return false
 }

@@ -18,6 +18,9 @@ type vacancy struct {
 	peers  bool
 	memory []int64 // by footprint: 1 + the most MiB per node that fit; -1: none; 0: not searched yet
 	pools  map[cluster.Level]*pool
+
+	present filter // the kinds that have jobs
+	fits    filter // those of them whose jobs could start now if they were alone
 }
 
 // pool is the resources available to the jobs of one preemption level.
@@ -34,17 +37,25 @@ type poolSet struct {
 	mostCPUs uint32
 }
 
-// markFitting sets Entry.Fits throughout the queue, and returns how many jobs fit.
-func (v *vacancy) markFitting(q *eligible.Queue, peers bool) (fitting int) {
-	*v = vacancy{q, peers, buffer.Zeroed(v.memory, len(q.Groups.Footprints)), map[cluster.Level]*pool{}}
-	for i := range q.Entries {
-		e := &q.Entries[i]
-		most := &v.memory[e.Footprint]
-		if *most == 0 {
-			*most = v.search(&q.Groups.Footprints[e.Footprint])
+// findFitting sets the filters, and returns how many jobs fit.
+func (v *vacancy) findFitting(q *eligible.Queue, peers bool) (fitting int) {
+	g := &q.Groups
+	*v = vacancy{
+		q, peers, buffer.Zeroed(v.memory, len(g.Footprints)),
+		map[cluster.Level]*pool{},
+		buffer.Zeroed(v.present, len(g.Kinds)), buffer.Zeroed(v.fits, len(g.Kinds)),
+	}
+	for i, jobs := range g.Jobs {
+		if jobs == 0 {
+			continue
 		}
-		if e.Fits = int64(e.Memory) < *most; e.Fits {
-			fitting++
+		kind := &g.Kinds[i]
+		most := &v.memory[kind.Footprint]
+		if *most == 0 {
+			*most = v.search(&g.Footprints[kind.Footprint])
+		}
+		if v.present[i] = 1; int64(kind.Memory) < *most {
+			v.fits[i], fitting = 1, fitting+int(jobs)
 		}
 	}
 	return fitting

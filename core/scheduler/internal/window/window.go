@@ -6,7 +6,6 @@ package window
 import (
 	"cmp"
 	"slices"
-	"sort"
 
 	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
@@ -24,83 +23,81 @@ type Window struct {
 	Queue *eligible.Queue
 	Jobs  []*eligible.Candidate // by tier, priority and ID; the index is the job's row in the input
 
-	partial  bool // some eligible jobs are outside
-	order    order
-	vacancy  vacancy
-	selected selection
-	store    []eligible.Candidate // backs Jobs
+	partial           bool             // some eligible jobs are outside
+	byPriority, byAge eligible.Line    // see eligible.Queue.Lines
+	firsts            []eligible.Entry // of each kind
+	vacancy           vacancy
+	selected          selection
+	store             []eligible.Candidate // backs Jobs
 }
 
 // Select fills the window from an updated queue.
 func (w *Window) Select(q *eligible.Queue, options Options) {
-	w.Queue, w.partial = q, len(q.Entries) > options.Size
 	s := &w.selected
-	s.rows, s.size = buffer.Zeroed(s.rows, q.Records()), 0
-	if w.partial {
-		s.fitting = slices.Grow(s.fitting[:0], w.vacancy.markFitting(q, options.Peers))
-	}
-	w.order.sortByPriority(q)
-	if w.partial {
+	s.reset(q)
+	w.Queue, w.partial = q, q.Len() > options.Size
+	if w.byPriority, w.byAge = q.Lines(); w.partial {
 		w.share(options)
 	}
-	s.first(w.order.byPriority, options.Size-s.size)
+	s.first(w.byPriority, options.Size-len(s.chosen))
 	w.list()
 }
 
 // SetBacklogReasons calls eligible.Queue.SetBacklogReasons for the jobs outside the window.
 func (w *Window) SetBacklogReasons(usage eligible.Usage) (more bool) {
+	w.selected.rows = buffer.Resize(w.selected.rows, len(w.Queue.Entries)) // a kept window is older than some records
 	return w.Queue.SetBacklogReasons(w.selected.rows, usage)
 }
 
 func (w *Window) share(options Options) {
-	q, s, o, size := w.Queue, &w.selected, &w.order, options.Size
-	bySet := grouping{q.Match.Sets.Len(), func(e *eligible.Entry) uint32 { return e.Set }}
-	s.first(o.byPriority, size/4)
-	w.addHeads(o.byPriority)
-	if oldest := size / 8; oldest > 0 {
-		o.sortByAge(q)
-		w.addHeads(o.byAge)
-		s.roundRobin(o.byAge, bySet, min(oldest, size-s.size))
+	q, s, line, size := w.Queue, &w.selected, w.byPriority, options.Size
+	fitting := w.vacancy.findFitting(q, options.Peers)
+	fits := w.vacancy.fits
+	bySet := grouping{q.Match.Sets.Len(), func(k *eligible.Kind) uint32 { return k.Set }}
+	s.first(line, size/4)
+	if size/8 == 0 {
+		w.byAge = nil
 	}
-	w.addReserved(min(size/4, size-s.size))
+	w.addHeads(w.byAge)
+	w.addHeads(line)
+	s.roundRobin(w.byAge, w.vacancy.present, bySet, min(size/8, size-len(s.chosen)))
+	w.addReserved(min(size/4, size-len(s.chosen)))
 
-	for i := range o.byPriority {
-		if o.byPriority[i].Fits {
-			s.fitting = append(s.fitting, o.byPriority[i])
-		}
-	}
-	byUser := grouping{q.Associations(), func(e *eligible.Entry) uint32 { return e.Association }}
-	byFootprint := grouping{len(q.Groups.Footprints), func(e *eligible.Entry) uint32 { return e.Footprint }}
-	byBucket := grouping{q.Groups.Buckets(), func(e *eligible.Entry) uint32 { return e.Bucket }}
+	byUser := grouping{count: q.Associations()}
+	byFootprint := grouping{len(q.Groups.Footprints), func(k *eligible.Kind) uint32 { return k.Footprint }}
+	byBucket := grouping{q.Groups.Buckets(), func(k *eligible.Kind) uint32 { return k.Bucket }}
 	// A job backfills by ending before a reservation or by fitting beside it. So if any job
 	// can, the shortest of a node set or the smallest of a footprint can.
 	shares := []func(n int){
-		func(n int) { s.least(bySet, func(e *eligible.Entry) uint32 { return e.TimeLimit }, n) },
-		func(n int) { s.least(byFootprint, func(e *eligible.Entry) uint32 { return e.Memory }, n) },
-		func(n int) { s.roundRobin(s.fitting, byUser, n) },
-		func(n int) { s.roundRobin(s.fitting, byBucket, n) },
-		func(n int) { s.rotate(options.Turn, n) },
-		func(n int) { s.newest(q.Entries, n/4) },
-		func(n int) { s.roundRobin(s.fitting, bySet, n) },
+		func(n int) { s.least(w.firsts, fits, bySet, func(k *eligible.Kind) uint32 { return k.TimeLimit }, n) },
+		func(n int) {
+			s.least(w.firsts, fits, byFootprint, func(k *eligible.Kind) uint32 { return k.Memory }, n)
+		},
+		func(n int) { s.roundRobin(line, fits, byUser, n) },
+		func(n int) { s.roundRobin(line, fits, byBucket, n) },
+		func(n int) { s.rotate(line, fits, fitting, options.Turn, n) },
+		func(n int) { s.newest(fits, n/4) },
+		func(n int) { s.roundRobin(line, fits, bySet, n) },
 	}
 	for i, share := range shares {
-		if left, parts := size-s.size, len(shares)-i; left > 0 && len(s.fitting) > 0 {
+		if left, parts := size-len(s.chosen), len(shares)-i; left > 0 && fitting > 0 {
 			share((left + parts - 1) / parts)
 		}
 	}
 }
 
 // addHeads adds, for every node, the first job that may use it and the first such job that fits now.
-// They are added even to a full window, because Overtakers lets no job pass them unseen.
-func (w *Window) addHeads(line []eligible.Entry) {
+// They are added even to a full window, because Overtakers lets no job pass them unseen. It sets firsts for the line.
+func (w *Window) addHeads(line eligible.Line) {
 	sets := &w.Queue.Match.Sets
-	for _, fitting := range []bool{false, true} {
+	w.firsts = w.selected.firstOfKinds(w.firsts[:0], line)
+	for _, among := range []filter{w.vacancy.present, w.vacancy.fits} {
 		claimed, seen := w.Queue.Nodes.NewSet(), make([]bool, sets.Len())
-		for i := range line {
-			if e := &line[i]; !seen[e.Set] && (e.Fits || !fitting) {
-				seen[e.Set] = true
-				if claimed.Add(sets.Nodes(e.Set)) {
-					w.selected.add(e)
+		for _, e := range w.firsts {
+			if set := w.Queue.Groups.Kinds[e.Kind].Set; !seen[set] && among[e.Kind] != 0 {
+				seen[set] = true
+				if claimed.Add(sets.Nodes(set)) {
+					w.selected.add(e.Record)
 				}
 			}
 		}
@@ -111,25 +108,25 @@ func (w *Window) addHeads(line []eligible.Entry) {
 func (w *Window) addReserved(n int) {
 	q := w.Queue
 	for i := 0; i < len(q.Backfill.Starts) && n > 0; i++ {
-		id := q.Backfill.Starts[i].Job
-		if at, found := sort.Find(len(q.Entries), func(at int) int { return cmp.Compare(id, q.ID(&q.Entries[at])) }); found {
-			n -= w.selected.add(&q.Entries[at])
+		if record, found := q.Find(q.Backfill.Starts[i].Job); found && q.Entries[record].Kind != 0 {
+			n -= w.selected.add(record)
 		}
 	}
 }
 
 // list makes a candidate of every selected job, and assigns the rows.
 func (w *Window) list() {
-	s := &w.selected
-	clear(w.store[min(s.size, len(w.store)):])
-	w.store, w.Jobs = buffer.Resize(w.store, s.size), w.Jobs[:0]
+	q, s := w.Queue, &w.selected
+	if w.partial {
+		slices.SortFunc(s.chosen, q.ByPriority)
+	}
+	clear(w.store[min(len(s.chosen), len(w.store)):])
+	w.store, w.Jobs = buffer.Resize(w.store, len(s.chosen)), w.Jobs[:0]
 	reordered := false
-	for i := 0; len(w.Jobs) < s.size; i++ {
-		if e := &w.order.byPriority[i]; s.rows[e.Record] != 0 {
-			c := &w.store[len(w.Jobs)]
-			w.Queue.Expand(e, c)
-			w.Jobs, reordered = append(w.Jobs, c), reordered || c.Tier != e.Tier
-		}
+	for i := range s.chosen {
+		e, c := &s.chosen[i], &w.store[i]
+		q.Expand(e, c)
+		w.Jobs, reordered = append(w.Jobs, c), reordered || c.Tier != q.Groups.Kinds[e.Kind].Tier
 	}
 	if reordered {
 		slices.SortFunc(w.Jobs, func(a, b *eligible.Candidate) int {

@@ -1,0 +1,185 @@
+package eligible
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rowelhq/rowel/core/scheduler/internal/order"
+)
+
+// Entry is an eligible job. The zero value stands for a job that is not eligible.
+type Entry struct {
+	Record      uint32 // the job's position in Queue.Entries
+	Priority    uint32
+	Kind        uint32 // in Groups; never 0 for an eligible job
+	Association uint32
+}
+
+// Line is the eligible jobs in one order.
+type Line = order.Line[Entry]
+
+// lines holds the eligible jobs in the orders that policies use. Higher partition tiers come first in both.
+type lines struct {
+	byPriority Line
+	byAge      Line // its entries have no Priority
+	same       bool // both are known to have the same order
+
+	// An unsorted line is built again. To a sorted one, Lines applies the moves.
+	prioritySorted, ageSorted bool
+	moves                     []Entry // the former entries of the records in block.moved
+
+	sorter order.Sorter
+}
+
+// Len returns the number of eligible jobs.
+func (q *Queue) Len() int { return q.listed }
+
+// setEntry replaces the entry of a record.
+func (q *Queue) setEntry(record uint32, e Entry) {
+	old := q.Entries[record]
+	if old == e {
+		return
+	}
+	if q.Entries[record] = e; regroups(old, e) {
+		q.Unchanged = false
+		q.count(old, -1)
+		q.count(e, 1)
+	}
+	if b, bit := q.blockOf(record); q.lines.prioritySorted && b.moved&bit == 0 {
+		old.Record = record
+		b.moved, q.lines.moves = b.moved|bit, append(q.lines.moves, old)
+	}
+}
+
+// regroups reports whether two entries of a record differ in more than their priority.
+func regroups(old, e Entry) bool { return old.Kind != e.Kind || old.Association != e.Association }
+
+func (q *Queue) count(e Entry, change int) {
+	if e.Kind != 0 {
+		q.listed += change
+		q.Groups.Jobs[e.Kind] += uint32(change)
+		q.associations.jobs[e.Association] += uint32(change)
+	}
+}
+
+// Remove makes a job ineligible until the next Update.
+func (q *Queue) Remove(record uint32) {
+	q.setEntry(record, Entry{})
+	q.markDirty(record)
+}
+
+// ByPriority compares entries by tier, priority and ID.
+func (q *Queue) ByPriority(a, b Entry) int {
+	if x, y := q.Groups.Kinds[a.Kind].Tier, q.Groups.Kinds[b.Kind].Tier; x != y {
+		return cmp.Compare(y, x)
+	}
+	return cmp.Compare(uint64(^a.Priority)<<32|uint64(a.Record), uint64(^b.Priority)<<32|uint64(b.Record))
+}
+
+// ByAge compares entries by tier, submission time and ID.
+func (q *Queue) ByAge(a, b Entry) int {
+	kinds, list := q.Groups.Kinds, q.records.list
+	return cmp.Or(cmp.Compare(kinds[b.Kind].Tier, kinds[a.Kind].Tier),
+		cmp.Compare(list[a.Record].submitted, list[b.Record].submitted), cmp.Compare(a.Record, b.Record))
+}
+
+// Lines returns the eligible jobs in the orders of ByPriority and ByAge. The second is nil if it is the same as the first,
+// and its entries have no Priority. Both are valid until the next call.
+func (q *Queue) Lines() (byPriority, byAge Line) {
+	l := &q.lines
+	if !l.prioritySorted { // rare, so the buffers are not worth keeping
+		defer func() { l.sorter = order.Sorter{} }()
+	}
+	if q.applyMoves(); !l.prioritySorted {
+		q.sortLine(&l.byPriority, ^uint32(0), func(record uint32) uint32 { return ^q.Entries[record].Priority })
+	}
+	if !l.ageSorted {
+		q.sortLine(&l.byAge, 0,
+			func(record uint32) uint32 { return uint32(q.records.list[record].submitted) },
+			func(record uint32) uint32 { return uint32(q.records.list[record].submitted>>32) ^ 1<<31 })
+	}
+	l.prioritySorted, l.ageSorted = true, true
+	if l.same = l.same || sameOrder(l.byPriority, l.byAge); l.same {
+		return l.byPriority, nil
+	}
+	return l.byPriority, l.byAge
+}
+
+// applyMoves updates each line one job at a time, unless sorting it is faster.
+func (q *Queue) applyMoves() {
+	l, regrouped := &q.lines, 0
+	moves := slices.DeleteFunc(l.moves, func(old Entry) bool {
+		b, bit := q.blockOf(old.Record)
+		if b.moved &^= bit; regroups(old, q.Entries[old.Record]) {
+			regrouped++
+			return false
+		}
+		return old.Priority == q.Entries[old.Record].Priority
+	})
+	most := q.listed/32 + 8
+	l.moves, l.prioritySorted = moves[:0], l.prioritySorted && len(moves) <= most
+	l.ageSorted = l.ageSorted && regrouped <= most
+	l.same = l.same && l.prioritySorted && l.ageSorted
+	for _, old := range moves {
+		var next, nextByAge Entry
+		e := q.Entries[old.Record]
+		if l.prioritySorted {
+			next = move(&l.byPriority, old, e, q.ByPriority)
+		}
+		if e.Priority = 0; l.same || l.ageSorted && regroups(old, e) {
+			nextByAge = move(&l.byAge, old, e, q.ByAge)
+		}
+		l.same = l.same && next.Record == nextByAge.Record && next.Kind == nextByAge.Kind
+	}
+}
+
+// move replaces an entry, and returns the one behind the new entry.
+func move(line *Line, old, e Entry, compare func(a, b Entry) int) (next Entry) {
+	if old.Kind != 0 {
+		line.Delete(old, compare)
+	}
+	if e.Kind != 0 {
+		next = line.Insert(e, compare)
+	}
+	return next
+}
+
+// sortLine fills a line by tier, then by the keys from the last to the first, then by ID.
+func (q *Queue) sortLine(line *Line, priorityMask uint32, keys ...func(record uint32) uint32) {
+	s, kinds := &q.lines.sorter, q.Groups.Kinds
+	s.Items = slices.Grow(s.Items[:0], q.listed)
+	for _, e := range q.Entries {
+		if e.Kind != 0 {
+			s.Items = append(s.Items, order.Item{Number: e.Record})
+		}
+	}
+	for _, key := range keys {
+		s.By(key)
+	}
+	if slices.ContainsFunc(kinds[1:], func(k Kind) bool { return k.Tier != kinds[1].Tier }) {
+		s.By(func(record uint32) uint32 { return ^kinds[q.Entries[record].Kind].Tier })
+	}
+	*line = (*line)[:0]
+	for _, item := range s.Items {
+		e := q.Entries[item.Number]
+		e.Priority &= priorityMask
+		line.Append(e)
+	}
+}
+
+// sameOrder compares two lines of the same jobs.
+func sameOrder(a, b Line) bool {
+	var other []Entry
+	for _, chunk := range a {
+		for _, e := range chunk {
+			if len(other) == 0 {
+				other, b = b[0], b[1:]
+			}
+			if e.Record != other[0].Record {
+				return false
+			}
+			other = other[1:]
+		}
+	}
+	return true
+}
