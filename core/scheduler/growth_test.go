@@ -29,11 +29,19 @@ var growthNodes = flag.Int("nodes", 10_000, "nodes of the larger cluster in Benc
 func BenchmarkGrowth(b *testing.B) {
 	small, large := newBusyCluster(b, *growthNodes/10), newBusyCluster(b, *growthNodes)
 	for _, order := range []struct {
-		name    string
-		weights core.PriorityRules
-	}{{"fifo", core.PriorityRules{}}, {"multifactor", core.PriorityRules{Age: 1000, FairShare: 10_000, JobSize: 100}}} {
+		name string
+		spec core.ClusterSpec
+	}{
+		{"fifo", core.ClusterSpec{}},
+		{"multifactor", core.ClusterSpec{
+			Priority: core.PriorityRules{Age: 1000, FairShare: 10_000, JobSize: 100},
+			Reservations: []core.Reservation{
+				{Name: "repair", Start: start.Add(30 * time.Hour), End: start.Add(40 * time.Hour), Nodes: "n[0-9]", Users: []string{"root"}},
+			},
+		}},
+	} {
 		b.Run(order.name, func(b *testing.B) {
-			caches := [...]float64{small.settle(order.weights), large.settle(order.weights)}
+			caches := [...]float64{small.settle(order.spec), large.settle(order.spec)}
 			b.Run("caches", func(b *testing.B) { reportGrowth(b, "MB", caches[0], caches[1]) })
 			for _, step := range growthSteps {
 				b.Run(step.name, func(b *testing.B) {
@@ -139,9 +147,9 @@ func (l *busyCluster) step() {
 }
 
 // settle runs a new scheduler until it proposes nothing more, and returns the megabytes of its caches.
-func (l *busyCluster) settle(weights core.PriorityRules) float64 {
+func (l *busyCluster) settle(spec core.ClusterSpec) float64 {
 	_, seen := l.store.View().Spec()
-	l.must(core.ReplaceSpec{Spec: core.ClusterSpec{Priority: weights}, Seen: seen, By: "root", Bills: true})
+	l.must(core.ReplaceSpec{Spec: spec, Seen: seen, By: "root", Bills: true})
 	l.restart()
 	for again := true; again; again = len(l.commands) > 0 {
 		l.now = l.now.Add(time.Second)

@@ -1,4 +1,4 @@
-// Package changes tells the scheduler's caches how the pending jobs differ between two views.
+// Package changes tells the scheduler's caches which jobs have changed from one view to the next.
 package changes
 
 import (
@@ -6,38 +6,62 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// Jobs returns the records that have changed between two views of one store, by ID. They may be in any state. If ok is
-// false, they would not account for every change, and the caller must read all pending jobs. Either view may be nil.
-func Jobs(before, after *state.View) (jobs []*core.Job, ok bool) {
-	if before == nil || after == nil || after.Index() < before.Index() || after.Restored() != before.Restored() ||
-		after.Rules() != before.Rules() { // a snapshot brings new rules too
-		return nil, false
-	}
-	pending := before.Counts().Of(core.JobPending)
-	most := int(pending/4) + 1024 // more take longer than reading all
-	for job := range after.JobsModifiedSince(before.Index()) {
-		if len(jobs) == most {
-			return nil, false
-		}
-		jobs, pending = append(jobs, job), pending+pendingIn(job)-pendingIn(before.Job(job.ID))
-	}
-	if pending != after.Counts().Of(core.JobPending) { // a job has ended and been forgotten
-		return nil, false
-	}
-	slices.SortFunc(jobs, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
-	return jobs, true
+// Tracker follows the views of one store. It keeps none, because those of a simulation change in place. The zero value is
+// ready to use.
+type Tracker struct {
+	index, restored uint64
+	rules           *cluster.Rules // a snapshot brings new ones too
+
+	// A view does not list the jobs that ended and were forgotten since the last one. These counts reveal them.
+	pending uint64
+	jobs    map[core.JobID]uint64 // by ID/64: one bit for each pending record that is not in arrays
+	arrays  map[core.JobID]uint32 // the elements that have not started
 }
 
-// pendingIn returns the number of pending jobs for which a record counts.
-func pendingIn(job *core.Job) uint64 {
-	switch {
-	case job == nil || job.State != core.JobPending:
-		return 0
-	case job.ArrayMaster():
-		return uint64(job.ArrayPending.Len())
+// Next returns the records that have changed since the last view, by ID. They may be in any state. If ok is false, the
+// caller must read all pending jobs instead.
+func (t *Tracker) Next(view *state.View) (jobs []*core.Job, ok bool) {
+	if view.Index() >= t.index && view.Restored() == t.restored && view.Rules() == t.rules {
+		for job := range view.JobsModifiedSince(t.index) {
+			jobs = append(jobs, job)
+			t.remove(job.ID)
+			t.add(job)
+		}
+		if t.index = view.Index(); t.pending == view.Counts().Of(core.JobPending) {
+			slices.SortFunc(jobs, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
+			return jobs, true
+		}
 	}
-	return 1
+	*t = Tracker{view.Index(), view.Restored(), view.Rules(), 0, map[core.JobID]uint64{}, map[core.JobID]uint32{}}
+	for job := range view.Pending() {
+		t.add(job)
+	}
+	return nil, false
+}
+
+func (t *Tracker) add(job *core.Job) {
+	switch {
+	case job.State != core.JobPending:
+	case job.ArrayMaster():
+		t.arrays[job.ID] = job.ArrayPending.Len()
+		t.pending += uint64(t.arrays[job.ID])
+	default:
+		t.jobs[job.ID/64] |= 1 << (job.ID % 64)
+		t.pending++
+	}
+}
+
+func (t *Tracker) remove(id core.JobID) {
+	word := t.jobs[id/64]
+	t.pending -= word>>(id%64)&1 + uint64(t.arrays[id])
+	delete(t.arrays, id)
+	if word &^= 1 << (id % 64); word == 0 {
+		delete(t.jobs, id/64)
+	} else {
+		t.jobs[id/64] = word
+	}
 }

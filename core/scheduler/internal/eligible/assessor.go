@@ -2,6 +2,7 @@ package eligible
 
 import (
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -22,6 +23,7 @@ type Assessor struct {
 	volatile  bool // set while assessing: the result depends on the time or on running jobs
 	variants  variants
 	available map[availableKey]int64
+	grounds   map[time.Duration]cluster.Ground // by time limit, of the assessed requests that name no reservation
 }
 
 // begin starts a cycle. If the nodes were rebuilt, the caller must reset the caches.
@@ -40,6 +42,19 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 func (a *Assessor) resetCaches() {
 	a.Match.Reset(&a.Nodes, a.Limits.Rules)
 	a.Limits.classes = cluster.Classes{Unbounded: true, RoundUp: a.RoundUp}
+	a.grounds = map[time.Duration]cluster.Ground{}
+}
+
+// groundsChanged reports whether other advance reservations are now in the way of an assessed request.
+func (a *Assessor) groundsChanged() bool {
+	var spec core.JobSpec
+	for limit, assessed := range a.grounds {
+		spec.TimeLimit = limit
+		if ground, _ := a.Limits.Rules.Ground(&spec, a.Now); ground != assessed {
+			return true
+		}
+	}
+	return false
 }
 
 // assessVariant assesses one variant of a submitted request. A Count of 0 comes with a reason or a reached limit.
@@ -64,7 +79,11 @@ func (a *Assessor) region(spec *core.JobSpec) (uint32, cluster.Verdict) {
 		return 0, reason
 	}
 	ground, reason := a.Limits.Rules.Ground(spec, a.Now)
-	a.volatile = a.volatile || a.Limits.Rules.Reserves()
+	if reserves := a.Limits.Rules.Reserves(); reserves && spec.On().Reservation != "" {
+		a.volatile = true
+	} else if reserves {
+		a.grounds[spec.TimeLimit] = ground
+	}
 	a.Timed = a.Timed || ground != (cluster.Ground{}) || reason.Reason == core.ReasonReservation
 	return a.Match.Region(class.Partition, ground, spec.On()), reason
 }

@@ -22,6 +22,7 @@ type cohort struct {
 	eligible    bool   // request.Count and affordable are not 0
 	limited     bool   // request.Takes is not empty
 	licensed    bool   // it includes licenses
+	reserved    bool   // an advance reservation restricts its jobs; see Assessor.Timed
 	generation  uint64 // of the caches that its numbers refer to
 	version     uint32 // changes with the reason; never 0 once assessed
 	volatile    bool   // depends on the time or on running jobs, so every cycle assesses it again
@@ -128,7 +129,10 @@ func (q *Queue) refresh(c *cohort) {
 
 func (q *Queue) reassess(c *cohort) {
 	q.volatile = !c.submitted.On().End.IsZero() // a deadline shortens the time limit
+	timed := q.Timed
+	q.Timed = false
 	next, refusal := q.assess(c.submitted)
+	c.reserved, q.Timed = q.Timed, q.Timed || timed
 	old, fresh := &c.request, c.generation != q.generation
 	if fresh {
 		c.association, c.entry = q.associations.of(c.submitted, q.Priorities), Entry{}

@@ -21,10 +21,11 @@ const blockSize = 64
 
 // block summarizes consecutive records, with one bit for each.
 type block struct {
-	dirty   uint64
-	timed   uint64 // record.until is set
-	backlog uint64 // SetBacklogReasons must look at the job
-	moved   uint64 // see lines.moves
+	dirty    uint64
+	timed    uint64 // record.until is set
+	reserved uint64 // see cohort.reserved
+	backlog  uint64 // SetBacklogReasons must look at the job
+	moved    uint64 // see lines.moves
 
 	until *time.Time // the earliest of the records'
 	aging int64      // no age factor changes before this time, in Unix nanoseconds
@@ -39,11 +40,14 @@ func (q *Queue) markDirty(record uint32) {
 	b.dirty |= bit
 }
 
-// readChanges updates the records of the jobs that have changed since an earlier source. If it fails, readAll must follow.
-func (q *Queue) readChanges(earlier Source) bool {
-	before, _ := earlier.(*state.View)
-	after, _ := q.Source.(*state.View)
-	jobs, ok := changes.Jobs(before, after)
+// readChanges updates the records of the jobs that have changed. If it reports false, readAll must follow.
+func (q *Queue) readChanges() bool {
+	view, tracked := q.Source.(*state.View)
+	if !tracked {
+		q.changes = changes.Tracker{}
+		return false
+	}
+	jobs, ok := q.changes.Next(view)
 	for _, job := range jobs {
 		record, known := q.Find(job.ID)
 		pending := job.State == core.JobPending
@@ -134,6 +138,7 @@ func (q *Queue) visitDirty() {
 		if b.dirty != 0 {
 			dirty := b.dirty & (1<<min(len(q.Entries)-first, blockSize) - 1)
 			b.dirty, b.timed, b.backlog, b.until = 0, b.timed&^dirty, b.backlog&^dirty, nil
+			b.reserved &^= dirty
 			for ; dirty != 0; dirty &= dirty - 1 {
 				record := uint32(first + bits.TrailingZeros64(dirty))
 				q.setEntry(record, q.visit(record, &arrays))
@@ -144,7 +149,7 @@ func (q *Queue) visitDirty() {
 				}
 			}
 		}
-		if b.until != nil {
+		if q.Timed = q.Timed || b.reserved != 0; b.until != nil {
 			q.WakeAt(*b.until)
 		}
 	}

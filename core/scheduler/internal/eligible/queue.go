@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/changes"
 )
 
 // Queue is the eligible jobs of one policy. The zero value is ready for Update, which fills the exported fields.
@@ -28,6 +29,7 @@ type Queue struct {
 	// except for their age and fair-share factors.
 	Unchanged bool
 
+	changes      changes.Tracker
 	records      records
 	blocks       []block
 	owners       []uint32 // by record: the association of its cohort
@@ -47,18 +49,17 @@ type Queue struct {
 
 // Update assesses the pending jobs of a scope.
 func (q *Queue) Update(scope Scope) {
-	earlier := q.Source
 	sameRules, rebuilt := q.begin(scope)
 	q.Unchanged = !q.Nodes.Changed && len(q.claims.list) == 0
 	q.Priorities = scope.Source.Priorities(scope.Now)
 	if q.Updates++; q.Updates == 1 {
 		q.allocate()
 	}
-	all := !sameRules || !q.readChanges(earlier)
+	all := !q.readChanges() || !sameRules
 	if all {
 		q.readAll()
 	}
-	if rebuilt || q.cacheSize() > 2*q.baseSize+64 { // the caches also hold results for jobs that are gone
+	if rebuilt || q.groundsChanged() || q.cacheSize() > 2*q.baseSize+64 { // the caches also hold results for jobs that are gone
 		q.resetCaches()
 		q.associations.reset()
 		q.Groups.reset()
@@ -89,7 +90,9 @@ func (q *Queue) Update(scope Scope) {
 	}
 }
 
-func (q *Queue) cacheSize() int { return q.Match.CacheSize() + q.Associations() + len(q.Groups.Kinds) }
+func (q *Queue) cacheSize() int {
+	return q.Match.CacheSize() + q.Associations() + len(q.Groups.Kinds) + len(q.grounds)
+}
 
 // allocate saves a new leader from growing its buffers step by step to the length of the queue.
 func (q *Queue) allocate() {
@@ -131,6 +134,9 @@ func (q *Queue) visit(record uint32, arrays *arrayCounts) Entry {
 	}
 	if r.withheld, q.owners[record] = false, c.association; c.volatile || c.licensed || r.recovering {
 		b.dirty |= bit
+	}
+	if c.reserved {
+		b.reserved |= bit
 	}
 	if c.eligible && !r.queued || !c.eligible && r.reported != c.version {
 		b.backlog |= bit

@@ -50,10 +50,13 @@ func (l *Line[T]) Insert(item T, compare func(a, b T) int) (next T) {
 	return chunk[at+1]
 }
 
-// Delete removes an element, which must be in the line.
+// Delete removes an element, if the line has it.
 func (l *Line[T]) Delete(item T, compare func(a, b T) int) {
 	chunks := *l
 	i, at := l.find(item, compare)
+	if i == len(chunks) || compare(chunks[i][at], item) != 0 {
+		return
+	}
 	chunks[i] = slices.Delete(chunks[i], at, at+1)
 	switch {
 	case len(chunks[i]) == 0:

@@ -27,6 +27,7 @@ type Ranking struct {
 }
 
 type index struct {
+	changes    changes.Tracker
 	view       *state.View
 	priorities *cluster.Priorities
 	rows       order.Line[row] // by ID
@@ -121,18 +122,16 @@ func (r *Ranking) Expire() {
 func (r *Ranking) current(now time.Time) *index {
 	x, view := &r.index, r.View()
 	priorities := view.Priorities(now)
-	changed, ok := changes.Jobs(x.view, view)
+	changed, ok := x.changes.Next(view)
 	if ok && priorities.ClusterSize() == x.priorities.ClusterSize() && len(x.classes) <= 2*x.baseSize+1024 {
 		for _, job := range changed {
-			if competes(x.view.Job(job.ID)) {
-				x.rows.Delete(row{id: job.ID}, byID)
-			}
+			x.rows.Delete(row{id: job.ID}, byID)
 			if competes(job) {
 				x.rows.Insert(x.rowOf(job), byID)
 			}
 		}
 	} else {
-		*x = index{priorities: priorities, rows: x.rows[:0], numbers: map[classKey]uint32{}}
+		*x = index{changes: x.changes, priorities: priorities, rows: x.rows[:0], numbers: map[classKey]uint32{}}
 		for job := range view.Pending() {
 			if competes(job) {
 				x.rows.Append(x.rowOf(job))
@@ -148,7 +147,7 @@ func (r *Ranking) current(now time.Time) *index {
 }
 
 func competes(job *core.Job) bool {
-	return job != nil && job.State == core.JobPending &&
+	return job.State == core.JobPending &&
 		(job.Reason == core.ReasonNone || job.Reason == core.ReasonPriority || job.Reason == core.ReasonResources)
 }
 
