@@ -4,5 +4,5 @@
 //
 // Few jobs of a long queue change between two cycles, so the Queue caches at three levels. A record holds the facts
 // about one job, a cohort those about all jobs with the same owner and request, and an association the priority shared
-// by one user in one account, partition and QOS.
+// by one user in one account, partition and QOS. An update visits only the records that may have changed; see dirty.go.
 package eligible
