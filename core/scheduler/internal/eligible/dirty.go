@@ -13,9 +13,9 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// An Update visits only the dirty records. A record becomes dirty when its job changes, when its begin time, its deadline
-// or the next step of its age factor is due, and when its association's fair share or limits change. It stays dirty while
-// its assessment depends on anything else. Marking too many records changes no result.
+// An Update visits only the dirty records. A record becomes dirty when its job changes, when its begin time or deadline
+// is due, and when a limit of its association may block or free it. It stays dirty while its assessment depends on
+// anything else. Marking too many records changes no result.
 
 const blockSize = 64
 
@@ -100,6 +100,10 @@ func (q *Queue) clearEntries() {
 	q.lines.prioritySorted, q.lines.ageSorted, q.lines.moves = false, false, q.lines.moves[:0]
 	clear(q.Groups.Jobs)
 	clear(q.associations.jobs)
+	clear(q.associations.shifted)
+	for i := range q.blocks {
+		q.blocks[i].aging = math.MaxInt64
+	}
 	q.markAll()
 }
 
@@ -126,14 +130,11 @@ func (q *Queue) markAssociations() {
 
 // visitDirty visits the dirty records by ID.
 func (q *Queue) visitDirty() {
-	arrays, now := arrayCounts{source: q.Source}, q.Now.UnixNano()
+	arrays := arrayCounts{source: q.Source}
 	for i := range q.blocks {
 		b, first := &q.blocks[i], i*blockSize
 		if b.until != nil && !q.Now.Before(*b.until) {
 			b.dirty |= b.timed
-		}
-		if b.aging <= now {
-			b.dirty, b.aging = math.MaxUint64, math.MaxInt64
 		}
 		if b.dirty != 0 {
 			dirty := b.dirty & (1<<min(len(q.Entries)-first, blockSize) - 1)
@@ -153,6 +154,33 @@ func (q *Queue) visitDirty() {
 			q.WakeAt(*b.until)
 		}
 	}
+}
+
+// reprice applies the current age and fair-share factors to the entries that Update has not visited.
+func (q *Queue) reprice() {
+	as, now := &q.associations, q.Now.UnixNano()
+	shifted := slices.Contains(as.shifted, true)
+	for i := range q.blocks {
+		b := &q.blocks[i]
+		aged := b.aging <= now
+		if aged {
+			b.aging = math.MaxInt64
+		} else if !shifted {
+			continue
+		}
+		for at, owner := range q.owners[i*blockSize : min((i+1)*blockSize, len(q.owners))] {
+			record := uint32(i*blockSize + at)
+			if !aged && !as.shifted[owner] || q.Entries[record].Kind == 0 {
+				continue
+			}
+			e, weight := q.Entries[record], q.records.list[record].weight
+			e.Priority = q.Priorities.At(weight, as.all[owner].priority)
+			if q.setEntry(record, e); aged {
+				b.aging = min(b.aging, q.Priorities.AgesAt(weight))
+			}
+		}
+	}
+	clear(as.shifted)
 }
 
 // limitWatch follows a limit on which cached assessments depend.

@@ -10,7 +10,7 @@ import (
 // Entry is an eligible job. The zero value stands for a job that is not eligible.
 type Entry struct {
 	Record      uint32 // the job's position in Queue.Entries
-	Priority    uint32
+	Priority    uint32 // current after Queue.Lines, and after Update for a job that was removed or withheld
 	Kind        uint32 // in Groups; never 0 for an eligible job
 	Association uint32
 }
@@ -90,6 +90,7 @@ func (q *Queue) Lines() (byPriority, byAge Line) {
 	if !l.prioritySorted { // rare, so the buffers are not worth keeping
 		defer func() { l.sorter = order.Sorter{} }()
 	}
+	q.reprice()
 	if q.applyMoves(); !l.prioritySorted {
 		q.sortLine(&l.byPriority, ^uint32(0), func(record uint32) uint32 { return ^q.Entries[record].Priority })
 	}

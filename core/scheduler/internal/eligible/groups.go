@@ -83,6 +83,7 @@ type associations struct {
 	all     []association
 	jobs    []uint32 // how many are eligible
 	changed []bool   // its records must be visited
+	shifted []bool   // its priority has changed since the last Queue.reprice
 }
 
 func (as *associations) reset() { *as = associations{numbers: map[cluster.Key]uint32{}} }
@@ -91,7 +92,7 @@ func (as *associations) of(spec *core.JobSpec, priorities *cluster.Priorities) u
 	number, isNew := buffer.Number(as.numbers, cluster.KeyOf(spec))
 	if isNew {
 		as.all = append(as.all, association{spec: spec, priority: priorities.OfClass(spec)})
-		as.jobs, as.changed = append(as.jobs, 0), append(as.changed, false)
+		as.jobs, as.changed, as.shifted = append(as.jobs, 0), append(as.changed, false), append(as.shifted, false)
 	}
 	return number
 }
@@ -103,7 +104,7 @@ func (as *associations) updatePriorities(priorities *cluster.Priorities) {
 	}
 	for i := range as.all {
 		if priority := priorities.OfClass(as.all[i].spec); priority != as.all[i].priority {
-			as.all[i].priority, as.changed[i] = priority, true
+			as.all[i].priority, as.shifted[i] = priority, true
 		}
 	}
 }
