@@ -76,7 +76,6 @@ func newEntry(base *View, index uint64, at time.Time, h *hasher, codec *payloadC
 		account: account{base.usage.copied()},
 	}
 	h.scribe = scribe{} // what has become of a specification in memory is to show
-	e.compact()
 	return e.begin(index, at)
 }
 

@@ -19,10 +19,9 @@ type head struct {
 	retiredBytes int    // of tables.retired
 	queuedBytes  uint64 // of the other payloads
 
-	edition   *Edition   // of the plugins' slots; no part of what replicas agree on
-	revoked   *Edition   // of the revocation list; not replicated
-	removals  *Edition   // of the last node removal; not replicated
-	compacted core.JobID // below it memory is not wasted; no part of what replicas agree on
+	edition  *Edition // of the plugins' slots; no part of what replicas agree on
+	revoked  *Edition // of the revocation list; not replicated
+	removals *Edition // of the last node removal; not replicated
 
 	rules   *cluster.Rules       // of the specification
 	billing bool                 // what jobs use is billed, as the specification's record says

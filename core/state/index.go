@@ -6,72 +6,53 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/tidwall/btree"
+	"github.com/rowelhq/rowel/core/state/internal/btree"
 )
 
 // index keeps records in the order of a key. It is a B-tree, because there are hundreds
-// of thousands of jobs: a record takes some 40 bytes of it, and 370 of a tree of memdb's.
+// of thousands of jobs: a record takes some 25 bytes of it, and 370 of a tree of memdb's.
 //
 // A copy costs nothing and shares all that neither side changes afterwards. An index that
 // belongs to a view is not changed any more, so that any goroutine may read it.
 type index[K, R any] struct {
-	tree  orderedSet[keyed[K]]
-	clone *func(orderedSet[keyed[K]]) orderedSet[keyed[K]] // a pointer, so that View stays comparable
+	tree  orderedSet[K]
+	clone *func(orderedSet[K]) orderedSet[K] // a pointer, so that View stays comparable
 }
 
 // orderedSet hides the B-tree's type. Were it visible through View, or named in a method of index, the compiler would
 // instantiate all of its methods in every package that imports this one.
-type orderedSet[T any] interface {
-	Get(key T) (T, bool)
-	Set(item T) (T, bool)
-	Delete(key T) (T, bool)
-	Ascend(from T, yield func(T) bool)
-	Scan(yield func(T) bool)
-	Reverse(yield func(T) bool)
+type orderedSet[K any] interface {
+	Get(key K) unsafe.Pointer // the *R of its index
+	Set(key K, record unsafe.Pointer) unsafe.Pointer
+	Delete(key K) unsafe.Pointer
+	Ascend(from K, yield func(K, unsafe.Pointer) bool)
+	Scan(yield func(K, unsafe.Pointer) bool)
+	Reverse(yield func(K, unsafe.Pointer) bool)
 	Len() int
 }
 
-// keyed omits the record's type, so that the B-tree is compiled once per key type. An interface would add 8 bytes.
-type keyed[K any] struct {
-	key    K
-	record unsafe.Pointer // the *R of its index
-}
-
 func newIndex[K, R any](less func(a, b K) bool) index[K, R] {
-	tree := btree.NewBTreeGOptions(func(a, b keyed[K]) bool { return less(a.key, b.key) }, btree.Options{NoLocks: true})
-	clone := func(tree orderedSet[keyed[K]]) orderedSet[keyed[K]] {
-		shared := *tree.(*btree.BTreeG[keyed[K]]) // Copy writes into the tree that it is called on
-		return shared.Copy()
-	}
-	return index[K, R]{tree, &clone}
+	clone := func(tree orderedSet[K]) orderedSet[K] { return tree.(*btree.Tree[K]).Copy() }
+	return index[K, R]{btree.New(less), &clone}
 }
 
 // copied returns an index to change. This one must not be changed any more: many may copy it at a time.
 func (x index[K, R]) copied() index[K, R] { return index[K, R]{(*x.clone)(x.tree), x.clone} }
 
 // get returns the record with a key, or nil.
-func (x index[K, R]) get(key K) *R {
-	found, _ := x.tree.Get(keyed[K]{key: key})
-	return (*R)(found.record)
-}
+func (x index[K, R]) get(key K) *R { return (*R)(x.tree.Get(key)) }
 
 // set puts a record under a key and returns the one that it replaces, or nil.
-func (x index[K, R]) set(key K, record *R) *R {
-	before, _ := x.tree.Set(keyed[K]{key, unsafe.Pointer(record)})
-	return (*R)(before.record)
-}
+func (x index[K, R]) set(key K, record *R) *R { return (*R)(x.tree.Set(key, unsafe.Pointer(record))) }
 
 // remove returns the record that it takes out, or nil.
-func (x index[K, R]) remove(key K) *R {
-	before, _ := x.tree.Delete(keyed[K]{key: key})
-	return (*R)(before.record)
-}
+func (x index[K, R]) remove(key K) *R { return (*R)(x.tree.Delete(key)) }
 
 // from yields the records whose keys are not below a key, with their keys, in order. The
 // index must not be changed meanwhile.
 func (x index[K, R]) from(key K) iter.Seq2[K, *R] {
 	return func(yield func(K, *R) bool) {
-		x.tree.Ascend(keyed[K]{key: key}, func(found keyed[K]) bool { return yield(found.key, (*R)(found.record)) })
+		x.tree.Ascend(key, func(key K, record unsafe.Pointer) bool { return yield(key, (*R)(record)) })
 	}
 }
 
@@ -119,14 +100,14 @@ func (a named) less(b named) bool {
 // records yields all records of an index in order.
 func records[K, R any](x index[K, R]) iter.Seq[*R] {
 	return func(yield func(*R) bool) {
-		x.tree.Scan(func(found keyed[K]) bool { return yield((*R)(found.record)) })
+		x.tree.Scan(func(_ K, record unsafe.Pointer) bool { return yield((*R)(record)) })
 	}
 }
 
 // reversed yields all records of an index in descending order.
 func reversed[K, R any](x index[K, R]) iter.Seq[*R] {
 	return func(yield func(*R) bool) {
-		x.tree.Reverse(func(found keyed[K]) bool { return yield((*R)(found.record)) })
+		x.tree.Reverse(func(_ K, record unsafe.Pointer) bool { return yield((*R)(record)) })
 	}
 }
 

@@ -15,7 +15,7 @@ func TestApplyHasNoHiddenInputs(t *testing.T) {
 	allowed := map[string]bool{
 		"bufio": true, "bytes": true, "compress/flate": true, "crypto/sha256": true, "encoding/binary": true, "errors": true, "fmt": true, "hash": true, "hash/crc64": true,
 		"io": true, "iter": true, "maps": true, "math": true, "slices": true, "sync": true, "sync/atomic": true, "time": true,
-		"cmp": true, "encoding/json": true, "strings": true, "unicode/utf8": true, "github.com/hashicorp/go-memdb": true, "github.com/tidwall/btree": true, "google.golang.org/protobuf/encoding/protowire": true,
+		"cmp": true, "encoding/json": true, "strings": true, "unicode/utf8": true, "github.com/hashicorp/go-memdb": true, "github.com/rowelhq/rowel/core/state/internal/btree": true, "google.golang.org/protobuf/encoding/protowire": true,
 		"google.golang.org/protobuf/proto": true, "github.com/rowelhq/rowel/core": true, "github.com/rowelhq/rowel/core/cluster": true,
 		"github.com/rowelhq/rowel/core/wire": true, "github.com/rowelhq/rowel/core/state/internal/delta": true,
 	}
