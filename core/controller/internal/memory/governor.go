@@ -16,8 +16,11 @@ const (
 	tick        = 100 * time.Millisecond
 	systemTicks = 10 // between readings of /proc and the cgroup
 
-	// Go collects when the heap has doubled, which a busy controller with few jobs would do ten times a second.
-	extraGarbage = 64 << 20
+	// Go collects when the heap has doubled. That wastes gigabytes with a long queue, and a busy controller with few
+	// jobs would collect ten times a second. The garbage may instead reach the largest of these.
+	garbagePercent = 40 // of the live heap
+	leastGarbage   = 32 << 20
+	leastHeap      = 80 << 20 // with the live heap
 
 	idleTicks     = 5                     // without work, before memory is returned
 	idleBytes     = 256 << 10             // a tick that allocates less is idle
@@ -92,11 +95,16 @@ func (g *Governor) Run(ctx context.Context, changed func(Usage)) {
 
 // pace sets GOGC, unless the environment does. It suits only the present heap, so it must be called often.
 func (g *Governor) pace(h heap) {
-	percent := 100 + int(100*extraGarbage/max(h.live, extraGarbage/4))
+	percent := gcPercent(h.live)
 	if os.Getenv("GOGC") == "" && differs(percent, g.percent, 10) {
 		g.percent = percent
 		debug.SetGCPercent(percent)
 	}
+}
+
+func gcPercent(live int64) int {
+	live = max(live, leastHeap/5) // a small heap can multiply before the next tick
+	return max(garbagePercent, int(100*max(leastGarbage, leastHeap-live)/live))
 }
 
 // adjust publishes the usage, and sets GOMEMLIMIT unless the environment does.

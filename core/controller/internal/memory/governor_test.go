@@ -36,14 +36,22 @@ func TestEnvironmentOverridesTheCollectorsSettings(t *testing.T) {
 		gogc, gomemlimit string
 		percent          int
 		limit            int64
-	}{{"77", "5GiB", 77, 5 << 30}, {"", "", 200, 3<<30 - 100}} {
+	}{{"77", "5GiB", 77, 5 << 30}, {"", "", 50, 3<<30 - 100}} {
 		t.Setenv("GOGC", c.gogc)
 		t.Setenv("GOMEMLIMIT", c.gomemlimit)
 		g := &Governor{system: system{cgroup: 4 << 30, machine: 8 << 30, available: 8 << 30, foreign: 100}}
-		g.pace(heap{live: extraGarbage})
-		g.adjust(heap{live: extraGarbage})
+		g.pace(heap{live: 64 << 20})
+		g.adjust(heap{live: 64 << 20})
 		if percent, limit := debug.SetGCPercent(77), debug.SetMemoryLimit(-1); percent != c.percent || limit != c.limit {
 			t.Errorf("%+v: GOGC is %d and GOMEMLIMIT %d", c, percent, limit)
+		}
+	}
+}
+
+func TestGarbageShrinksRelativeToAGrowingHeap(t *testing.T) {
+	for mib, want := range map[int64]int{0: 400, 20: 300, 64: 50, 2000: 40} {
+		if got := gcPercent(mib << 20); got != want {
+			t.Errorf("GOGC for %d MiB is %d, want %d", mib, got, want)
 		}
 	}
 }
