@@ -35,6 +35,7 @@ type payloadCodec struct {
 	encoded  []byte // scratch
 	previous []byte // the last encoding that was hashed; empty: none
 	hash     [sha256.Size]byte
+	fields   [payloadFields]delta.Text // of the last payload
 }
 
 func newPayloadCodec() *payloadCodec { return &payloadCodec{packer: new(delta.Packer)} }
@@ -51,9 +52,17 @@ func (c *payloadCodec) pack(stored *storedPayload, owner delta.Owner, p *core.Pa
 			encoded = protowire.AppendString(append(encoded, tag), value)
 		}
 		owner.Kind = uint8(field)
-		stored.fields[field] = c.packer.Pack(owner, encoded[start:])
+		stored.fields[field] = c.share(field, c.packer.Pack(owner, encoded[start:]))
 	}
 	stored.bytes, stored.hash = uint32(p.Size()), c.sum(encoded)
+}
+
+// share returns the last payload's field if it equals text. Texts that are too short for deltas share memory only so.
+func (c *payloadCodec) share(field int, text delta.Text) delta.Text {
+	if text != c.fields[field] {
+		c.fields[field] = text
+	}
+	return c.fields[field]
 }
 
 // sum hashes an encoding in the scratch buffer, unless it equals the previous one.
@@ -84,7 +93,7 @@ func (c *payloadCodec) read(stored *storedPayload, m *wire.StoredPayload, jobs j
 		if err != nil {
 			return err
 		}
-		stored.fields[field], encoded = text, append(encoded, content...)
+		stored.fields[field], encoded = c.share(field, text), append(encoded, content...)
 		stored.bytes += uint32(size)
 	}
 	stored.hash = c.sum(encoded)

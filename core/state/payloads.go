@@ -22,35 +22,6 @@ func newPayloadTable() index[core.JobID, storedPayload] {
 	return newIndex[core.JobID, storedPayload](func(a, b core.JobID) bool { return a < b })
 }
 
-// lookedBack is with how many earlier jobs a new one is compared.
-const lookedBack = 8
-
-// shareSpec gives a new job the memory of an earlier one's spec if they are equal, as they are when a loop submits.
-func (e *entry) shareSpec(job *core.Job) {
-	hasTerms := job.Spec.Terms != nil // of its own
-	for id := job.ID - 1; id > 0 && id+lookedBack >= job.ID; id-- {
-		earlier := e.job(id)
-		if earlier == nil {
-			continue
-		}
-		hasTerms = hasTerms && !shareTerms(job.Spec, earlier.Spec.Terms)
-		if earlier.Spec.From() == job.Spec.From() {
-			if job.Spec.Origin = earlier.Spec.Origin; *earlier.Spec == *job.Spec {
-				job.Spec = earlier.Spec
-				return
-			}
-		}
-	}
-}
-
-// shareTerms gives a spec the memory of equal terms. A partition's rules give most jobs the same few.
-func shareTerms(spec *core.JobSpec, other *core.Terms) (shared bool) {
-	if shared = other != nil && spec.Terms.Equal(other); shared {
-		spec.Terms = other
-	}
-	return shared
-}
-
 // payload returns what a job runs, to read, or nil.
 func (e *entry) payload(id core.JobID) *storedPayload {
 	if payload, ok := e.payloads.records[id]; ok {

@@ -256,4 +256,5 @@ func (e *entry) wait(wait core.Wait) {
 	}
 	job = e.editJob(wait.Job)
 	job.Reason, job.Message = reason, message
+	shareReason(job, e.job(job.ID-1))
 }

@@ -249,6 +249,10 @@ func (b *restoration) addJob(m *wire.Job) error {
 	if err != nil {
 		return err
 	}
+	if job.ArrayID == 0 {
+		shareSpec(job, b.tables.jobs.ids.get)
+	}
+	shareReason(job, b.tables.jobs.ids.get(job.ID-1))
 	b.counts.add(job)
 	b.tables.jobs.put(job)
 	return b.take(jobRecord, string(numberKey(uint64(job.ID))), job)

@@ -93,7 +93,8 @@ func (e *entry) queue(s *core.Submission) core.JobID {
 	}
 	payload := &storedPayload{job: job.ID, unfinished: elements(job)}
 	e.codec.pack(payload, ownerOf(&spec), &s.Payload)
-	e.shareSpec(job)
+	shareSpec(job, e.job)
+	shareReason(job, e.job(job.ID-1))
 	e.payloads.put(job.ID, payload)
 	return job.ID
 }
