@@ -23,6 +23,9 @@ func toSubmitJobs(m *SubmitJobs) (core.Command, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !restoreRepeatedVariables(jobs, m.GetRepeatedVariables()) {
+		return nil, core.Errorf(core.Invalid, "decode command: its repeated variables do not fit its jobs")
+	}
 	return core.SubmitJobs{RequestKey: m.GetRequestKey(), Jobs: jobs, State: toStateChanges(m.GetState())}, nil
 }
 

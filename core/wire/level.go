@@ -80,6 +80,9 @@ func EncodeCommandFor(command core.Command, level uint32) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if level >= levelOfRepeatedVariables {
+		omitRepeatedVariables(message.GetSubmitJobs())
+	}
 	if level < FeatureLevel {
 		if err := reduce(message.ProtoReflect(), released()[max(level, 1)-1]); err != nil {
 			return nil, err
