@@ -139,19 +139,21 @@ func fieldValues(text delta.Text) (values []string) {
 // in memory depend on history.
 type payloadWriter struct {
 	encoder delta.Encoder
-	fields  [payloadFields]wire.StoredText // reused
+	record  *wire.SnapshotRecord // reused
 }
 
 // message returns the next record, which is valid until the next call.
 func (w *payloadWriter) message(p *storedPayload, owner delta.Owner) *wire.SnapshotRecord {
-	m := &wire.StoredPayload{
-		Job: uint64(p.job), Unfinished: p.unfinished, RetiredUnixNano: p.retired, Fields: make([]*wire.StoredText, payloadFields),
+	if w.record == nil {
+		fields := [payloadFields]*wire.StoredText{{}, {}, {}}
+		w.record = &wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Payload{Payload: &wire.StoredPayload{Fields: fields[:]}}}
 	}
+	m := w.record.GetPayload()
+	m.Job, m.Unfinished, m.RetiredUnixNano = uint64(p.job), p.unfinished, p.retired
 	for field, text := range p.fields {
 		owner.Kind = uint8(field)
-		record, out := w.encoder.Encode(owner, text), &w.fields[field]
+		record, out := w.encoder.Encode(owner, text), m.Fields[field]
 		out.Base, out.Data, out.Shared = record.Base, append(out.Data[:0], record.Data...), record.Shared
-		m.Fields[field] = out
 	}
-	return &wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Payload{Payload: m}}
+	return w.record
 }

@@ -5,16 +5,16 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// scribe makes messages of records. The elements of an array, and jobs that were submitted in a loop, share their
-// specification: while they come one after the other its message is made once.
+// scribe makes messages of records. It reuses those of jobs, whose garbage would keep the collector busy throughout
+// a snapshot.
 type scribe struct {
-	spec   *core.JobSpec
-	shared *wire.JobSpec // of spec
+	record wire.SnapshotRecord
+	jobs   wire.JobBuffer
 }
 
-// message returns a record as a snapshot has it.
+// message returns a record as a snapshot has it. It is valid until the next call.
 func (s *scribe) message(record any) *wire.SnapshotRecord {
-	m := &wire.SnapshotRecord{}
+	m := &s.record
 	switch r := record.(type) {
 	case *core.Member:
 		m.Kind = &wire.SnapshotRecord_Member{Member: wire.FromMember(*r)}
@@ -29,9 +29,9 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 	case *core.Node:
 		m.Kind = &wire.SnapshotRecord_Node{Node: wire.FromNode(r)}
 	case *core.Job:
-		m.Kind = &wire.SnapshotRecord_Job{Job: s.job(r)}
+		m.Kind = &wire.SnapshotRecord_Job{Job: s.jobs.From(r)}
 	case *attempt:
-		m.Kind = &wire.SnapshotRecord_EndedAttempt{EndedAttempt: s.job(&r.Job)}
+		m.Kind = &wire.SnapshotRecord_EndedAttempt{EndedAttempt: s.jobs.From(&r.Job)}
 	case *stepBatch:
 		m.Kind = &wire.SnapshotRecord_Steps{Steps: fromStepBatch(r)}
 	case *storedPayload:
@@ -54,13 +54,6 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 		return automationMessageOf(record)
 	}
 	return m
-}
-
-func (s *scribe) job(j *core.Job) *wire.Job {
-	if j.Spec != s.spec {
-		s.spec, s.shared = j.Spec, wire.FromSpec(j.Spec)
-	}
-	return wire.FromJobSharing(j, s.shared)
 }
 
 func fromStoredPayload(p *storedPayload) *wire.StoredPayload {

@@ -23,9 +23,11 @@ func ToState(m JobState) (core.JobState, error) {
 func FromJob(j *core.Job) *Job { return FromJobSharing(j, FromSpec(j.Spec)) }
 
 // FromJobSharing returns the record's message with that of its spec, which the caller has already.
-func FromJobSharing(j *core.Job, spec *JobSpec) *Job {
+func FromJobSharing(j *core.Job, spec *JobSpec) *Job { return setJob(new(Job), j, spec) }
+
+func setJob(m *Job, j *core.Job, spec *JobSpec) *Job {
 	pause := j.Paused()
-	m := &Job{
+	*m = Job{
 		Id:           uint64(j.ID),
 		Spec:         spec,
 		State:        FromState(j.State),

@@ -4,11 +4,8 @@ package wire
 
 import "github.com/rowelhq/rowel/core"
 
-func fromJobSpec(v *core.JobSpec) *JobSpec {
-	if v == nil {
-		return nil
-	}
-	return &JobSpec{
+func setJobSpec(m *JobSpec, v *core.JobSpec) {
+	*m = JobSpec{
 		Name:             v.Name,
 		User:             v.User,
 		Uid:              v.UID,
@@ -79,11 +76,8 @@ func toJobSpec(m *JobSpec) (_ *core.JobSpec, err error) {
 	return v, nil
 }
 
-func fromTerms(v *core.Terms) *Terms {
-	if v == nil {
-		return nil
-	}
-	return &Terms{
+func setTerms(m *Terms, v *core.Terms) {
+	*m = Terms{
 		Constraint:      v.Constraint,
 		NodeList:        v.NodeList,
 		Exclude:         v.Exclude,

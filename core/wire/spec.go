@@ -7,8 +7,11 @@ import (
 )
 
 // FromSpec returns the message of a spec whose time limit is valid.
-func FromSpec(s *core.JobSpec) *JobSpec {
-	m, origin := fromJobSpec(s), s.From()
+func FromSpec(s *core.JobSpec) *JobSpec { return setSpec(new(JobSpec), s) }
+
+func setSpec(m *JobSpec, s *core.JobSpec) *JobSpec {
+	setJobSpec(m, s)
+	origin := s.From()
 	m.Command, m.SubmitHost, m.Attached, m.Omitted = origin.Command, origin.Host, origin.Attached, uint32(origin.Omitted)
 	return m
 }
@@ -24,6 +27,14 @@ func ToSpec(m *JobSpec) (*core.JobSpec, error) {
 		s.Origin = new(origin)
 	}
 	return s, err
+}
+
+func fromTerms(t *core.Terms) (m *Terms) {
+	if t != nil {
+		m = new(Terms)
+		setTerms(m, t)
+	}
+	return m
 }
 
 // maxWireSeconds is what a time.Duration holds.

@@ -11,6 +11,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"sync"
 )
 
 const (
@@ -36,8 +37,12 @@ func (t Text) String() string {
 	if t.base == nil {
 		return t.data
 	}
-	return string(new(expander).expand(t))
+	x := expanders.Get().(*expander)
+	defer expanders.Put(x)
+	return string(x.expand(t))
 }
+
+var expanders = sync.Pool{New: func() any { return new(expander) }}
 
 // Owner identifies the texts that may share a base.
 type Owner struct {
