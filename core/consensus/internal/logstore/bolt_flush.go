@@ -8,7 +8,7 @@ func (s *boltStore) append(first uint64, records [][]byte) error {
 	if s.wal == nil {
 		return s.appendToBolt(first, records)
 	}
-	batch := s.wal.header.encodeBatch(first, records)
+	batch := s.wal.header.encodeBatch(s.wal.buffer, first, records)
 	if !s.wal.fits(len(batch)) {
 		if err := s.flush(); err != nil {
 			return err
@@ -16,7 +16,7 @@ func (s *boltStore) append(first uint64, records [][]byte) error {
 		if len(batch) > walCapacity {
 			return s.appendToBolt(first, records)
 		}
-		batch = s.wal.header.encodeBatch(first, records) // the flush changed the salt
+		batch = s.wal.header.encodeBatch(batch, first, records) // the flush changed the salt
 	}
 	if err := s.wal.append(first, batch); err != nil {
 		return err

@@ -36,7 +36,7 @@ func (s *boltStore) LastIndex() (uint64, error) {
 // for a corrupt one.
 func (s *boltStore) GetLog(index uint64, entry *raft.Log) error {
 	if record := s.unflushedRecord(index); record != nil {
-		return decodeRecord(index, record, entry)
+		return aliasRecord(index, record, entry)
 	}
 	return catchFaults(func() error {
 		return s.db.View(func(tx *bolt.Tx) error {

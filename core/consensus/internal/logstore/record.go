@@ -1,9 +1,11 @@
 package logstore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -48,6 +50,11 @@ func encodeRecord(entry *raft.Log) []byte {
 
 // decodeRecord verifies the record stored under index and copies it into entry.
 func decodeRecord(index uint64, b []byte, entry *raft.Log) error {
+	return aliasRecord(index, bytes.Clone(b), entry)
+}
+
+// aliasRecord is decodeRecord without the copy, for a record that never changes.
+func aliasRecord(index uint64, b []byte, entry *raft.Log) error {
 	if len(b) < recordHeaderSize {
 		return fmt.Errorf("%w: truncated record of %d bytes", datadir.ErrCorrupt, len(b))
 	}
@@ -66,9 +73,11 @@ func decodeRecord(index uint64, b []byte, entry *raft.Log) error {
 	if appended := binary.LittleEndian.Uint64(b[14:]); appended != 0 {
 		entry.AppendedAt = time.Unix(0, int64(appended))
 	}
-	entry.Data = append([]byte(nil), body[:size]...)
+	if size > 0 {
+		entry.Data = body[:size:size]
+	}
 	if extensions := body[size:]; len(extensions) > 0 {
-		entry.Extensions = append([]byte(nil), extensions...)
+		entry.Extensions = slices.Clip(extensions)
 	}
 	return nil
 }

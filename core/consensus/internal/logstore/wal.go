@@ -27,6 +27,7 @@ type wal struct {
 	header walHeader
 	end    int64  // offset of the next batch
 	first  uint64 // first log index in this generation; 0 if it is empty
+	buffer []byte // for encoding all but large batches
 }
 
 const (
@@ -74,7 +75,7 @@ func openWAL(dir string, contents walContents) (*wal, error) {
 	}
 	// Creating or reading the file leaves large folios in the page cache, and each append would walk all blocks of one.
 	_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED) // only advice
-	w := &wal{file: file, header: contents.header, end: contents.end}
+	w := &wal{file: file, header: contents.header, end: contents.end, buffer: make([]byte, 256<<10)}
 	if len(contents.records) > 0 {
 		w.first = contents.records[0].Index
 	}

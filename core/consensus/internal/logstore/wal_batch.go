@@ -3,6 +3,7 @@ package logstore
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 )
 
 // Each append writes one batch. Layout (little-endian, sizes in bytes):
@@ -16,13 +17,14 @@ import (
 // The batch is padded with zeros to a page boundary.
 const walBatchHeader = 4 + 4 + 8 + 8
 
-// encodeBatch encodes consecutive records, starting at index first.
-func (h walHeader) encodeBatch(first uint64, records [][]byte) []byte {
+// encodeBatch encodes consecutive records, starting at index first. It reuses buffer, which may be nil.
+func (h walHeader) encodeBatch(buffer []byte, first uint64, records [][]byte) []byte {
 	size := 0
 	for _, record := range records {
 		size += 4 + len(record)
 	}
-	b := make([]byte, walBatchHeader, (walBatchHeader+size+walPage-1)/walPage*walPage)
+	padded := (walBatchHeader + size + walPage - 1) / walPage * walPage
+	b := slices.Grow(buffer[:0], padded)[:walBatchHeader]
 	binary.LittleEndian.PutUint32(b[4:], uint32(size))
 	binary.LittleEndian.PutUint64(b[8:], h.salt)
 	binary.LittleEndian.PutUint64(b[16:], first)
@@ -31,7 +33,8 @@ func (h walHeader) encodeBatch(first uint64, records [][]byte) []byte {
 		b = append(b, record...)
 	}
 	binary.LittleEndian.PutUint32(b, crc32.Checksum(b[4:], castagnoli))
-	return b[:cap(b)]
+	clear(b[len(b):padded])
+	return b[:padded]
 }
 
 // decodeBatch returns the records of the batch at a file offset, and the offset of the next batch. ok is false

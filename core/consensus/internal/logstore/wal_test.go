@@ -228,7 +228,7 @@ func FuzzReadWAL(f *testing.F) {
 	for _, entry := range sampleEntries() {
 		records = append(records, encodeRecord(entry))
 	}
-	intact := append(header.encodeBatch(1, records), header.encodeBatch(5, records[:1])...)
+	intact := append(header.encodeBatch(nil, 1, records), header.encodeBatch(nil, 5, records[:1])...)
 	f.Add(uint32(0), []byte{})
 	f.Add(uint32(4), []byte{255, 255, 255, 255})
 	f.Add(uint32(walBatchHeader), []byte{255})
