@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -42,6 +43,11 @@ const (
 	slowSnapshot  = time.Second
 	pauseFactor   = 20 // the pause, in durations of that snapshot; at most idleIntervals times SnapshotInterval
 	overdueFactor = 16 // growth that ends the pause, in multiples of the size limit
+
+	// A follower with a long queue restarts slowly. If the log has moved on by then, it restores a second snapshot, and
+	// holds two states meanwhile. So the leader keeps a longer log for it, in proportion to the snapshot.
+	trailStep      = 4 << 20 // bytes of the snapshot for each multiple of the limits
+	maxTrailFactor = 8
 )
 
 // compactor takes this member's snapshots. raft's own schedule knows entries only: a log
@@ -155,6 +161,8 @@ func (c *compactor) due(now time.Time) string {
 		return ""
 	case c.member.parts.keeper.IsTruncated():
 		return "the newest snapshot is corrupt"
+	case *c.member.monitor.word.Load() == ReadyCatchingUp: // it would delay readiness, and be outdated at once
+		return ""
 	case c.tooLarge(limits.SnapshotSize, now):
 		return "size"
 	case c.last-c.base.index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.patience && !now.Before(c.paused):
@@ -173,12 +181,24 @@ func (c *compactor) trail(r *raft.Raft) error {
 	}
 	limits := c.member.cfg.Log
 	entries, err := c.log.TailCount(limits.TrailingLogs, limits.SnapshotSize)
+	if factor := min(c.base.bytes/trailStep, maxTrailFactor); err == nil && factor > 1 && c.followerLags(r, entries) {
+		entries, err = c.log.TailCount(uint64(factor)*limits.TrailingLogs, factor*limits.SnapshotSize)
+	}
 	if err != nil {
 		return err
 	}
 	config := r.ReloadableConfig()
 	config.TrailingLogs = entries
 	return r.ReloadConfig(config)
+}
+
+// followerLags reports whether this member leads, and another is silent or may lack more than that many entries.
+func (c *compactor) followerLags(r *raft.Raft, entries uint64) bool {
+	m := c.member
+	return r.State() == raft.Leader && slices.ContainsFunc(m.muster.get().Servers, func(s raft.Server) bool {
+		id := string(s.ID)
+		return id != m.ServerID() && (!m.contacts.isAnswering(id) || m.contacts.get(id).Match+entries < r.LastIndex())
+	})
 }
 
 // newestSnapshot knows which snapshot is the newest on disk.

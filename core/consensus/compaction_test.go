@@ -131,3 +131,45 @@ func TestSlowSnapshotPostponesTheNextWithinABound(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaderOfALargeStateKeepsMoreLogForAnAbsentFollower(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trioOf(t, func(c *Config) { c.Log = Compaction{TrailingLogs: 5} })
+		leader := leaderOf(t, nodes)
+		followers := without(nodes, leader)
+		write := func() {
+			for i := range 50 {
+				leader.propose(fmt.Sprint(i))
+			}
+			time.Sleep(time.Second)
+		}
+		expect := func(n *node, snapshotBytes int64, want uint64) {
+			t.Helper()
+			c, r := newCompactor(n.Member), n.raft.Load()
+			c.base.bytes = snapshotBytes
+			if err := c.trail(r); err != nil || r.ReloadableConfig().TrailingLogs != want {
+				t.Errorf("it keeps %d entries, want %d (%v)", r.ReloadableConfig().TrailingLogs, want, err)
+			}
+		}
+		write()
+		expect(leader, 1<<30, 5)
+		followers[0].close()
+		write()
+		expect(leader, 1<<20, 5)
+		expect(leader, 12<<20, 15)
+		expect(leader, 1<<30, 40)
+		expect(followers[1], 1<<30, 5)
+	})
+}
+
+func TestNoSnapshotIsDueWhileCatchingUp(t *testing.T) {
+	m := &Member{cfg: Config{Log: Compaction{}.withDefaults()}, progress: newProgress(), parts: &parts{}, monitor: &monitor{}}
+	m.progress.deliver(1)
+	for word, want := range map[string]string{ReadyCatchingUp: "", ReadyOK: "size"} {
+		m.monitor.word.Store(&word)
+		if got := (&compactor{member: m, size: 1 << 30}).due(time.Now()); got != want {
+			t.Errorf("%s: got %q, want %q", word, got, want)
+		}
+	}
+}
