@@ -147,7 +147,8 @@ func (r *replica) submit(count int) {
 }
 
 func (r *replica) snapshot() {
-	file, _, err := r.member.TakeSnapshot(r.b.Context())
+	file, size, err := r.member.TakeSnapshot(r.b.Context())
 	r.check(err)
+	r.b.ReportMetric(float64(size)/1e6, "snapshot-MB")
 	r.check(file.Close())
 }
