@@ -3,6 +3,9 @@
 //
 // A job's shim creates and removes the cgroup. The agent probes which controllers are available, and removes
 // the cgroups of dead shims. Finding and killing a job's processes does not depend on cgroups.
+//
+// The package writes the kernel's files itself. rowel-lite links it, and the D-Bus and eBPF packages that cgroup
+// libraries import would slow down the start of every command.
 package cgroup
 
 import (
@@ -18,7 +21,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/containerd/cgroups/v3"
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -73,7 +75,7 @@ func Open(spoolDir string) (*Host, error) {
 	_, _ = hash.Write([]byte(spoolDir))
 	h := &Host{prefix: fmt.Sprintf("rowel-%016x-", hash.Sum64())}
 	var err error
-	if cgroups.Mode() == cgroups.Unified {
+	if onlyUnified() {
 		h.hierarchy, err = openUnified(unifiedMount)
 	} else {
 		h.hierarchy, err = openLegacy()

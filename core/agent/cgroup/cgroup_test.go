@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -226,4 +227,22 @@ func TestProcessesAndCPUsAreLimited(t *testing.T) {
 func TestProcessStartsInItsGroupOnAnOldKernel(t *testing.T) {
 	hosts(t) // for its requirements
 	testenv.OldKernel(t, TestProcessIsInItsGroupFromTheStart)
+}
+
+func TestCgroupsThatAJobCreatedAreRemovedToo(t *testing.T) {
+	for name, h := range hosts(t) {
+		t.Run(name, func(t *testing.T) {
+			g, err := h.Create("nested", Limits{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			dir := filepath.Dir(g.ProcsFile())
+			if err := errors.Join(os.MkdirAll(filepath.Join(dir, "a", "b"), 0o755), g.Remove(), h.Close()); err != nil {
+				t.Error(err)
+			}
+			if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
+				t.Errorf("%s is left (%v)", dir, err)
+			}
+		})
+	}
 }

@@ -7,93 +7,80 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/containerd/cgroups/v3/cgroup1"
-	"github.com/containerd/cgroups/v3/cgroup2"
-	specs "github.com/opencontainers/runtime-spec/specs-go"
+	"github.com/moby/sys/userns"
 	"golang.org/x/sys/unix"
 )
 
-// deviceRules turns a list such as "195:0,195:1" into rules for character devices.
-func deviceRules(list string, allow bool) (rules []specs.LinuxDeviceCgroup, err error) {
-	for device := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
-		before, after, _ := strings.Cut(device, ":")
+// device is the number of a character device.
+type device struct{ major, minor int32 }
+
+// rule returns all access to the device in the notation of version 1.
+func (d device) rule() string { return fmt.Sprintf("c %d:%d rwm", d.major, d.minor) }
+
+// parseDevices parses a list such as "195:0,195:1".
+func parseDevices(list string) (devices []device, err error) {
+	for number := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' }) {
+		before, after, _ := strings.Cut(number, ":")
 		major, badMajor := strconv.ParseUint(before, 10, 12)
 		minor, badMinor := strconv.ParseUint(after, 10, 20)
 		if badMajor != nil || badMinor != nil {
-			return nil, fmt.Errorf("invalid device number %.40q: expected MAJOR:MINOR", device)
+			return nil, fmt.Errorf("invalid device number %.40q: expected MAJOR:MINOR", number)
 		}
-		numbers := [2]int64{int64(major), int64(minor)}
-		rules = append(rules,
-			specs.LinuxDeviceCgroup{Allow: allow, Type: "c", Major: &numbers[0], Minor: &numbers[1], Access: "rwm"})
+		devices = append(devices, device{int32(major), int32(minor)})
 	}
-	return rules, nil
+	return devices, nil
 }
 
-// denyUnified attaches an eBPF device filter to a cgroup. It is detached when the cgroup is removed.
-func denyUnified(dir, list string) error {
-	rules, err := deviceRules(list, false)
-	if err != nil || len(rules) == 0 {
+// deny blocks the listed devices.
+func (g *unifiedGroup) deny(list string) error {
+	denied, err := parseDevices(list)
+	if err != nil || len(denied) == 0 {
 		return err
 	}
-	all := int64(-1)
-	allow := specs.LinuxDeviceCgroup{Allow: true, Type: "a", Major: &all, Minor: &all, Access: "rwm"}
-	program, license, err := cgroup2.DeviceFilter(slices.Insert(rules, 0, allow))
-	if err != nil {
-		return fmt.Errorf("device filter: %w", err)
-	}
-	fd, err := unix.Open(dir, unix.O_DIRECTORY|unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return fmt.Errorf("open %s: %w", dir, err)
-	}
-	defer unix.Close(fd)
-	if _, err := cgroup2.LoadAttachCgroupDeviceFilter(program, license, fd); err != nil {
-		return fmt.Errorf("device filter: %w", err)
-	}
-	return nil
+	return attachFilter(g.dir, deviceFilter(denied))
 }
 
 // useDevices adds the devices controller to those in which groups are made. Nodes that do not isolate GPUs never
 // need it, and may not be permitted to use it.
 func (l *legacy) useDevices() error {
-	isDevices := func(s cgroup1.Subsystem) bool { return s.Name() == cgroup1.Devices }
-	if slices.ContainsFunc(l.subsystems, isDevices) {
+	switch {
+	case slices.Contains(l.controllers, "devices"):
 		return nil
-	}
-	all, err := cgroup1.Default()
-	if err != nil {
-		return err
-	}
-	i := slices.IndexFunc(all, isDevices)
-	if i < 0 {
+	case l.own["devices"] == "":
 		return errors.New("the devices cgroup controller is not mounted")
+	case userns.RunningInUserNS():
+		return errors.New("the devices cgroup controller cannot be used in a user namespace")
 	}
-	own, err := l.own(cgroup1.Devices)
-	if err == nil {
-		err = unix.Access(all[i].(placed).Path(own), unix.W_OK)
-	}
-	if err != nil {
+	if err := unix.Access(l.own["devices"], unix.W_OK); err != nil {
 		return fmt.Errorf("devices cgroup: %w", err)
 	}
-	if err := l.close(); err != nil { // the spare group is not in it
+	if err := patiently(l.close); err != nil { // the spare group is not in it
 		return err
 	}
-	l.subsystems = append(l.subsystems, all[i])
+	l.controllers = append(l.controllers, "devices")
 	return nil
 }
 
 // deny blocks the listed devices, and allows again those that were blocked for the group's last job.
 func (g *legacyGroup) deny(list string) error {
-	if list == g.denied {
-		return nil
-	}
-	allowed, _ := deviceRules(g.denied, true)
-	denied, err := deviceRules(list, false)
-	if err != nil {
+	denied, err := parseDevices(list)
+	if err != nil || slices.Equal(denied, g.denied) {
 		return err
 	}
-	if err := g.Update(&specs.LinuxResources{Devices: append(allowed, denied...)}); err != nil {
+	dir := g.dirs["devices"]
+	if dir == "" {
+		return errors.New("the cgroup was created without the devices controller")
+	}
+	var settings []setting
+	for _, d := range g.denied {
+		settings = append(settings, setting{dir, "devices.allow", d.rule()})
+	}
+	for _, d := range denied {
+		settings = append(settings, setting{dir, "devices.deny", d.rule()})
+	}
+	if err := apply(settings...); err != nil {
 		return err
 	}
-	g.denied = list
+	g.denied = denied
 	return nil
 }

@@ -1,7 +1,8 @@
 package cgroup
 
 import (
-	"slices"
+	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -26,13 +27,33 @@ func TestDeniedDevicesCannotBeOpened(t *testing.T) {
 	}
 }
 
-func FuzzDeviceRules(f *testing.F) {
+func TestDeviceFilterComparesKindMajorAndMinor(t *testing.T) {
+	var many strings.Builder // a large node with partitioned GPUs
+	for minor := range 500 {
+		fmt.Fprintf(&many, "%d:%d,", 195+minor%3, minor)
+	}
+	for name, h := range hosts(t) {
+		t.Run(name, func(t *testing.T) {
+			g, err := h.Create("numbers", Limits{DeniedDevices: many.String() + "4095:1048575,1:5"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, _ := run(t, g, `cd "`+t.TempDir()+`" && for d in 'c 1 5' 'b 1 5' 'c 2 5' 'c 1 7' 'c 196 499' 'c 4095 1048575'; do
+				mknod "$d" $d && printf "$d,"; done`)
+			if err := g.Remove(); err != nil || got != "b 1 5,c 2 5,c 1 7," {
+				t.Errorf("created %q (%v)", got, err)
+			}
+		})
+	}
+}
+
+func FuzzParseDevices(f *testing.F) {
 	f.Add("195:0,226:128")
 	f.Fuzz(func(t *testing.T, list string) {
-		rules, _ := deviceRules(list, false)
-		for _, rule := range rules {
-			if rule.Allow || slices.Min([]int64{*rule.Major, *rule.Minor}) < 0 {
-				t.Errorf("%q gives a wildcard or allows", list)
+		devices, _ := parseDevices(list)
+		for _, d := range devices {
+			if min(d.major, d.minor) < 0 {
+				t.Errorf("%q gives %s", list, d.rule())
 			}
 		}
 	})

@@ -6,7 +6,6 @@ import (
 	"runtime"
 	"syscall"
 
-	"github.com/containerd/cgroups/v3/cgroup1"
 	"golang.org/x/sys/unix"
 )
 
@@ -18,21 +17,22 @@ type launcher struct {
 }
 
 // newLauncher moves a thread from its home into a group.
-func newLauncher(group, home cgroup1.Cgroup) (*launcher, error) {
+func newLauncher(group, home legacyDirs) (*launcher, error) {
 	l := &launcher{forks: make(chan func()), closed: make(chan error, 1)}
 	ready := make(chan error)
 	go offMainThread(func() {
-		thread := cgroup1.Process{Pid: unix.Gettid()}
-		err := group.AddTask(thread)
+		thread := unix.Gettid()
+		err := group.join("tasks", thread)
 		ready <- err
 		if err == nil {
 			for fork := range l.forks {
 				fork()
 			}
 		}
-		l.closed <- home.AddTask(thread)
+		l.closed <- home.join("tasks", thread)
 	})
 	if err := <-ready; err != nil {
+		<-l.closed // it may have joined some of the directories
 		return nil, fmt.Errorf("move thread into cgroup: %w", err)
 	}
 	return l, nil

@@ -1,16 +1,13 @@
 package cgroup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/containerd/cgroups/v3/cgroup1"
-	specs "github.com/opencontainers/runtime-spec/specs-go"
 )
 
 // legacy is version 1: a tree for each controller. Groups are made beneath this process's
@@ -20,10 +17,10 @@ import (
 // machine for some milliseconds. So the last group is used for the next job, unless
 // something of the last job's is still counted in it.
 type legacy struct {
-	subsystems []cgroup1.Subsystem
-	own        cgroup1.Path
-	swap       bool   // swap can be limited as well
-	cpus       string // all that its groups may have
+	controllers []string   // in use
+	own         legacyDirs // of this process
+	swap        bool       // swap can be limited as well
+	cpus        string     // all that its groups may have
 
 	spare *legacyGroup // nil: none
 }
@@ -35,28 +32,61 @@ const cleanBytes = 16 << 20
 // maxPIDs is more processes than the kernel can have.
 const maxPIDs = 1 << 22
 
-// placed is what every subsystem of cgroup1 is too.
-type placed interface{ Path(string) string }
+// legacyDirs holds the directories of one cgroup, by controller.
+type legacyDirs map[string]string
+
+// join writes the ID of a process or thread to a file in each directory.
+func (dirs legacyDirs) join(file string, id int) error {
+	if id <= 0 { // 0 would move the caller
+		return fmt.Errorf("invalid process ID %d", id)
+	}
+	for _, dir := range dirs {
+		if err := writeNumber(dir, file, uint64(id)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (dirs legacyDirs) create() error {
+	for _, dir := range dirs {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return err
+		}
+	}
+	cpuset := dirs["cpuset"]
+	if cpuset == "" {
+		return nil
+	}
+	nodes, err := os.ReadFile(filepath.Join(filepath.Dir(cpuset), "cpuset.mems"))
+	if err != nil {
+		return err
+	}
+	return apply(setting{cpuset, "cpuset.mems", string(nodes)}) // a new cpuset has no memory nodes
+}
+
+func (dirs legacyDirs) remove() (err error) {
+	for _, dir := range dirs {
+		err = cmp.Or(removeTree(dir), err)
+	}
+	return err
+}
 
 func openLegacy() (*legacy, error) {
-	all, err := cgroup1.Default()
+	own, err := ownLegacyDirs("pids", "cpuset", "memory", "devices")
 	if err != nil {
 		return nil, fmt.Errorf("cgroups are not available: %w", err)
 	}
-	l := &legacy{own: cgroup1.NestedPath("")}
-	for _, s := range all {
-		if slices.Contains(controllers, string(s.Name())) {
-			l.subsystems = append(l.subsystems, s)
-		}
+	l := &legacy{own: own}
+	l.controllers = slices.DeleteFunc(slices.Clone(controllers), func(c string) bool { return own[c] == "" })
+	if len(l.controllers) == 0 {
+		return nil, fmt.Errorf("cgroups are not available: none of the controllers %v is mounted", controllers)
 	}
-	if len(l.subsystems) == 0 {
-		return nil, fmt.Errorf("none of the cgroup controllers %v is mounted", controllers)
-	}
-	if dir, err := l.dir(cgroup1.Memory); err == nil {
+	if dir := own["memory"]; dir != "" {
 		_, err := os.Stat(filepath.Join(dir, "memory.memsw.limit_in_bytes"))
 		l.swap = err == nil
 	}
-	if dir, err := l.dir(cgroup1.Cpuset); err == nil {
+	if dir := own["cpuset"]; dir != "" {
 		cpus, err := os.ReadFile(filepath.Join(dir, "cpuset.effective_cpus"))
 		if err != nil {
 			return nil, fmt.Errorf("find own cgroup: %w", err)
@@ -66,32 +96,16 @@ func openLegacy() (*legacy, error) {
 	return l, nil
 }
 
-// dir returns where a controller's groups are made.
-func (l *legacy) dir(controller cgroup1.Name) (string, error) {
-	for _, s := range l.subsystems {
-		if s.Name() == controller {
-			own, err := l.own(controller)
-			return s.(placed).Path(own), err
-		}
+// dirs returns the directories of the group with a name or, without one, of this process's own.
+func (l *legacy) dirs(name string) legacyDirs {
+	dirs := legacyDirs{}
+	for _, controller := range l.controllers {
+		dirs[controller] = filepath.Join(l.own[controller], name)
 	}
-	return "", fs.ErrNotExist
+	return dirs
 }
 
-func (l *legacy) active() (names []string) {
-	for _, s := range l.subsystems {
-		names = append(names, string(s.Name()))
-	}
-	return names
-}
-
-func (l *legacy) hierarchy() ([]cgroup1.Subsystem, error) { return l.subsystems, nil }
-
-func (l *legacy) path(name string) cgroup1.Path {
-	return func(controller cgroup1.Name) (string, error) {
-		own, err := l.own(controller)
-		return filepath.Join(own, name), err
-	}
-}
+func (l *legacy) active() []string { return l.controllers }
 
 func (l *legacy) create(name string, limits Limits) (group, error) {
 	if limits.DeniedDevices != "" {
@@ -104,60 +118,37 @@ func (l *legacy) create(name string, limits Limits) (group, error) {
 		if err := g.limit(limits); err == nil {
 			return g, nil
 		}
-		if err := g.discard(); err != nil {
+		if err := patiently(g.discard); err != nil {
 			return nil, err
 		}
 	}
-	made, err := cgroup1.New(l.path(name), &specs.LinuxResources{}, cgroup1.WithHierarchy(l.hierarchy))
-	if err != nil {
-		return nil, errors.Join(err, l.drop(name))
-	}
-	g := &legacyGroup{Cgroup: made, parent: l, name: name}
-	if g.dir, err = l.dir(cgroup1.Memory); err == nil {
-		g.dir = filepath.Join(g.dir, name)
-	}
-	if err := g.limit(limits); err != nil {
-		return nil, errors.Join(err, made.Delete())
-	}
-	home, err := cgroup1.Load(l.own, cgroup1.WithHierarchy(l.hierarchy))
+	g := &legacyGroup{parent: l, dirs: l.dirs(name)}
+	err := g.dirs.create()
 	if err == nil {
-		g.launcher, err = newLauncher(made, home)
+		err = g.limit(limits)
+	}
+	if err == nil {
+		g.launcher, err = newLauncher(g.dirs, l.dirs(""))
 	}
 	if err != nil {
-		return nil, errors.Join(err, made.Delete())
+		return nil, errors.Join(err, g.dirs.remove())
 	}
 	return g, nil
 }
 
-func (l *legacy) drop(name string) error {
-	found, err := cgroup1.Load(l.path(name), cgroup1.WithHierarchy(l.hierarchy))
-	if errors.Is(err, cgroup1.ErrCgroupDeleted) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return found.Delete()
-}
+func (l *legacy) drop(name string) error { return l.dirs(name).remove() }
 
 func (l *legacy) names() (names []string, err error) {
 	_ = l.useDevices() // where it is unusable, no group was made in it
-	for _, s := range l.subsystems {
-		dir, err := l.dir(s.Name())
+	for _, dir := range l.dirs("") {
+		found, err := children(dir)
 		if err != nil {
 			return nil, err
 		}
-		entries, err := os.ReadDir(dir)
-		if err != nil {
-			return nil, err
-		}
-		for _, entry := range entries {
-			if entry.IsDir() && !slices.Contains(names, entry.Name()) {
-				names = append(names, entry.Name())
-			}
-		}
+		names = append(names, found...)
 	}
-	return names, nil
+	slices.Sort(names)
+	return slices.Compact(names), nil
 }
 
 func (l *legacy) close() error {
@@ -172,13 +163,11 @@ func (l *legacy) close() error {
 }
 
 type legacyGroup struct {
-	cgroup1.Cgroup
 	*launcher
 	parent *legacy
-	name   string
-	dir    string // in the tree of the memory controller
+	dirs   legacyDirs
 	limits *Limits
-	denied string // devices
+	denied []device
 	killed uint64 // by earlier jobs' lack of memory
 }
 
@@ -187,28 +176,22 @@ func (g *legacyGroup) limit(limits Limits) error {
 	if g.limits != nil && *g.limits == limits {
 		return nil
 	}
-	memory, most := int64(-1), int64(maxPIDs)
+	const unlimited = "-1"
+	memory, swapDir := unlimited, ""
 	if limits.MemoryMiB > 0 {
-		memory = int64(limits.MemoryMiB) << 20
+		memory = decimal(limits.MemoryMiB << 20)
 	}
-	if limits.Processes > 0 {
-		most = min(most, int64(limits.Processes))
+	if g.parent.swap {
+		swapDir = g.dirs["memory"]
 	}
-	cpus := limits.CPUs
-	if cpus == "" {
-		cpus = g.parent.cpus
-	}
-	steps := []*specs.LinuxResources{{
-		Memory: &specs.LinuxMemory{Limit: &memory}, CPU: &specs.LinuxCPU{Cpus: cpus}, Pids: &specs.LinuxPids{Limit: &most},
-	}}
-	if g.parent.swap { // of memory and swap together; never below that of memory alone
-		none := int64(-1)
-		steps = []*specs.LinuxResources{{Memory: &specs.LinuxMemory{Swap: &none}}, steps[0], {Memory: &specs.LinuxMemory{Swap: &memory}}}
-	}
-	for _, resources := range steps {
-		if err := g.Update(resources); err != nil {
-			return err
-		}
+	if err := apply(
+		setting{g.dirs["pids"], "pids.max", decimal(min(cmp.Or(limits.Processes, maxPIDs), maxPIDs))},
+		setting{g.dirs["cpuset"], "cpuset.cpus", cmp.Or(limits.CPUs, g.parent.cpus)},
+		setting{swapDir, "memory.memsw.limit_in_bytes", unlimited}, // memory and swap together: never below memory alone
+		setting{g.dirs["memory"], "memory.limit_in_bytes", memory},
+		setting{swapDir, "memory.memsw.limit_in_bytes", memory},
+	); err != nil {
+		return err
 	}
 	if err := g.deny(limits.DeniedDevices); err != nil {
 		return err
@@ -217,29 +200,28 @@ func (g *legacyGroup) limit(limits Limits) error {
 	return nil
 }
 
-func (g *legacyGroup) add(pid int) error { return g.Add(cgroup1.Process{Pid: pid}) }
+func (g *legacyGroup) add(pid int) error { return g.dirs.join("cgroup.procs", pid) }
 
 func (g *legacyGroup) procsFile() string {
-	dir, _ := g.parent.dir(g.Subsystems()[0].Name()) // the group was made there
-	return filepath.Join(dir, g.name, "cgroup.procs")
+	return filepath.Join(cmp.Or(g.dirs["pids"], g.dirs["cpuset"], g.dirs["memory"]), "cgroup.procs")
 }
 
 func (g *legacyGroup) setCPUs(list string) error {
 	g.limits = nil
-	return g.Update(&specs.LinuxResources{CPU: &specs.LinuxCPU{Cpus: list}})
+	return apply(setting{g.dirs["cpuset"], "cpuset.cpus", list})
 }
 
 // outOfMemory is asked once a job, when that is over.
 func (g *legacyGroup) outOfMemory() bool {
 	before := g.killed
-	g.killed = figure(g.dir, "memory.oom_control", "oom_kill ")
+	g.killed = figure(g.dirs["memory"], "memory.oom_control", "oom_kill ")
 	return g.killed > before
 }
 
-func (g *legacyGroup) memory() uint64 { return figure(g.dir, "memory.stat", "total_rss ") }
+func (g *legacyGroup) memory() uint64 { return figure(g.dirs["memory"], "memory.stat", "total_rss ") }
 
 func (g *legacyGroup) remove() error {
-	if g.parent.spare == nil && figure(g.dir, "memory.usage_in_bytes", "") < cleanBytes {
+	if g.parent.spare == nil && figure(g.dirs["memory"], "memory.usage_in_bytes", "") < cleanBytes {
 		g.parent.spare = g
 		return nil
 	}
@@ -255,5 +237,5 @@ func (g *legacyGroup) discard() error {
 			return err
 		}
 	}
-	return g.Delete()
+	return g.dirs.remove()
 }

@@ -6,11 +6,9 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"unsafe"
 
-	"github.com/containerd/cgroups/v3/cgroup2"
 	"golang.org/x/sys/unix"
 )
 
@@ -27,9 +25,13 @@ const ownThreads = 256
 
 // forkInside moves this process into the group while it forks. The caller must start no other process meanwhile.
 func (g *unifiedGroup) forkInside(fork func() error) (err error) {
-	home, err := cgroup2.PidGroupPath(os.Getpid())
+	membership, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
 		return fmt.Errorf("find own cgroup: %w", err)
+	}
+	home := pathIn(string(membership), "")
+	if home == "" {
+		return errors.New("find own cgroup: /proc/self/cgroup has no entry for version 2")
 	}
 	if limit := figure(g.dir, "pids.max", ""); limit > 0 {
 		if err := writeNumber(g.dir, "pids.max", limit+ownThreads); err == nil { // fails near the kernel's maximum
@@ -44,8 +46,4 @@ func (g *unifiedGroup) forkInside(fork func() error) (err error) {
 
 func (g *unifiedGroup) restoreLimit(processes uint64) {
 	_ = writeNumber(g.dir, "pids.max", processes) // the kernel has accepted this value before
-}
-
-func writeNumber(dir, file string, n uint64) error {
-	return os.WriteFile(filepath.Join(dir, file), strconv.AppendUint(nil, n, 10), 0)
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/containerd/cgroups/v3/cgroup2"
 	"golang.org/x/sys/unix"
 )
 
@@ -36,63 +35,60 @@ func openUnified(mount string) (*unified, error) {
 
 func (u *unified) active() []string { return u.controllers }
 
-func (u *unified) path(name string) string { return filepath.Join("/", unifiedParent, name) }
+func (u *unified) dir(name string) string { return filepath.Join(u.mount, unifiedParent, name) }
 
-// create asks for a controller by naming its resources, even where nothing is limited:
-// so what cannot be done is known from the first group on.
 func (u *unified) create(name string, limits Limits) (group, error) {
-	resources := &cgroup2.Resources{}
-	if slices.Contains(u.controllers, "memory") {
-		resources.Memory = &cgroup2.Memory{}
-		if limits.MemoryMiB > 0 {
-			bytes, none := int64(limits.MemoryMiB)<<20, int64(0)
-			resources.Memory.Max = &bytes
-			if _, err := os.Stat("/proc/swaps"); err == nil {
-				resources.Memory.Swap = &none
-			}
-		}
-	}
-	if slices.Contains(u.controllers, "cpuset") && slices.Contains(u.controllers, "cpu") {
-		resources.CPU = &cgroup2.CPU{Cpus: limits.CPUs}
-	}
-	if slices.Contains(u.controllers, "pids") {
-		resources.Pids = &cgroup2.Pids{Max: int64(limits.Processes)}
-	}
-	made, err := cgroup2.NewManager(u.mount, u.path(name), resources)
-	if err != nil {
+	g := &unifiedGroup{u.mount, u.dir(name)}
+	if err := os.MkdirAll(g.dir, 0o755); err != nil {
 		return nil, err
 	}
-	g := &unifiedGroup{made, u.mount, filepath.Join(u.mount, u.path(name))}
-	if err := denyUnified(g.dir, limits.DeniedDevices); err != nil {
+	err := u.limit(g.dir, limits)
+	if err == nil {
+		err = g.deny(limits.DeniedDevices)
+	}
+	if err != nil {
 		return nil, errors.Join(err, g.remove())
 	}
 	return g, nil
 }
 
-func (u *unified) drop(name string) error {
-	found, err := cgroup2.Load(u.path(name), cgroup2.WithMountpoint(u.mount))
-	if err != nil {
-		return err
+// limit enables controllers even where they limit nothing, so that the first group shows whether they can be used.
+func (u *unified) limit(dir string, limits Limits) error {
+	var enable []string
+	var settings []setting
+	if slices.Contains(u.controllers, "cpuset") && slices.Contains(u.controllers, "cpu") {
+		if enable = append(enable, "+cpu"); limits.CPUs != "" {
+			enable, settings = append(enable, "+cpuset"), append(settings, setting{dir, "cpuset.cpus", limits.CPUs})
+		}
 	}
-	return found.Delete()
+	if slices.Contains(u.controllers, "memory") {
+		if enable = append(enable, "+memory"); limits.MemoryMiB > 0 {
+			if _, err := os.Stat("/proc/swaps"); err == nil {
+				settings = append(settings, setting{dir, "memory.swap.max", "0"})
+			}
+			settings = append(settings, setting{dir, "memory.max", decimal(limits.MemoryMiB << 20)})
+		}
+	}
+	if slices.Contains(u.controllers, "pids") {
+		if enable = append(enable, "+pids"); limits.Processes > 0 {
+			settings = append(settings, setting{dir, "pids.max", decimal(limits.Processes)})
+		}
+	}
+	list := strings.Join(enable, " ")
+	_ = apply(setting{u.mount, "cgroup.subtree_control", list}) // harmless if they are enabled there already
+	if err := apply(setting{u.dir(""), "cgroup.subtree_control", list}); err != nil {
+		return fmt.Errorf("enable the controllers %s: %w", list, err)
+	}
+	return apply(settings...)
 }
+
+func (u *unified) drop(name string) error { return removeTree(u.dir(name)) }
 
 func (u *unified) close() error { return nil }
 
-func (u *unified) names() (names []string, err error) {
-	entries, err := os.ReadDir(filepath.Join(u.mount, unifiedParent))
-	for _, entry := range entries {
-		if entry.IsDir() {
-			names = append(names, entry.Name())
-		}
-	}
-	return names, err
-}
+func (u *unified) names() ([]string, error) { return children(u.dir("")) }
 
-type unifiedGroup struct {
-	*cgroup2.Manager
-	mount, dir string
-}
+type unifiedGroup struct{ mount, dir string }
 
 // start has the kernel put the process into the group as it makes it (clone3).
 func (g *unifiedGroup) start(attr *syscall.SysProcAttr, fork func() error) error {
@@ -108,7 +104,7 @@ func (g *unifiedGroup) start(attr *syscall.SysProcAttr, fork func() error) error
 	return fork()
 }
 
-func (g *unifiedGroup) add(pid int) error { return g.AddProc(uint64(pid)) }
+func (g *unifiedGroup) add(pid int) error { return writeNumber(g.dir, "cgroup.procs", uint64(pid)) }
 
 func (g *unifiedGroup) procsFile() string { return filepath.Join(g.dir, "cgroup.procs") }
 
@@ -120,11 +116,8 @@ func (g *unifiedGroup) setCPUs(list string) error {
 	return os.WriteFile(path, []byte(list), 0)
 }
 
-func (g *unifiedGroup) outOfMemory() bool {
-	stats, err := g.StatFiltered(cgroup2.StatMemoryEvents)
-	return err == nil && stats.GetMemoryEvents().GetOomKill() > 0
-}
+func (g *unifiedGroup) outOfMemory() bool { return figure(g.dir, "memory.events", "oom_kill ") > 0 }
 
 func (g *unifiedGroup) memory() uint64 { return figure(g.dir, "memory.stat", "anon ") }
 
-func (g *unifiedGroup) remove() error { return g.Delete() }
+func (g *unifiedGroup) remove() error { return removeTree(g.dir) }

@@ -1,0 +1,77 @@
+package cgroup
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// A plain directory stands in for the mount: on a hybrid machine, version 2 has no controllers.
+func TestUnifiedWritesTheLimitsOfItsControllers(t *testing.T) {
+	all, limits := []string{"cpuset", "cpu", "io", "memory", "pids"}, Limits{MemoryMiB: 5000, CPUs: "0-3,8", Processes: 9}
+	for _, c := range []struct {
+		controllers []string
+		limits      Limits
+		enabled     string
+		files       map[string]string
+	}{
+		{all, Limits{}, "+cpu +memory +pids", nil},
+		{[]string{"pids"}, limits, "+pids", map[string]string{"pids.max": "9"}},
+		{all, limits, "+cpu +cpuset +memory +pids", map[string]string{
+			"cpuset.cpus": "0-3,8", "memory.max": "5242880000", "memory.swap.max": "0", "pids.max": "9",
+		}},
+	} {
+		mount := t.TempDir()
+		want := map[string]string{"cgroup.subtree_control": c.enabled, "rowel/cgroup.subtree_control": c.enabled}
+		for name := range want {
+			writeFile(t, filepath.Join(mount, name), "")
+		}
+		for name, value := range c.files {
+			want["rowel/job/"+name] = value
+		}
+		if _, err := os.Stat("/proc/swaps"); err != nil {
+			delete(want, "rowel/job/memory.swap.max")
+		}
+		if _, err := (&unified{mount, c.controllers}).create("job", c.limits); err != nil {
+			t.Fatal(err)
+		}
+		got := map[string]string{}
+		err := fs.WalkDir(os.DirFS(mount), ".", func(name string, _ fs.DirEntry, err error) error {
+			if text, err := os.ReadFile(filepath.Join(mount, name)); err == nil {
+				got[name] = string(text)
+			}
+			return err
+		})
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("%v, %+v: %v\n%s", c.controllers, c.limits, err, diff)
+		}
+	}
+}
+
+func TestUnifiedReportsOnlyKillsAsOutOfMemory(t *testing.T) {
+	u := &unified{mount: t.TempDir()}
+	writeFile(t, filepath.Join(u.mount, "rowel/cgroup.subtree_control"), "")
+	g, err := u.create("job", Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for kills, want := range map[string]bool{"0": false, "2": true} {
+		writeFile(t, filepath.Join(u.mount, "rowel/job/memory.events"), "max 7\noom 3\noom_kill "+kills+"\noom_group_kill 0\n")
+		if g.outOfMemory() != want {
+			t.Errorf("%s kills: out of memory is not %v", kills, want)
+		}
+	}
+}
+
+func writeFile(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
