@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/signal"
 	"strings"
 	"time"
@@ -42,8 +43,7 @@ func Execute(app *cli.App, words []string) error {
 	if line.Help {
 		return writeHelp(app.Writer, app, line.Path)
 	}
-	dropUnusedOptions(line)
-	return app.RunContext(context.Background(), line.Words(app.Name))
+	return line.run(app)
 }
 
 // Clock returns the current time. Tests pass a fixed one.
@@ -52,47 +52,19 @@ type Clock func() time.Time
 // NewApp assembles the program. The flags are those that may precede the command name.
 func NewApp(version string, flags []cli.Flag, commands []*cli.Command) *cli.App {
 	app := &cli.App{
-		Name:           "rowel",
-		Usage:          "a highly available batch scheduler with WebAssembly plugins",
-		Version:        version,
-		HideHelp:       true,
-		HideVersion:    true,
-		Flags:          flags,
-		Commands:       commands,
-		ExitErrHandler: func(*cli.Context, error) {}, // Run prints errors
+		Name:      "rowel",
+		Usage:     "a highly available batch scheduler with WebAssembly plugins",
+		Version:   version,
+		Commands:  commands,
+		Metadata:  map[string]any{},
+		Reader:    os.Stdin,
+		Writer:    os.Stdout,
+		ErrWriter: os.Stderr,
 	}
-	for _, c := range app.Commands {
-		setDefaults(c)
+	for _, f := range flags {
+		app.Flags = append(app.Flags, globalFlag{f.(cli.DocGenerationFlag)})
 	}
 	return app
-}
-
-// setDefaults disables urfave's help and sets the usage error handler on a command and its subcommands.
-func setDefaults(c *cli.Command) {
-	c.HideHelp = true
-	c.OnUsageError = func(c *cli.Context, err error, _ bool) error {
-		return UsageErrorf("%s: %w", Name(c), err)
-	}
-	for _, sub := range c.Subcommands {
-		setDefaults(sub)
-	}
-	if before := c.Before; c.Subcommands == nil {
-		c.Before = func(c *cli.Context) error {
-			hideFlagDefinitions(c)
-			if before == nil {
-				return nil
-			}
-			return before(c)
-		}
-	}
-}
-
-// hideFlagDefinitions makes c.IsSet fast once the flags are parsed. For an unset flag, urfave runs a regular expression
-// over the names of all flags to look for EnvVars and FilePath, which Rowel's flags do not use.
-func hideFlagDefinitions(c *cli.Context) {
-	parsed := *c.Command
-	parsed.Flags = nil
-	c.Command = &parsed
 }
 
 // Name returns the running command's name for error messages, such as "node drain".

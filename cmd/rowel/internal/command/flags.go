@@ -13,7 +13,7 @@ func JSONFlag() cli.Flag {
 
 // NoHeaderFlag returns the --noheader flag, with -h and any further aliases.
 func NoHeaderFlag(aliases ...string) cli.Flag {
-	return &hiddenAliasFlag{&cli.BoolFlag{Name: "noheader", Aliases: aliases, Usage: "omit the header"}, "h"}
+	return &cli.BoolFlag{Name: "noheader", Aliases: append(aliases, "h"), Usage: "omit the header"}
 }
 
 // SplitList splits a comma-separated list, trims the items and drops empty ones.
@@ -43,12 +43,3 @@ type optionalListFlag struct{ *cli.StringSliceFlag }
 
 // OptionalList makes the value of a list flag optional.
 func OptionalList(flag *cli.StringSliceFlag) cli.Flag { return &optionalListFlag{flag} }
-
-// hiddenAliasFlag is a flag with an alias hidden from urfave/cli, which always treats -h as help.
-type hiddenAliasFlag struct {
-	*cli.BoolFlag
-	alias string
-}
-
-// Names returns the flag's names, the alias last.
-func (f *hiddenAliasFlag) Names() []string { return append(f.BoolFlag.Names(), f.alias) }

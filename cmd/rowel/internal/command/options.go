@@ -2,7 +2,6 @@ package command
 
 import (
 	"flag"
-	"slices"
 	"strings"
 	"sync"
 
@@ -79,24 +78,6 @@ func usageWithDefault(o *batch.Option) string {
 		return o.Usage
 	}
 	return o.Usage + " (default: not set)"
-}
-
-// dropUnusedOptions removes the job options that a line does not give from its command. urfave/cli takes time quadratic in
-// the number of flags, which for the 130 of srun was a third of a short step. These flags have no defaults.
-func dropUnusedOptions(line *Line) {
-	leaf := line.Path[len(line.Path)-1]
-	if leaf.Name != "submit" && leaf.Name != "run" && leaf.Name != "alloc" {
-		return
-	}
-	unused := map[string]bool{}
-	for _, o := range jobOptions() {
-		unused[o.Name] = true
-	}
-	for _, word := range line.flags {
-		name, _, _ := strings.Cut(strings.TrimPrefix(word, "--"), "=")
-		delete(unused, name)
-	}
-	leaf.Flags = slices.DeleteFunc(leaf.Flags, func(f cli.Flag) bool { return unused[f.Names()[0]] })
 }
 
 // OptionSettings returns the options given on the command line.

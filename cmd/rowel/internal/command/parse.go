@@ -13,8 +13,7 @@ import (
 )
 
 // Line is a command line parsed by the rules of getopt_long: options may follow arguments and be written as "-n4",
-// "-ah", "--name value", "--name=value" or a unique prefix. urfave/cli accepts only separate options before the first
-// argument; Words converts to that form.
+// "-ah", "--name value", "--name=value" or a unique prefix.
 type Line struct {
 	Path  []*cli.Command // command and subcommands, such as {node, drain}
 	flags []string       // "--name=value", canonical names
@@ -22,7 +21,7 @@ type Line struct {
 	Help  bool
 }
 
-// Words returns the command line normalized for urfave/cli.
+// Words returns the normalized command line: the command, each option as "--name=value", "--" and the arguments.
 func (l *Line) Words(program string) []string {
 	words := []string{program}
 	for _, c := range l.Path {
@@ -132,7 +131,7 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	case flag == nil:
 		return nil, unknownOption(l, flags, word)
 	}
-	if name = flag.Names()[0]; name == "exclusive" { // the later one wins, but job options are applied in a fixed order
+	if name = namesOf(flag)[0]; name == "exclusive" { // the later one wins, but job options are applied in a fixed order
 		l.flags = slices.DeleteFunc(l.flags, func(given string) bool { return given == "--oversubscribe=true" })
 	}
 	if refused, ok := flag.(*refusedFlag); ok {
@@ -179,7 +178,7 @@ func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
 	var names []string
 	var owners []cli.Flag
 	for _, f := range flags {
-		for _, n := range f.Names() {
+		for _, n := range namesOf(f) {
 			if len(n) > 1 {
 				names, owners = append(names, n), append(owners, f)
 			}
@@ -246,7 +245,7 @@ func findCommand(commands []*cli.Command, name string) *cli.Command {
 
 func findFlag(flags []cli.Flag, name string) cli.Flag {
 	for _, f := range flags {
-		for _, n := range f.Names() {
+		for _, n := range namesOf(f) {
 			if n == name {
 				return f
 			}

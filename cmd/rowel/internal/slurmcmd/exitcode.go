@@ -40,18 +40,20 @@ func strictExitCode(name string, f *command.Failure) int {
 
 // isStrict asks the cluster of a command line, which may be one that could not be parsed.
 func isStrict(words []string) (strict bool) {
-	line := []string{"rowel", "--patience=1s"}
+	line := []string{"query", "--patience=1s"}
 	if i := slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word+"=", "--address=") }); i >= 0 {
-		line = append(line, words[i:min(i+2, len(words))]...)
+		if line = append(line, words[i]); words[i] == "--address" && i+1 < len(words) {
+			line = append(line, words[i+1])
+		}
 	}
-	query := cli.App{
-		Flags: remote.Flags(), HideHelp: true, ExitErrHandler: func(*cli.Context, error) {},
-		OnUsageError: func(_ *cli.Context, err error, _ bool) error { return err },
+	query := &cli.Command{
+		Name:  "query",
+		Flags: remote.Flags(),
 		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
 			settings, err := client.SlurmSettings(c.Context)
 			strict = settings.Strict
 			return err
 		}),
 	}
-	return query.Run(line) == nil && strict
+	return command.Execute(command.NewApp("", nil, []*cli.Command{query}), line) == nil && strict
 }
