@@ -57,7 +57,7 @@ $(CHECKS): export GOFLAGS = $(USER_GOFLAGS) -trimpath $(TAGS) -ldflags=-w $(GCFL
 $(CHECKS) demo: export GOGC ?= 400
 
 # rowel uses the rowel-lite beside it only if that has the build ID linked in here.
-LITE_ID = $(MODULE)/cmd/rowel/internal/lite.buildID
+LITE_ID = $(MODULE)/cmd/rowel/internal/lite/redirect.buildID
 
 build: plugins ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
 	go build -trimpath $(TAGS) -ldflags '-X main.version=$(VERSION)' -o bin/rowel-lite ./cmd/rowel/rowel-lite

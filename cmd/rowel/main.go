@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemoncmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
+	_ "github.com/rowelhq/rowel/cmd/rowel/internal/lite/redirect" // frequent commands run in rowel-lite
 	"github.com/rowelhq/rowel/cmd/rowel/internal/litecmds"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/plugincmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/raftcmd"

@@ -1,5 +1,6 @@
-// Command rowel-lite is the part of rowel that starts often: Slurm's commands and the processes that run a job. It
-// links nothing of the controller, so it starts faster and uses less memory. It is optional: rowel has every command.
+// Command rowel-lite is the part of rowel that starts often: Slurm's commands, the most frequent native ones, and the
+// processes that run a job. It links nothing of the controller, so it starts faster and uses less memory. It is
+// optional: rowel has every command.
 package main
 
 import (

@@ -3,25 +3,21 @@
 package lite
 
 import (
-	"bytes"
 	"debug/buildinfo"
-	"debug/elf"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"strings"
 	"syscall"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/lite/redirect"
 )
 
 // Name is the file name of the lean program.
 const Name = "rowel-lite"
-
-// buildID is the Go build ID of this build's rowel-lite. The linker sets it: see the Makefile.
-var buildID string
 
 // Program is an open rowel-lite of this build.
 type Program struct {
@@ -39,7 +35,7 @@ func Open() *Program {
 	if err != nil {
 		return nil
 	}
-	return open(filepath.Join(filepath.Dir(self), Name), own, buildID)
+	return open(filepath.Join(filepath.Dir(self), Name), own, redirect.BuildID())
 }
 
 func open(path string, own os.FileInfo, id string) *Program {
@@ -48,24 +44,19 @@ func open(path string, own os.FileInfo, id string) *Program {
 		return nil
 	}
 	info, err := file.Stat()
-	if err != nil || !asTrustedAs(info, own) || !sameBuild(file, id) {
+	if err != nil || !redirect.AsTrustedAs(stat(info), stat(own)) || !sameBuild(file, id) {
 		_ = file.Close()
 		return nil
 	}
 	return &Program{file: file, opened: info}
 }
 
-// asTrustedAs reports whether a file has the owner of own, and is as executable and no more writable.
-func asTrustedAs(info, own os.FileInfo) bool {
-	a, b := info.Sys().(*syscall.Stat_t), own.Sys().(*syscall.Stat_t)
-	return info.Mode().IsRegular() && a.Uid == b.Uid && (a.Gid == b.Gid || a.Mode&0o020 == 0) &&
-		a.Mode&^b.Mode&0o022 == 0 && b.Mode&^a.Mode&0o111 == 0
-}
+func stat(info os.FileInfo) *syscall.Stat_t { return info.Sys().(*syscall.Stat_t) }
 
 // sameBuild compares the build ID or, without one, the module version that `go install` and `go build` record.
-func sameBuild(file io.ReaderAt, id string) bool {
+func sameBuild(file *os.File, id string) bool {
 	if id != "" {
-		return readBuildID(file) == id
+		return redirect.HasBuildID(int(file.Fd()), id)
 	}
 	own, _ := debug.ReadBuildInfo()
 	other, err := buildinfo.Read(file)
@@ -86,23 +77,6 @@ func setting(info *debug.BuildInfo, key string) string {
 		}
 	}
 	return ""
-}
-
-func readBuildID(file io.ReaderAt) string {
-	const header = 16 // three words and the name "Go"
-	program, err := elf.NewFile(file)
-	if err != nil {
-		return ""
-	}
-	section := program.Section(".note.go.buildid")
-	if section == nil {
-		return ""
-	}
-	note, err := section.Data()
-	if err != nil || len(note) < header {
-		return ""
-	}
-	return string(bytes.TrimRight(note[header:], "\x00"))
 }
 
 // Path returns the path at which the program was found.

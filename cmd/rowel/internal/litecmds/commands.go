@@ -49,6 +49,12 @@ func (s Set) entries() []entry {
 		{"submit", "sbatch", s.timed(runcmd.Submit)},
 		{"run", "srun", s.timed(runcmd.Run)},
 		{"alloc", "salloc", s.timed(runcmd.Alloc)},
+		{"queue", "", s.timed(jobcmd.Queue)},
+		{"job", "", s.timed(jobcmd.Job)},
+		{"cancel", "", jobcmd.Cancel},
+		{"logs", "", runcmd.Logs},
+		{"wait", "", s.timed(runcmd.Wait)},
+		{"nodes", "", clustercmd.Nodes},
 
 		{"shim", "", runcmd.Shim},
 		{"host", "", runcmd.Host},
