@@ -107,6 +107,7 @@ func (s Set) For(words []string) []*cli.Command {
 		if words[0] != e.name && words[0] != e.alias {
 			continue
 		}
+		preload(e.name)
 		if e.name == "scontrol" && (len(words) < 2 || !slices.Contains([]string{"show", "ping"}, words[1])) {
 			return append(s.ofScontrol(), e.build())
 		}
