@@ -1375,12 +1375,13 @@ func (x *Submission) GetPayload() *Payload {
 }
 
 type SubmitJobs struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestKey    string                 `protobuf:"bytes,1,opt,name=request_key,json=requestKey,proto3" json:"request_key,omitempty"`
-	Jobs          []*Submission          `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	State         []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"` // of admission rules
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	RequestKey        string                 `protobuf:"bytes,1,opt,name=request_key,json=requestKey,proto3" json:"request_key,omitempty"`
+	Jobs              []*Submission          `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	RepeatedVariables []*RepeatedVariables   `protobuf:"bytes,3,rep,name=repeated_variables,json=repeatedVariables,proto3" json:"repeated_variables,omitempty"` // left out of the jobs; ordered by job and position
+	State             []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"`                                                 // of admission rules
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SubmitJobs) Reset() {
@@ -1427,11 +1428,79 @@ func (x *SubmitJobs) GetJobs() []*Submission {
 	return nil
 }
 
+func (x *SubmitJobs) GetRepeatedVariables() []*RepeatedVariables {
+	if x != nil {
+		return x.RepeatedVariables
+	}
+	return nil
+}
+
 func (x *SubmitJobs) GetState() []*StateChange {
 	if x != nil {
 		return x.State
 	}
 	return nil
+}
+
+// Consecutive environment variables that equal the previous job's at the same positions.
+type RepeatedVariables struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint32                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`     // position in SubmitJobs.jobs
+	First         uint32                 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"` // position in the complete environment
+	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepeatedVariables) Reset() {
+	*x = RepeatedVariables{}
+	mi := &file_core_wire_log_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepeatedVariables) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepeatedVariables) ProtoMessage() {}
+
+func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepeatedVariables.ProtoReflect.Descriptor instead.
+func (*RepeatedVariables) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *RepeatedVariables) GetJob() uint32 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *RepeatedVariables) GetFirst() uint32 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *RepeatedVariables) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
 }
 
 type CancelJobs struct {
@@ -1446,7 +1515,7 @@ type CancelJobs struct {
 
 func (x *CancelJobs) Reset() {
 	*x = CancelJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[12]
+	mi := &file_core_wire_log_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +1527,7 @@ func (x *CancelJobs) String() string {
 func (*CancelJobs) ProtoMessage() {}
 
 func (x *CancelJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[12]
+	mi := &file_core_wire_log_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +1540,7 @@ func (x *CancelJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobs.ProtoReflect.Descriptor instead.
 func (*CancelJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CancelJobs) GetRefs() []*JobRef {
@@ -1513,7 +1582,7 @@ type HoldJobs struct {
 
 func (x *HoldJobs) Reset() {
 	*x = HoldJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1594,7 @@ func (x *HoldJobs) String() string {
 func (*HoldJobs) ProtoMessage() {}
 
 func (x *HoldJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1607,7 @@ func (x *HoldJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobs.ProtoReflect.Descriptor instead.
 func (*HoldJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HoldJobs) GetJobs() *JobSelection {
@@ -1572,7 +1641,7 @@ type ReleaseJobs struct {
 
 func (x *ReleaseJobs) Reset() {
 	*x = ReleaseJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1653,7 @@ func (x *ReleaseJobs) String() string {
 func (*ReleaseJobs) ProtoMessage() {}
 
 func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1666,7 @@ func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobs.ProtoReflect.Descriptor instead.
 func (*ReleaseJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReleaseJobs) GetJobs() *JobSelection {
@@ -1626,7 +1695,7 @@ type RequeueJobs struct {
 
 func (x *RequeueJobs) Reset() {
 	*x = RequeueJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1707,7 @@ func (x *RequeueJobs) String() string {
 func (*RequeueJobs) ProtoMessage() {}
 
 func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1720,7 @@ func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobs.ProtoReflect.Descriptor instead.
 func (*RequeueJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RequeueJobs) GetJobs() *JobSelection {
@@ -1692,7 +1761,7 @@ type SuspendJobs struct {
 
 func (x *SuspendJobs) Reset() {
 	*x = SuspendJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1704,7 +1773,7 @@ func (x *SuspendJobs) String() string {
 func (*SuspendJobs) ProtoMessage() {}
 
 func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1717,7 +1786,7 @@ func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobs.ProtoReflect.Descriptor instead.
 func (*SuspendJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SuspendJobs) GetJobs() *JobSelection {
@@ -1744,7 +1813,7 @@ type ResumeJobs struct {
 
 func (x *ResumeJobs) Reset() {
 	*x = ResumeJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1756,7 +1825,7 @@ func (x *ResumeJobs) String() string {
 func (*ResumeJobs) ProtoMessage() {}
 
 func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1769,7 +1838,7 @@ func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobs.ProtoReflect.Descriptor instead.
 func (*ResumeJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ResumeJobs) GetJobs() *JobSelection {
@@ -1800,7 +1869,7 @@ type UpdateJobs struct {
 
 func (x *UpdateJobs) Reset() {
 	*x = UpdateJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1812,7 +1881,7 @@ func (x *UpdateJobs) String() string {
 func (*UpdateJobs) ProtoMessage() {}
 
 func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1825,7 +1894,7 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UpdateJobs) GetState() []*StateChange {
@@ -1894,7 +1963,7 @@ type JobSize struct {
 
 func (x *JobSize) Reset() {
 	*x = JobSize{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +1975,7 @@ func (x *JobSize) String() string {
 func (*JobSize) ProtoMessage() {}
 
 func (x *JobSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +1988,7 @@ func (x *JobSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
 func (*JobSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JobSize) GetNodes() uint32 {
@@ -2043,7 +2112,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2124,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2137,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -2141,7 +2210,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2222,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2235,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -2215,7 +2284,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2227,7 +2296,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2240,7 +2309,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -2270,7 +2339,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2282,7 +2351,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2295,7 +2364,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -2344,7 +2413,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2425,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2438,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -2397,7 +2466,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2409,7 +2478,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2491,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -2455,7 +2524,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2536,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2549,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -2513,7 +2582,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2525,7 +2594,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2538,7 +2607,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -2656,7 +2725,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2668,7 +2737,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2681,7 +2750,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -2707,7 +2776,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2719,7 +2788,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2732,7 +2801,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -2755,7 +2824,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2836,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2849,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -2827,7 +2896,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +2908,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +2921,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -2924,7 +2993,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2936,7 +3005,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2949,7 +3018,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DrainNode) GetName() string {
@@ -2996,7 +3065,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3077,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3090,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -3043,7 +3112,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3055,7 +3124,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3068,7 +3137,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NodeMark) GetName() string {
@@ -3108,7 +3177,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3120,7 +3189,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3133,7 +3202,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -3156,7 +3225,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3168,7 +3237,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3181,7 +3250,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Judgement) GetNode() string {
@@ -3229,7 +3298,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3241,7 +3310,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3254,7 +3323,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -3281,7 +3350,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3293,7 +3362,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3306,7 +3375,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -3332,7 +3401,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3344,7 +3413,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3357,7 +3426,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -3379,7 +3448,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3391,7 +3460,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3404,7 +3473,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -3447,7 +3516,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3459,7 +3528,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3472,7 +3541,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -3519,7 +3588,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3531,7 +3600,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3544,7 +3613,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -3640,7 +3709,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3652,7 +3721,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3665,7 +3734,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -4159,7 +4228,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4171,7 +4240,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4184,7 +4253,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -4250,7 +4319,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4262,7 +4331,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4275,7 +4344,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -4327,7 +4396,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4339,7 +4408,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4352,7 +4421,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -4401,7 +4470,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4413,7 +4482,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4426,7 +4495,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -4455,7 +4524,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4467,7 +4536,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4480,7 +4549,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -4517,7 +4586,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4529,7 +4598,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4542,7 +4611,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -4587,7 +4656,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4599,7 +4668,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4612,7 +4681,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -4662,7 +4731,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4674,7 +4743,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4687,7 +4756,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -4722,7 +4791,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4803,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4816,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -4782,7 +4851,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +4863,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +4876,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -4828,7 +4897,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4840,7 +4909,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4853,7 +4922,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -4890,7 +4959,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4902,7 +4971,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4915,7 +4984,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -4956,7 +5025,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4968,7 +5037,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4981,7 +5050,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -5102,13 +5171,18 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"Submission\x12%\n" +
 	"\x04spec\x18\x01 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12+\n" +
-	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\"\x84\x01\n" +
+	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\"\xd0\x01\n" +
 	"\n" +
 	"SubmitJobs\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
 	"requestKey\x12(\n" +
-	"\x04jobs\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x04jobs\x12+\n" +
-	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"\x94\x01\n" +
+	"\x04jobs\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x04jobs\x12J\n" +
+	"\x12repeated_variables\x18\x03 \x03(\v2\x1b.rowel.v1.RepeatedVariablesR\x11repeatedVariables\x12+\n" +
+	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"Q\n" +
+	"\x11RepeatedVariables\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\rR\x03job\x12\x14\n" +
+	"\x05first\x18\x02 \x01(\rR\x05first\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\"\x94\x01\n" +
 	"\n" +
 	"CancelJobs\x12$\n" +
 	"\x04refs\x18\x01 \x03(\v2\x10.rowel.v1.JobRefR\x04refs\x12\x0e\n" +
@@ -5409,7 +5483,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -5423,241 +5497,243 @@ var (
 		(*RecordEvents)(nil),          // 9: rowel.v1.RecordEvents
 		(*Submission)(nil),            // 10: rowel.v1.Submission
 		(*SubmitJobs)(nil),            // 11: rowel.v1.SubmitJobs
-		(*CancelJobs)(nil),            // 12: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 13: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 14: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 15: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 16: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 17: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 18: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 19: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 20: rowel.v1.ApplyPlan
-		(*Promise)(nil),               // 21: rowel.v1.Promise
-		(*Preempt)(nil),               // 22: rowel.v1.Preempt
-		(*Start)(nil),                 // 23: rowel.v1.Start
-		(*NodeShare)(nil),             // 24: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 25: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 26: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 27: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 28: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 29: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 30: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
-		(*DrainNode)(nil),             // 32: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 33: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 34: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 35: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 36: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 37: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 38: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 39: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 40: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 41: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 42: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 43: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 44: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 45: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 46: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 47: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 48: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 49: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 50: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 51: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 52: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 53: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 54: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 55: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 56: rowel.v1.ResetUsage
-		nil,                           // 57: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 58: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 59: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 60: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 61: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 62: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 63: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 64: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 65: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 66: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 67: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 68: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 69: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 70: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 71: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 72: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 73: rowel.v1.WantNodes
-		(*AuditEvent)(nil),            // 74: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 75: rowel.v1.Token
-		(*Certificate)(nil),           // 76: rowel.v1.Certificate
-		(*Revocation)(nil),            // 77: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 78: rowel.v1.JobSpec
-		(*Payload)(nil),               // 79: rowel.v1.Payload
-		(*StateChange)(nil),           // 80: rowel.v1.StateChange
-		(*JobRef)(nil),                // 81: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 82: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 83: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 84: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 85: google.protobuf.Timestamp
-		JobState(0),                   // 86: rowel.v1.JobState
-		(*Usage)(nil),                 // 87: rowel.v1.Usage
-		(*StepRecord)(nil),            // 88: rowel.v1.StepRecord
-		(*Resources)(nil),             // 89: rowel.v1.Resources
-		(*Member)(nil),                // 90: rowel.v1.Member
-		(*Node)(nil),                  // 91: rowel.v1.Node
-		(*Job)(nil),                   // 92: rowel.v1.Job
-		(*Plugin)(nil),                // 93: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 94: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 95: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 96: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 97: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 98: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 99: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 100: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 101: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 102: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 103: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 104: rowel.v1.Allowance
-		(*Outage)(nil),                // 105: rowel.v1.Outage
-		(*StepBatch)(nil),             // 106: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 107: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 108: rowel.v1.EditedBlock
+		(*RepeatedVariables)(nil),     // 12: rowel.v1.RepeatedVariables
+		(*CancelJobs)(nil),            // 13: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 14: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 15: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 16: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 17: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 18: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 19: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 20: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 21: rowel.v1.ApplyPlan
+		(*Promise)(nil),               // 22: rowel.v1.Promise
+		(*Preempt)(nil),               // 23: rowel.v1.Preempt
+		(*Start)(nil),                 // 24: rowel.v1.Start
+		(*NodeShare)(nil),             // 25: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 26: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 27: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 28: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 29: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 30: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 31: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 32: rowel.v1.RegisterNode
+		(*DrainNode)(nil),             // 33: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 34: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 35: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 36: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 37: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 38: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 39: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 40: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 41: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 42: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 43: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 44: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 45: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 46: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 47: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 48: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 49: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 50: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 51: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 52: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 53: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 54: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 55: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 56: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 57: rowel.v1.ResetUsage
+		nil,                           // 58: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 59: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 60: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 61: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 62: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 63: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 64: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 65: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 66: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 67: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 68: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 69: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 70: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 71: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 72: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 73: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 74: rowel.v1.WantNodes
+		(*AuditEvent)(nil),            // 75: rowel.v1.AuditEvent
+		(*Token)(nil),                 // 76: rowel.v1.Token
+		(*Certificate)(nil),           // 77: rowel.v1.Certificate
+		(*Revocation)(nil),            // 78: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 79: rowel.v1.JobSpec
+		(*Payload)(nil),               // 80: rowel.v1.Payload
+		(*StateChange)(nil),           // 81: rowel.v1.StateChange
+		(*JobRef)(nil),                // 82: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 83: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 84: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 85: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 86: google.protobuf.Timestamp
+		JobState(0),                   // 87: rowel.v1.JobState
+		(*Usage)(nil),                 // 88: rowel.v1.Usage
+		(*StepRecord)(nil),            // 89: rowel.v1.StepRecord
+		(*Resources)(nil),             // 90: rowel.v1.Resources
+		(*Member)(nil),                // 91: rowel.v1.Member
+		(*Node)(nil),                  // 92: rowel.v1.Node
+		(*Job)(nil),                   // 93: rowel.v1.Job
+		(*Plugin)(nil),                // 94: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 95: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 96: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 97: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 98: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 99: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 100: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 101: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 102: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 103: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 104: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 105: rowel.v1.Allowance
+		(*Outage)(nil),                // 106: rowel.v1.Outage
+		(*StepBatch)(nil),             // 107: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 108: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 109: rowel.v1.EditedBlock
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
 	11,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	12,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	20,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	26,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	31,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	32,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	33,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	38,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	39,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	13,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	14,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	15,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	18,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	58,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	59,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	60,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	61,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	62,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	63,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	64,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	65,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	66,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	67,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	68,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	69,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	40,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	41,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	16,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	17,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	35,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	37,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	13,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	21,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	27,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	32,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	33,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	34,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	39,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	40,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	14,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	15,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	16,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	19,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	59,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	60,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	61,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	62,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	63,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	64,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	65,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	66,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	67,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	68,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	69,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	70,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	41,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	42,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	17,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	18,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	36,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	38,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	2,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	3,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	4,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	9,   // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	29,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	28,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	30,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	29,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	5,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	70,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	71,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	72,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	73,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	54,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	56,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	74,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	75,  // 48: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	76,  // 49: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	76,  // 50: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	76,  // 51: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	77,  // 52: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	74,  // 53: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	78,  // 54: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	79,  // 55: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	71,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	72,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	73,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	74,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	55,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	57,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	75,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	76,  // 48: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	77,  // 49: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	77,  // 50: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	77,  // 51: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	78,  // 52: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	75,  // 53: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	79,  // 54: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	80,  // 55: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	10,  // 56: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	80,  // 57: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	81,  // 58: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	82,  // 59: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	83,  // 60: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 61: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 62: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 63: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 64: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	80,  // 65: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	83,  // 66: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 67: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	19,  // 68: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	23,  // 69: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	25,  // 70: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	22,  // 71: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	21,  // 72: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	80,  // 73: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	85,  // 74: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	24,  // 75: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	23,  // 76: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	24,  // 77: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	27,  // 78: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	86,  // 79: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	85,  // 80: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	87,  // 81: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	88,  // 82: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	30,  // 83: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	87,  // 84: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	57,  // 85: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	89,  // 86: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	34,  // 87: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	85,  // 88: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	36,  // 89: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	85,  // 90: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	90,  // 91: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	44,  // 92: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	90,  // 93: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	45,  // 94: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	49,  // 95: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	91,  // 96: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	92,  // 97: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	92,  // 98: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	50,  // 99: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	52,  // 100: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	93,  // 101: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	94,  // 102: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	95,  // 103: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	96,  // 104: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	97,  // 105: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	75,  // 106: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	74,  // 107: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	21,  // 108: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	98,  // 109: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	99,  // 110: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	100, // 111: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	48,  // 112: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	46,  // 113: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	77,  // 114: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	47,  // 115: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	101, // 116: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	102, // 117: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	103, // 118: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	104, // 119: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	55,  // 120: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	105, // 121: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	53,  // 122: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	76,  // 123: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	106, // 124: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	79,  // 125: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	51,  // 126: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	107, // 127: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	108, // 128: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	129, // [129:129] is the sub-list for method output_type
-	129, // [129:129] is the sub-list for method input_type
-	129, // [129:129] is the sub-list for extension type_name
-	129, // [129:129] is the sub-list for extension extendee
-	0,   // [0:129] is the sub-list for field type_name
+	12,  // 57: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	81,  // 58: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	82,  // 59: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	83,  // 60: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	84,  // 61: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 62: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 63: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 64: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 65: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	81,  // 66: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	84,  // 67: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	85,  // 68: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	20,  // 69: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	24,  // 70: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	26,  // 71: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	23,  // 72: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	22,  // 73: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	81,  // 74: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	86,  // 75: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	25,  // 76: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	24,  // 77: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	25,  // 78: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	28,  // 79: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	87,  // 80: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	86,  // 81: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	88,  // 82: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	89,  // 83: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	31,  // 84: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	88,  // 85: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	58,  // 86: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	90,  // 87: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	35,  // 88: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	86,  // 89: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	37,  // 90: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	86,  // 91: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	91,  // 92: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	45,  // 93: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	91,  // 94: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	46,  // 95: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	50,  // 96: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	92,  // 97: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	93,  // 98: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	93,  // 99: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	51,  // 100: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	53,  // 101: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	94,  // 102: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	95,  // 103: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	96,  // 104: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	97,  // 105: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	98,  // 106: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	76,  // 107: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	75,  // 108: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	22,  // 109: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	99,  // 110: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	100, // 111: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	101, // 112: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	49,  // 113: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	47,  // 114: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	78,  // 115: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	48,  // 116: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	102, // 117: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	103, // 118: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	104, // 119: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	105, // 120: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	56,  // 121: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	106, // 122: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	54,  // 123: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	77,  // 124: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	107, // 125: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	80,  // 126: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	52,  // 127: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	108, // 128: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	109, // 129: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	130, // [130:130] is the sub-list for method output_type
+	130, // [130:130] is the sub-list for method input_type
+	130, // [130:130] is the sub-list for extension type_name
+	130, // [130:130] is the sub-list for extension extendee
+	0,   // [0:130] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5722,8 +5798,8 @@ func file_core_wire_log_proto_init() {
 		(*Command_EditSpec)(nil),
 		(*Command_ResetUsage)(nil),
 	}
-	file_core_wire_log_proto_msgTypes[12].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[43].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[13].OneofWrappers = []any{}
+	file_core_wire_log_proto_msgTypes[44].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -5762,7 +5838,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   58,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
