@@ -8,7 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/batching"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -24,7 +24,7 @@ type forwarders struct {
 type forwarder struct {
 	caller  identity // without its attempt
 	server  *Server
-	batcher batching.Batcher
+	batcher rpc.Batcher
 	users   int // guarded by forwarders.mu
 }
 
@@ -43,7 +43,7 @@ func (all *forwarders) join(s *Server, caller identity) *forwarder {
 	f := all.active[caller]
 	if f == nil {
 		f = &forwarder{caller: caller, server: s}
-		f.batcher.Jobs, all.active[caller] = func() batching.Service { return f }, f
+		f.batcher.Jobs, all.active[caller] = func() rpc.Submitter { return f }, f
 	}
 	f.users++
 	return f

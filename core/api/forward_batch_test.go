@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/batching"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -42,7 +42,7 @@ func TestFollowerBatchesEachCallersSubmissions(t *testing.T) {
 				time.Sleep(time.Millisecond)
 			}
 		}
-		if _, waiting := f.batcher.Load(); waiting != each-batching.MaxInFlight {
+		if _, waiting := f.batcher.Load(); waiting != each-rpc.MaxBatchesInFlight {
 			t.Errorf("%d submissions of %s wait for a batch", waiting, id.User)
 		}
 		follower.server.forwarders.leave(f)

@@ -13,7 +13,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/batching"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -47,7 +46,7 @@ func (c *Client) Remote() bool {
 // endpoint is the connection to one controller, with its submission queue.
 type endpoint struct {
 	*rpc.LazyConn
-	batcher *batching.Batcher
+	batcher *rpc.Batcher
 }
 
 // opaqueEndpoint is an *endpoint. No field or method of Client may name that type: the compiler would instantiate
@@ -79,7 +78,7 @@ func New(addresses []string, options ...Option) (*Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.endpoints = append(c.endpoints, &endpoint{conn, &batching.Batcher{Jobs: func() batching.Service { return conn.Jobs() }}})
+		c.endpoints = append(c.endpoints, &endpoint{conn, &rpc.Batcher{Jobs: func() rpc.Submitter { return conn.Jobs() }}})
 	}
 	if o.Fallback == "" {
 		return c, nil

@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rowelhq/rowel/core/api/internal/batching"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
-const MaxInFlight = batching.MaxInFlight
+const MaxInFlight = rpc.MaxBatchesInFlight
 
 // AwaitBatcher waits until the first controller has the given numbers of requests in flight and queued submissions.
 func (c *Client) AwaitBatcher(t *testing.T, inFlight, waiting int) {

@@ -1,5 +1,4 @@
-// Package batching combines concurrent submissions into shared requests, for the client and for forwarding.
-package batching
+package rpc
 
 import (
 	"context"
@@ -9,18 +8,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // Limits of batching.
 const (
-	maxBatchedBytes = 32 << 10 // a larger submission is sent alone
-	MaxInFlight     = 2        // requests per controller: one is prepared while the other waits for the disk
+	maxBatchedBytes    = 32 << 10 // a larger submission is sent alone
+	MaxBatchesInFlight = 2        // requests per controller: one is prepared while the other waits for the disk
 )
 
-// Service is the part of the job service that takes submissions.
-type Service interface {
+// Submitter is the part of the job service that takes submissions.
+type Submitter interface {
 	Submit(context.Context, *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error)
 	SubmitEach(context.Context, *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error)
 }
@@ -28,7 +26,7 @@ type Service interface {
 // Batcher combines concurrent submissions to one controller into one request, like group commit: under load, requests
 // cost more than the disk. A lone submission is sent at once. Each submission gets its own result.
 type Batcher struct {
-	Jobs func() Service
+	Jobs func() Submitter
 
 	mu       sync.Mutex
 	inFlight int             // guarded by mu
@@ -57,7 +55,7 @@ func (b *Batcher) Submit(ctx context.Context, request *wire.SubmitRequest) (*wir
 		return b.sendOne(ctx, request)
 	}
 	b.mu.Lock()
-	if b.inFlight < MaxInFlight { // so the queue is empty
+	if b.inFlight < MaxBatchesInFlight { // so the queue is empty
 		b.inFlight++
 		b.mu.Unlock()
 		defer b.release()
@@ -97,7 +95,7 @@ func (b *Batcher) release() {
 func (b *Batcher) drain() {
 	for {
 		b.mu.Lock()
-		n := min(len(b.waiting), rpc.MaxBatch)
+		n := min(len(b.waiting), MaxBatch)
 		if n == 0 {
 			b.inFlight--
 			b.mu.Unlock()
@@ -134,7 +132,7 @@ func (b *Batcher) sendBatch(batch []*queuedSubmit) bool {
 		request.Requests[i] = item.request
 	}
 	response, err := b.Jobs().SubmitEach(ctx, connect.NewRequest(request))
-	switch kind := core.KindOf(rpc.FromStatus(err)); {
+	switch kind := core.KindOf(FromStatus(err)); {
 	case err == nil && len(response.Msg.GetOutcomes()) != len(batch):
 		return false
 	case err != nil && kind != core.Unavailable && kind != core.NotLeader && kind != core.Unknown:
@@ -154,7 +152,7 @@ func fromOutcome(o *wire.SubmitOutcome) (*wire.SubmitResponse, error) {
 	if o.GetResponse() != nil {
 		return o.GetResponse(), nil
 	}
-	kind, known := rpc.ParseKind(o.GetKind())
+	kind, known := ParseKind(o.GetKind())
 	if !known {
 		kind = core.Unknown
 	}
