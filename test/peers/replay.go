@@ -74,7 +74,7 @@ func replay(s *system, jobs []simulation.Job) (result schedule, _ error) {
 		time.Sleep(time.Until(began.Add(job.Submit)))
 		if _, err := s.output("/usr/bin/setpriv", "--reuid", job.User, "--regid", fmt.Sprint(usersGID), "--clear-groups",
 			"sbatch", "-o", fmt.Sprint("out/", i), "-n", fmt.Sprint(job.Tasks), "-t", fmt.Sprint(job.Limit.Minutes()),
-			"--wrap", fmt.Sprint("date +%s.%N; sleep ", job.Run.Seconds(), "; date +%s.%N")); err != nil {
+			"--wrap", fmt.Sprintf("date +%%s.%%N; sleep %v; date +%%s.%%N", job.Run.Seconds())); err != nil {
 			return result, err
 		}
 	}
