@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -36,6 +37,8 @@ func smallSpool(t *testing.T, changes ...func(*Agent)) (*testNode, *fakeStream) 
 // fill appends to a file until its file system is full.
 func fill(t *testing.T, path string) {
 	t.Helper()
+	syscall.ForkLock.RLock() // another test's child would keep the file, and so its space, until it executes
+	defer syscall.ForkLock.RUnlock()
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		t.Fatal(err)

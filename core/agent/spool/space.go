@@ -72,7 +72,7 @@ func (s *Spool) dropFinished(minSize int64, enough func() bool) bool {
 			return true
 		}
 	}
-	return false
+	return enough() // another process may have removed them first
 }
 
 // writeFile is os.WriteFile with room. It leaves no partial file.
