@@ -124,6 +124,7 @@ func run(o options) (err error) {
 		}
 		systems = append(systems, rowel)
 	}
+	time.Sleep(10 * time.Second) // new controllers compile their policy, which would slow down every system
 	if err := suite(systems, o); err != nil || o.shell == "" {
 		return err
 	}
