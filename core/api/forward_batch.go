@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"sync"
+	"time"
 
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/batchdelay"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -20,7 +22,7 @@ type forwarders struct {
 	active map[identity]*forwarder // guarded by mu
 }
 
-// forwarder exists while its caller has submissions in progress.
+// forwarder exists while its caller has submissions in progress, or is expected back.
 type forwarder struct {
 	caller  identity // without its attempt
 	server  *Server
@@ -33,7 +35,7 @@ func (s *Server) forwardSubmission(ctx context.Context, q *wire.SubmitRequest) (
 	caller.attempt.told.Store(true) // the leader audits it
 	caller.attempt = nil
 	f := s.forwarders.join(s, caller)
-	defer s.forwarders.leave(f)
+	defer time.AfterFunc(batchdelay.Max, func() { s.forwarders.leave(f) })
 	return f.batcher.Submit(ctx, q)
 }
 

@@ -48,7 +48,14 @@ func TestFollowerBatchesEachCallersSubmissions(t *testing.T) {
 		follower.server.forwarders.leave(f)
 	}
 	apply.Unlock()
-	if callers.Wait(); len(follower.server.forwarders.active) > 0 {
-		t.Error("a forwarder outlives its submissions")
+	callers.Wait()
+	all := &follower.server.forwarders
+	for left, deadline := 1, time.Now().Add(time.Minute); left > 0; time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("a forwarder outlives its submissions")
+		}
+		all.mu.Lock()
+		left = len(all.active)
+		all.mu.Unlock()
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/batchdelay"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -39,10 +40,11 @@ type proposer struct {
 	member *Member
 	clock  *clock
 	queue  chan *proposal
-	slots  chan struct{}  // one for each entry in flight
-	stored chan struct{}  // signalled after each append to the local log
-	flying sync.WaitGroup // entries in flight
-	ended  chan struct{}  // closed when run has returned
+	delay  batchdelay.Delay // counts commands
+	slots  chan struct{}    // one for each entry in flight
+	stored chan struct{}    // signalled after each append to the local log
+	flying sync.WaitGroup   // entries in flight
+	ended  chan struct{}    // closed when run has returned
 
 	mu     sync.RWMutex
 	closed bool // guarded by mu; nothing is queued any more
@@ -67,6 +69,7 @@ func (p *proposer) enqueue(proposal *proposal) bool {
 	}
 	select {
 	case p.queue <- proposal:
+		p.delay.Queued(len(proposal.commands))
 		return true
 	default:
 		return false
@@ -83,7 +86,9 @@ func (p *proposer) run() {
 			}
 			continue
 		}
-		batch := p.collect(first)
+		p.delay.Wait()
+		batch, commands := p.collect(first)
+		p.delay.Sent(commands)
 		if len(batch) == 0 {
 			<-p.slots
 			continue
@@ -94,12 +99,15 @@ func (p *proposer) run() {
 		}
 		future, err := p.submit(batch)
 		if err != nil {
+			p.delay.Answered(commands)
 			settle(batch, err)
 			<-p.slots
 			continue
 		}
 		finished := make(chan struct{})
 		p.flying.Go(func() {
+			_ = future.Error() // waits; finish reads it again
+			p.delay.Answered(commands)
 			p.finish(batch, future)
 			<-p.slots
 			close(finished)
@@ -135,9 +143,8 @@ func (p *proposer) takeSlot() bool {
 
 // collect returns the first proposal and those that wait behind it, within the bounds of
 // an entry and without the ones that were withdrawn.
-func (p *proposer) collect(first *proposal) []*proposal {
-	var batch []*proposal
-	commands, size := 0, 0
+func (p *proposer) collect(first *proposal) (batch []*proposal, commands int) {
+	size := 0
 	for next := first; ; {
 		if next.claimed.CompareAndSwap(false, true) {
 			batch = append(batch, next)
@@ -145,18 +152,20 @@ func (p *proposer) collect(first *proposal) []*proposal {
 			for _, command := range next.commands {
 				size += len(command)
 			}
+		} else {
+			p.delay.Queued(-len(next.commands))
 		}
 		if commands >= maxBatch || size >= maxBatchBytes {
-			return batch
+			return batch, commands
 		}
 		select {
 		case queued, open := <-p.queue:
 			if !open {
-				return batch
+				return batch, commands
 			}
 			next = queued
 		default:
-			return batch
+			return batch, commands
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/batchdelay"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -28,6 +29,7 @@ type Submitter interface {
 type Batcher struct {
 	Jobs func() Submitter
 
+	delay    batchdelay.Delay
 	mu       sync.Mutex
 	inFlight int             // guarded by mu
 	waiting  []*queuedSubmit // guarded by mu
@@ -55,11 +57,16 @@ func (b *Batcher) Submit(ctx context.Context, request *wire.SubmitRequest) (*wir
 		return b.sendOne(ctx, request)
 	}
 	b.mu.Lock()
-	if b.inFlight < MaxBatchesInFlight { // so the queue is empty
+	b.delay.Queued(1)
+	if b.inFlight < MaxBatchesInFlight && len(b.waiting) == 0 {
 		b.inFlight++
-		b.mu.Unlock()
-		defer b.release()
-		return b.sendOne(ctx, request)
+		if !b.delay.Active() {
+			b.delay.Sent(1)
+			b.mu.Unlock()
+			defer b.release()
+			return b.sendOne(ctx, request)
+		}
+		go b.drain()
 	}
 	item := &queuedSubmit{ctx: ctx, request: request, done: make(chan struct{})}
 	b.waiting = append(b.waiting, item)
@@ -80,8 +87,9 @@ func (b *Batcher) sendOne(ctx context.Context, request *wire.SubmitRequest) (*wi
 	return response.Msg, nil
 }
 
-// release frees an in-flight slot, or hands it to the queue.
+// release frees the in-flight slot of a lone submission, or hands it to the queue.
 func (b *Batcher) release() {
+	b.delay.Answered(1)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.waiting) == 0 {
@@ -94,6 +102,7 @@ func (b *Batcher) release() {
 // drain sends queued submissions until there are none, then frees its in-flight slot.
 func (b *Batcher) drain() {
 	for {
+		b.delay.Wait()
 		b.mu.Lock()
 		n := min(len(b.waiting), MaxBatch)
 		if n == 0 {
@@ -103,6 +112,7 @@ func (b *Batcher) drain() {
 		}
 		batch := b.waiting[:n:n]
 		b.waiting = b.waiting[n:]
+		b.delay.Sent(n)
 		b.mu.Unlock()
 		if n == 1 || !b.sendBatch(batch) {
 			b.sendEach(batch)
@@ -116,6 +126,7 @@ func (b *Batcher) sendEach(batch []*queuedSubmit) {
 	for _, item := range batch {
 		group.Go(func() {
 			item.response, item.err = b.sendOne(item.ctx, item.request)
+			b.delay.Answered(1)
 			close(item.done)
 		})
 	}
@@ -138,6 +149,7 @@ func (b *Batcher) sendBatch(batch []*queuedSubmit) bool {
 	case err != nil && kind != core.Unavailable && kind != core.NotLeader && kind != core.Unknown:
 		return false
 	}
+	b.delay.Answered(len(batch))
 	for i, item := range batch {
 		item.err = err
 		if err == nil {
