@@ -31,7 +31,8 @@ func (l *Layout[T]) Write(w io.Writer, records []T, header bool) error {
 			out = out[:0]
 		}
 		out = append(out, l.start...)
-		for i, c := range l.columns {
+		for i := range l.columns {
+			c := &l.columns[i]
 			if value := c.Value(record); plain[i].hasAll(value) {
 				out = appendASCII(out, value, c.width)
 			} else {

@@ -12,6 +12,8 @@ import (
 func Elapsed(d time.Duration) string {
 	days, hours, minutes, seconds := splitDuration(d)
 	switch {
+	case d == 0: // every pending job
+		return "0:00"
 	case days > 0:
 		return fmt.Sprintf("%d-%02d:%02d:%02d", days, hours, minutes, seconds)
 	case hours > 0:
