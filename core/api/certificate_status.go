@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -32,7 +33,11 @@ func (s *Server) certificateStatus(view *state.View, cert *core.AgentCertificate
 
 // AgentCertificates returns the last known certificate of every agent, by name.
 func (s *Server) AgentCertificates() (list []core.CertificateStatus) {
-	view := s.config.View()
+	view, count := s.config.View(), 0
+	for range view.AgentCertificates() {
+		count++
+	}
+	list = slices.Grow(list, count) // growing by appends would allocate five times as much at each scrape
 	for cert := range view.AgentCertificates() {
 		if status := s.certificateStatus(view, cert); status != nil {
 			list = append(list, *status)

@@ -50,7 +50,8 @@ type Server struct {
 // Accept takes over a request's connection and sends a keepalive after each interval of silence, which depends on the
 // number of nodes. The caller must call End.
 func Accept(w http.ResponseWriter, r *http.Request, nodes func() int) (*Server, error) {
-	r.Header.Del(paddingHeader) // the session keeps the headers
+	clear(r.Header[paddingHeader]) // the values of all headers share one array
+	r.Header.Del(paddingHeader)    // the session keeps the headers
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ const (
 
 	// Go collects when the heap has doubled. That wastes gigabytes with a long queue, and a busy controller with few
 	// jobs would collect ten times a second. The garbage may instead reach the largest of these.
-	garbagePercent = 40 // of the live heap
+	garbagePercent = 30 // of the live heap
 	leastGarbage   = 32 << 20
 	leastHeap      = 80 << 20 // with the live heap
 

@@ -49,7 +49,7 @@ func TestEnvironmentOverridesTheCollectorsSettings(t *testing.T) {
 }
 
 func TestGarbageShrinksRelativeToAGrowingHeap(t *testing.T) {
-	for mib, want := range map[int64]int{0: 400, 20: 300, 64: 50, 2000: 40} {
+	for mib, want := range map[int64]int{0: 400, 20: 300, 64: 50, 2000: 30} {
 		if got := gcPercent(mib << 20); got != want {
 			t.Errorf("GOGC for %d MiB is %d, want %d", mib, got, want)
 		}
