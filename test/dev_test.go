@@ -50,7 +50,7 @@ func TestDevRunsACommandAndExitsAsItDid(t *testing.T) {
 // TestDemo runs what `make demo` runs once it has built.
 func TestDemo(t *testing.T) {
 	t.Parallel()
-	demo, err := testenv.Build("demo", nil, "./cmd/rowel/internal/demo")
+	demo, err := testenv.Build("demo", nil, "-tags=urfave_cli_no_docs,rowel_demo", "./cmd/rowel/internal/demo")
 	if err != nil {
 		t.Fatal(err)
 	}

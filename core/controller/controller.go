@@ -21,7 +21,6 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
-	"github.com/rowelhq/rowel/core/history/postgres"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -64,7 +63,7 @@ type Controller struct {
 	store     *state.Store
 	member    *consensus.Member
 	history   *history.History
-	archive   *postgres.Archive // nil: none
+	archive   archive // nil: none
 	plugins   *plugin.Host
 	room      *activation.Room
 	loaded    []*plugin.Plugin
@@ -145,7 +144,7 @@ func (c *Controller) openHistory(context.Context) (err error) {
 	}
 	c.history.Keeps(minimumStay(c.config.Jobs.Retention))
 	if dsn := c.config.Accounting.Postgres.DSN; dsn != "" {
-		c.archive, err = postgres.Open(postgres.Config{DSN: dsn, Cluster: c.config.Cluster, Logger: c.log.Named("postgres")})
+		err = c.openArchive(dsn)
 	}
 	return err
 }
@@ -262,7 +261,7 @@ func (c *Controller) openRooms(context.Context) error {
 		ShadowFindings: c.room.ShadowFindings,
 		Forecast:       c.scheduler,
 		History:        past{c.history},
-		Archive:        c.archived(),
+		Archive:        c.archive,
 		Ended:          c.history.Ended,
 		Steps:          c.stepConfig(),
 		Heard:          c.health.LastHeard,

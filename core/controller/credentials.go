@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/oidc"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -38,7 +37,7 @@ func (c *Controller) idToken() func(context.Context, string) (string, error) {
 	if settings.Issuer == "" || !c.config.TLS.Enabled() {
 		return nil
 	}
-	return oidc.New(oidc.Config{Issuer: settings.Issuer, Audience: settings.Audience, UserClaim: settings.UserClaim}).User
+	return c.idTokenVerifier()
 }
 
 func certificateExpiry(c *Controller) map[string]float64 {

@@ -25,20 +25,18 @@ func (p past) Each(ctx context.Context, filter history.Filter, each func(*core.J
 	return p.history.Each(filter, each)
 }
 
-// archived returns the database that keeps jobs, or nil.
-func (c *Controller) archived() api.Past {
-	if c.archive == nil {
-		return nil
-	}
-	return c.archive
+// archive is a database that keeps the job history.
+type archive interface {
+	api.Past
+	api.PastSteps
+	Mark(ctx context.Context, clusterID string) (history.Mark, error)
+	Trouble() string
+	Close()
+	follow(ctx context.Context, clusterID string, source *history.History) error
 }
 
 func (c *Controller) stepConfig() *api.StepConfig {
-	steps := &api.StepConfig{Managers: c.dispatch, History: c.history, Ended: c.history.EndedSteps}
-	if c.archive != nil {
-		steps.Archive = c.archive
-	}
-	return steps
+	return &api.StepConfig{Managers: c.dispatch, History: c.history, Ended: c.history.EndedSteps, Archive: c.archive}
 }
 
 // retention is what the configuration bounds the embedded history by. What the database is
@@ -56,7 +54,7 @@ func (c *Controller) retention() history.Retention {
 
 // keepInDatabase copies the history to the database while this controller leads.
 func (c *Controller) keepInDatabase(ctx context.Context) error {
-	return c.archive.Run(ctx, c.member.Status().ClusterID, c.history)
+	return c.archive.follow(ctx, c.member.Status().ClusterID, c.history)
 }
 
 // otherHistory is that of another controller, asked at its API.

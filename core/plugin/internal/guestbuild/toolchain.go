@@ -101,7 +101,7 @@ func (t toolchain) buildEnv(work, cache string) []string {
 		t.moduleCache = filepath.Join(work, "modules")
 	}
 	// GOMAXPROCS bounds the CPU and memory that a build takes from a running controller.
-	return append(cleanEnv(), "GOENV=off", "GOMAXPROCS=2",
+	return append(cleanEnv("GOGC"), "GOENV=off", "GOMAXPROCS=2",
 		"GOTMPDIR="+work, "GOCACHE="+t.buildCache, "GOMODCACHE="+t.moduleCache)
 }
 
