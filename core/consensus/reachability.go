@@ -144,6 +144,14 @@ func (w *reachability) follow(ctx context.Context, matrix reach.Matrix, leader s
 	}
 }
 
+// withholdsVote reports whether this member refuses a candidate's pre-vote, because the candidate is cut off and another
+// voter is not. A leader that follow has deposed has the longest log, and would often win again. The refusal ends some time
+// after a leader was last heard, in case no other voter can win.
+func (m *Member) withholdsVote(r *raft.Raft, candidate string, heard time.Time) bool {
+	matrix := m.paths.matrix(configured(r))
+	return time.Since(heard) < m.cfg.Timing.unreachable() && matrix.CutOff(candidate) && len(matrix.Successors(candidate, 0)) > 0
+}
+
 func (w *reachability) warnings(matrix reach.Matrix, census reach.Census, leadership Leadership) (warnings []string) {
 	const remedy = ": check the firewall, the MTU and the advertised addresses"
 	m := w.member

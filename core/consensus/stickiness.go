@@ -12,9 +12,13 @@ import (
 // dissertation, 4.2.3). raft v1.8.0 forgets a leader when a timer of its own has run out, up to three heartbeat
 // timeouts after the last word, and a candidate needs a majority that has. Here a leader counts as lost after its lease: one that
 // a majority has not heard for so long has stepped down. This is about when there is an
-// election; who can win it is left to raft.
+// election; who can win it is left to raft, except for withholdsVote.
 func (m *Member) release(rpc raft.RPC, heard time.Time) raft.RPC {
 	r := m.raft.Load()
+	if request, is := rpc.Command.(*raft.RequestPreVoteRequest); is && r != nil && m.withholdsVote(r, string(request.ID), heard) {
+		rpc.Command = &raft.RequestPreVoteRequest{RPCHeader: request.RPCHeader} // raft refuses term 0
+		return rpc
+	}
 	if r == nil || r.State() != raft.Follower || time.Since(heard) < m.cfg.Timing.LeaderLease {
 		return rpc
 	}
