@@ -62,6 +62,13 @@ func TestSimulateTakesADirectoryForNoPolicy(t *testing.T) {
 	rowel(t, "simulate", "--policy", "strict", "--address", address, "--patience", "100ms").fails(t, core.ExitUnavailable, address)
 }
 
+func TestAFileThatHidesAShippedPluginIsNamed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "predict", "earlier results")
+	rowel(t, "simulate", "--policy", "predict").fails(t, core.ExitBadInput, "the file ./predict is not")
+	rowel(t, "plugin", "check", "predict").fails(t, core.ExitBadInput, "the file ./predict is not")
+}
+
 func TestCodeCacheVariableNamesTheCacheDirectory(t *testing.T) {
 	module := writeFile(t, filepath.Join(t.TempDir(), "empty.wasm"), "\x00asm")
 	cache := filepath.Join(t.TempDir(), "cache")

@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"os"
@@ -112,6 +113,9 @@ func readModule(path string) ([]byte, error) {
 	module, err := inputfile.Read(path, core.MaxPluginBytes)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the plugin: %w", err)
+	}
+	if isShipped(path) && !bytes.HasPrefix(module, []byte("\x00asm")) {
+		return nil, core.Errorf(core.Invalid, "the file ./%s is not a WebAssembly module: rename it to use the shipped plugin", path)
 	}
 	return module, nil
 }

@@ -333,7 +333,7 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 		return nil, err
 	}
 	defer remove()
-	loader := policyLoader{c: c, host: host}
+	loader := newPolicyLoader(c, host)
 	defer loader.close()
 	configs, err := loader.loadAll(policies)
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
-	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/simulation"
 )
 
@@ -50,9 +49,10 @@ func (s *workload) pack(c *cli.Context, policies [][2]string) error {
 	defer remove()
 	out, runs := s.output(nil), c.Int("runs")
 	out.Packing = make([]packingOutput, len(policies))
+	loader := newPolicyLoader(c, host)
 	for run := range runs {
 		seed := c.Uint64("seed") + uint64(run)
-		results, err := s.packOnce(c, host, policies, seed)
+		results, err := s.packOnce(c, loader, policies, seed)
 		if err != nil {
 			return err
 		}
@@ -71,12 +71,11 @@ func (s *workload) pack(c *cli.Context, policies [][2]string) error {
 }
 
 // packOnce loads the policies again, so that none remembers the jobs of another run.
-func (s *workload) packOnce(c *cli.Context, host *plugin.Host, policies [][2]string, seed uint64) ([]*simulation.PackingResult, error) {
+func (s *workload) packOnce(c *cli.Context, loader *policyLoader, policies [][2]string, seed uint64) ([]*simulation.PackingResult, error) {
 	trace, err := s.trace.Resample(s.nodes, c.Float64("fill"), seed)
 	if err != nil {
 		return nil, err
 	}
-	loader := policyLoader{c: c, host: host}
 	defer loader.close()
 	configs, err := loader.loadAll(policies)
 	if err != nil {

@@ -23,6 +23,16 @@ type policyLoader struct {
 	host   *plugin.Host
 	native bool // the default policy has no module
 	loaded []*plugin.Plugin
+	found  map[string]foundPolicy // by name, so that all runs use the same module
+}
+
+type foundPolicy struct {
+	module   []byte
+	settings string
+}
+
+func newPolicyLoader(c *cli.Context, host *plugin.Host) *policyLoader {
+	return &policyLoader{c: c, host: host, found: map[string]foundPolicy{}}
 }
 
 // loadAll returns a policy and a fallback for each pair of name and configuration file.
@@ -64,6 +74,7 @@ func (l *policyLoader) close() {
 	for _, p := range l.loaded {
 		_ = p.Close(context.WithoutCancel(l.c.Context)) // fails only when its context ends
 	}
+	l.loaded = nil
 }
 
 // load loads the named policy and configures it, from the file config if given.
@@ -101,7 +112,10 @@ func (l *policyLoader) open(name string) (p *plugin.Plugin, settings string, err
 		p, err = l.host.LoadNative(plugin.Limits{})
 		return p, "", err
 	}
-	module, settings, err := findPolicy(l.c, name)
+	found, known := l.found[name]
+	if !known {
+		found.module, found.settings, err = findPolicy(l.c, name)
+	}
 	if fallBackToNative(l.c, name, err) {
 		l.native = true
 		return l.open(name)
@@ -109,10 +123,11 @@ func (l *policyLoader) open(name string) (p *plugin.Plugin, settings string, err
 	if err != nil {
 		return nil, "", err
 	}
-	if p, err = l.host.Load(l.c.Context, name, module, plugin.Limits{}); err != nil {
+	l.found[name] = found
+	if p, err = l.host.Load(l.c.Context, name, found.module, plugin.Limits{}); err != nil {
 		return nil, "", core.Errorf(core.Invalid, "%w", err)
 	}
-	return p, settings, nil
+	return p, found.settings, nil
 }
 
 // findPolicy resolves a name to the default policy, a file, an installed plugin or a shipped one, in that order. For an
