@@ -13,7 +13,8 @@ import (
 const (
 	latencyTarget = 100 // milliseconds
 	resumeTarget  = 5 * time.Second
-	growthTarget  = 5 // percent
+	growthTarget  = 5    // percent
+	rssTarget     = 3000 // MB
 
 	// In a shorter run, garbage collection and snapshots hide the trend of memory.
 	shortestMemoryRun = 10 * time.Minute
@@ -78,7 +79,7 @@ func (r *result) rows() []row {
 		plain("leader memory, MB", 0, r.LeaderMemory/1e6),
 		plain("follower memory, MB", 0, r.FollowerMemory/1e6),
 		growth,
-		plain("peak RSS with mapped files, MB", 0, r.PeakRSS/1e6),
+		atMost("peak RSS with mapped files, MB", 0, r.PeakRSS/1e6, rssTarget),
 		plain("largest snapshot, MB (0: none was due)", 1, r.SnapshotBytes/1e6),
 		plain("writing that snapshot, s", 1, r.SnapshotSeconds),
 		plain("peak disk use of a controller, MB", 0, r.Disk/1e6),
