@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	budget     = 0.04             // the fraction of time during which background reads are in progress
+	budget     = 0.03             // the fraction of time during which background reads are in progress
 	reuse      = 20               // a user's own request accepts a result that is this many times as old as it took
 	idle       = 15 * time.Second // without a request, after which an entry is dropped
 	maxAge     = time.Minute      // of a result whose index is current; priorities change with time alone
