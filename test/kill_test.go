@@ -177,19 +177,11 @@ func TestJobsOutliveTheirController(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
-	release := filepath.Join(c.dir, "release")
-	job := c.script("outlive", "while [ ! -e "+release+" ]; do sleep 0.05; done; touch "+release+".done; exit 7")
-	id := c.submit(job)[0]
-	eventually(t, hangTimeout, "the job runs", func() bool {
-		jobs, _, err := c.client.Job(t.Context(), core.JobRef{ID: id}, false)
-		return err == nil && jobs[0].State == core.JobRunning
-	})
+	id := c.submit(c.script("outlive", "touch began; "+untilFile("release")+"touch done; exit 7"))[0]
+	c.waitForFile("began") // a job is RUNNING before its agent knows of it
 	c.replicas[0].kill()
 	writeFile(t, c.dir, "release", "", 0o644)
-	eventually(t, hangTimeout, "the job ends by itself", func() bool {
-		_, err := os.Stat(release + ".done")
-		return err == nil
-	})
+	c.waitForFile("done")
 	c.replicas[0].start()
 	ended := c.finish(id, hangTimeout)
 	if ended.State != core.JobFailed || ended.ExitCode != 7 || ended.Attempt != 1 {
