@@ -79,6 +79,17 @@ func TestWebIsClosedByDefault(t *testing.T) {
 	if audit := c.admin("audit"); !regexp.MustCompile(`daemon +web via 127.0.0.1 +JobService.Hold`).MatchString(audit) {
 		t.Errorf("the audit log lacks the hold:\n%s", audit)
 	}
+	w.want(404, "", "GET /nodes/a%0Ab", user)
+	for _, line := range []string{
+		"daemon method=GET path=/slurm/v0.0.42/jobs status=200", "daemon method=POST path=/login status=303",
+		"daemon method=GET path=/jobs/2 status=403", "olga method=POST path=/slurm/v0.0.42/job/submit status=413",
+		`"" method=GET path=/usage status=401`, `"" method=GET path=/jobs status=421`, `daemon method=GET path="/nodes/a%0Ab" status=404`,
+	} {
+		w.awaitLogged("request: user=" + line)
+	}
+	if strings.Contains(w.log.String(), secret) {
+		t.Error("the access log has a token")
+	}
 	c.admin("token", "revoke", id)
 	w.settle()
 	w.want(401, "revoked", "GET /jobs", user, refresh)
@@ -110,6 +121,7 @@ func TestWebAcceptsOpenIDConnectAndPortals(t *testing.T) {
 	c.admin("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "partition \"main\" { default = true }\nrights {\nadmins = [\"daemon\"]\nlogin_nodes = \"portal\"\n}", 0o644))
 	w.want(200, `"daemon"`, restPing, daemon)
 	w.want(200, `"bin"`, restPing, signed(key, claims{"sun": "root"}), "X-Slurm-User-Name: bin")
+	w.awaitLogged("request: user=bin method=GET")
 	w.want(401, "belongs to", restPing, daemon, "X-Slurm-User-Name: bin")
 	w.want(401, "not signed with the key", restPing, signed(strings.ToUpper(key), claims{"sun": "daemon"}))
 	w.want(401, "expired", restPing, signed(key, claims{"sun": "daemon", "exp": time.Now().Unix() - 1}))

@@ -80,6 +80,7 @@ func StartDev(ctx context.Context, c *config.Config, owner *client.Client, logge
 	if err != nil {
 		return "", nil, &command.ExitError{Code: core.ExitBadConfig, Err: err}
 	}
+	server.accessLevel = hclog.Debug // an open page would fill the terminal
 	secret, err := devToken(ctx, owner)
 	if err != nil {
 		return "", nil, err

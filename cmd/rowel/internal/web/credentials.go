@@ -48,7 +48,10 @@ func openCertificate(ctx context.Context, cert, key string, logger hclog.Logger)
 }
 
 func newAuthenticator(ctx context.Context, c *config.Config, trust *pki.Trust, logger hclog.Logger) (_ *auth.Authenticator, err error) {
-	settings := auth.Config{Controllers: c.Web.Controllers, Accepted: keepConnection}
+	settings := auth.Config{Controllers: c.Web.Controllers, Accepted: func(request context.Context, user string) {
+		keepConnection(request)
+		recordUser(request, user)
+	}}
 	if _, err := client.New(settings.Controllers); err != nil { // it connects to nothing yet
 		return nil, err
 	}

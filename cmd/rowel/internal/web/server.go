@@ -37,12 +37,13 @@ type Server struct {
 	certificate *certificate // nil: plain HTTP
 	routes      http.Handler
 	logger      hclog.Logger
+	accessLevel hclog.Level // of the access log
 }
 
 // New reads the files that the configuration names, and follows the certificates until ctx is done. The controllers are
 // those of c.Web. Unless c names a CA, trust verifies them; nil means plaintext.
 func New(ctx context.Context, c *config.Config, trust *pki.Trust, logger hclog.Logger) (s *Server, err error) {
-	s = &Server{logger: logger}
+	s = &Server{logger: logger, accessLevel: hclog.Info}
 	if s.public, err = url.Parse(strings.TrimSuffix(c.Web.URL, "/")); err != nil {
 		return nil, err
 	}
@@ -111,15 +112,18 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cache-Control", "no-store")
-	switch {
-	case r.URL.Path == "/livez": // probes name a pod by its address
+	if r.URL.Path == "/livez" { // probes name a pod by its address
 		_, _ = io.WriteString(w, "ok\n")
-	case !s.answersTo(r.Host):
-		http.Error(w, "unknown host name: use a name in the server's certificate, or set web.url", http.StatusMisdirectedRequest)
-	default:
-		r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
-		s.routes.ServeHTTP(w, r)
+		return
 	}
+	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
+	record, r := recordAccess(w, r)
+	defer record.log(s.logger, s.accessLevel, r)
+	if !s.answersTo(r.Host) {
+		http.Error(record, "unknown host name: use a name in the server's certificate, or set web.url", http.StatusMisdirectedRequest)
+		return
+	}
+	s.routes.ServeHTTP(record, r)
 }
 
 // answersTo prevents DNS rebinding. Any port is accepted, for tunnels.

@@ -32,7 +32,7 @@ type Config struct {
 	TLS         *tls.Config // without a client certificate; nil: none
 	Portal      *Portal     // nil: portals cannot sign tokens
 
-	Accepted func(context.Context) // called with the context of each authenticated request
+	Accepted func(ctx context.Context, user string) // called with the context of each authenticated request
 }
 
 // Authenticator keeps one client for each recent credential.
@@ -122,7 +122,7 @@ func (a *Authenticator) connect(ctx context.Context, key string, options ...clie
 		caller.Client.Close()
 		return nil, err
 	}
-	if a.config.Accepted(ctx); isNew {
+	if a.config.Accepted(ctx, caller.User); isNew {
 		a.keep(key, caller.Client)
 	}
 	return caller, nil
