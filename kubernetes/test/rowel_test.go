@@ -24,14 +24,14 @@ func TestThreeControllersInPods(t *testing.T) {
 	if out := c.rowel("export"); !strings.Contains(out, "strict = true") {
 		t.Errorf("the new cluster is not in strict mode:\n%s", out)
 	}
-	if out := c.rowel("history"); !strings.Contains(out, "COMPLETED") {
-		t.Errorf("history does not have the job:\n%s", out)
-	}
+	c.until("the history has the job", func() bool { return strings.Contains(c.rowel("history"), "COMPLETED") })
+
+	overview := c.addWeb() // before the faults, because a client does not repeat "token create" after an election
 
 	t.Run("a leader that is killed leaves others ready", func(t *testing.T) { killLeader(t, c) })
 	t.Run("a controller whose disk is wiped under it ends, and joins again as a new one", func(t *testing.T) { wipeDisk(t, c) })
 	t.Run("agents start a step while no controller is reachable", func(t *testing.T) { runStepWithoutControllers(t, c) })
-	t.Run("without a quorum a port that answers serves nobody", func(t *testing.T) { loseQuorum(t, c) })
+	t.Run("without a quorum a port that answers serves nobody", func(t *testing.T) { loseQuorum(t, c, overview) })
 }
 
 // runAsSiteUser runs a step on two agent pods, as a user from rowel-accounts and in the shared file system.
@@ -70,6 +70,7 @@ func runStepWithoutControllers(t *testing.T, c *cluster) {
 	for host := 1; host <= 3; host++ {
 		c.net.Isolate(host)
 	}
+	c.untilReady(0) // or the leader could still be ready after the repair, and step down only then
 	put(t, filepath.Join(home, "isolated"), nil)
 	c.until("the second step has run on n1", exists("n1"))
 	c.until("the second step has run on n2", exists("n2"))
@@ -128,8 +129,8 @@ func wipeDisk(t *testing.T, c *cluster) {
 	}
 }
 
-func loseQuorum(t *testing.T, c *cluster) {
-	left, overview := c.pods[2], c.addWeb()
+func loseQuorum(t *testing.T, c *cluster, overview func() string) {
+	left := c.pods[2]
 	c.until("the console shows all controllers", func() bool { return strings.Count(overview(), ">ready<") == 3 })
 	c.net.Isolate(1)
 	c.net.Isolate(2)
