@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rogpeppe/go-internal/txtar"
 
@@ -62,7 +61,7 @@ func TestBatchScriptsThatGuidesTeach(t *testing.T) {
 	if len(submitted) < leastGuideScripts {
 		t.Errorf("%d of %d scripts could be submitted, want %d", len(submitted), len(archive.Files), leastGuideScripts)
 	}
-	ctx, cancel := timeout(t, time.Minute)
+	ctx, cancel := timeout(t, hangTimeout)
 	defer cancel()
 	for name, id := range submitted {
 		jobs, err := c.client.Wait(ctx, core.JobRef{ID: id})

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -40,7 +39,7 @@ func TestRecordingUnderLoadReplaysExactly(t *testing.T) {
 			expected[id] = expectation{state: core.JobCompleted}
 		}
 	}
-	c.checkEnds(expected, time.Minute)
+	c.checkEnds(expected, hangTimeout)
 	if code := record.stop(); code != 0 {
 		t.Fatalf("the recording ends with exit code %d", code)
 	}

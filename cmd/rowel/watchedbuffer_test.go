@@ -27,7 +27,7 @@ func (b *watchedBuffer) Write(p []byte) (int, error) {
 // until waits until the text has been written.
 func (b *watchedBuffer) until(t *testing.T, text string) {
 	t.Helper()
-	deadline := time.After(10 * time.Second)
+	deadline := time.After(2 * time.Minute) // only against a hang
 	for {
 		b.mu.Lock()
 		written, changed := b.text.String(), b.changed
