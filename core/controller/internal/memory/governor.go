@@ -80,7 +80,7 @@ func (g *Governor) Run(ctx context.Context, changed func(Usage)) {
 		h := readHeap()
 		collect := g.due(h, g.Usage().Full(), time.Now())
 		if collect {
-			h = g.collect()
+			h = g.collect(ctx)
 		}
 		if collect || n%systemTicks == 0 {
 			g.system = readSystem()
@@ -136,9 +136,19 @@ func (g *Governor) due(h heap, full bool, now time.Time) bool {
 	return full || g.idle >= idleTicks && h.allocated-g.collected > max(leastReturned, h.live/8)
 }
 
-func (g *Governor) collect() heap {
-	runtime.GC() // sync.Pool keeps its buffers for one cycle
-	debug.FreeOSMemory()
+// collect stops waiting when ctx is done. A collection cannot be interrupted, and in a busy process it can outlast the
+// timeout of a shutdown.
+func (g *Governor) collect(ctx context.Context) heap {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		runtime.GC() // sync.Pool keeps its buffers for one cycle
+		debug.FreeOSMemory()
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
 	h := readHeap()
 	g.allocated, g.collected = h.allocated, h.allocated
 	g.restUntil = time.Now().Add(max(time.Second, time.Duration(h.live>>20)*restPerMiB))
