@@ -170,7 +170,7 @@ func (m *Member) explain(err error) error {
 }
 
 func unknown(cause error) error {
-	return core.Errorf(core.Unknown, "outcome unknown, retry with the same idempotency key: %w", cause)
+	return core.Errorf(core.Unknown, "outcome unknown, retry with the same idempotency key or check whether the request was applied: %w", cause)
 }
 
 // establishPoll is how often the proposer of a new leader looks whether it may stamp.
