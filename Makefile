@@ -56,12 +56,13 @@ USER_GOFLAGS := $(shell go env GOFLAGS)
 $(CHECKS): export GOFLAGS = $(USER_GOFLAGS) -trimpath $(TAGS) -ldflags=-w $(GCFLAGS)
 $(CHECKS) demo: export GOGC ?= 400
 
-# rowel uses the rowel-lite beside it only if that has the build ID linked in here.
+# rowel uses the rowel-lite beside it only if that has the build ID linked in here. `go tool buildid` would compile the
+# standard library a second time, without -trimpath.
 LITE_ID = $(MODULE)/cmd/rowel/internal/lite/redirect.buildID
 
 build: plugins ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
 	go build -trimpath $(TAGS) -ldflags '-X main.version=$(VERSION)' -o bin/rowel-lite ./cmd/rowel/rowel-lite
-	go build -trimpath $(TAGS) -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(go tool buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
+	go build -trimpath $(TAGS) -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(go run -trimpath cmd/buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
 
@@ -130,7 +131,10 @@ test: plugins ## run all tests and list the skipped ones; RACE=1 adds the race d
 # The parts of `make test`.
 .PHONY: test-short test-cluster test-packages test-race test-kubernetes test-slurm test-ecosystem
 .PHONY: test-parallel test-timed test-mutations
+
+# The common packages come first, or two parts would each compile them at the same time.
 test-parallel:
+	@go list -export ./cmd/rowel ./test/testguest >/dev/null
 	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-packages test-race test-kubernetes test-slurm
 
 test-cluster:

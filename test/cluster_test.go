@@ -130,7 +130,7 @@ func (c *cluster) addresses() []string {
 // addAgent starts an agent that says it has so many CPUs, with more settings of its block.
 func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	c.t.Helper()
-	if c.binary == "" || c.binary != testenv.ReleaseBinary(c.t) { // 0.1.0 has neither the key nor the socket
+	if !testenv.IsFirstRelease(c.binary) { // 0.1.0 has neither the key nor the socket
 		settings = append([]string{`socket = "none"`}, settings...) // first, as settings may open other blocks
 	}
 	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\nagent {\n  controllers = %s\n  cpus = %d\n  memory = \"8GiB\"\n  kill_wait = \"1s\"\n%s\n}\n",

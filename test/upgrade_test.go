@@ -18,7 +18,7 @@ import (
 // keeps it off the machine's default socket.
 func (p *process) startUpgraded() {
 	p.t.Helper()
-	if p.args[0] == "agent" && p.binary == testenv.ReleaseBinary(p.t) {
+	if p.args[0] == "agent" && testenv.IsFirstRelease(p.binary) {
 		edit(p.t, p.args[2], "agent {\n", "agent {\nsocket = \"none\"\n")
 	}
 	p.binary = rowel

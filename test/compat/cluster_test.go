@@ -78,7 +78,7 @@ func (c *cluster) command(ctx context.Context, args ...string) *exec.Cmd {
 // start runs the daemon "controller" or "agent", and returns the function that kills it.
 func (c *cluster) start(daemon string) (kill func()) {
 	socket := `socket = "none"` // the default is one path for the whole machine
-	if c.binary == testenv.ReleaseBinary(c.t) {
+	if testenv.IsFirstRelease(c.binary) {
 		socket = "" // 0.1.0 has neither the key nor the socket
 	}
 	writeFile(c.t, c.dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(c.dir, "agent"), c.address(), socket))

@@ -89,7 +89,7 @@ var buildBinary = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	id, err := exec.Command("go", "tool", "buildid", lite).Output()
+	id, err := exec.Command("go", "run", "cmd/buildid", lite).Output()
 	if err != nil {
 		return "", fmt.Errorf("read the build ID of %s: %w", lite, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -59,7 +60,7 @@ func (v Version) Tree(t testing.TB) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree := filepath.Join(cache, "release-"+v.Commit[:7])
+	tree := filepath.Join(cache, v.directory())
 	unlock, err := Lock(tree)
 	if err != nil {
 		t.Fatal(err)
@@ -71,6 +72,13 @@ func (v Version) Tree(t testing.TB) string {
 		t.Fatalf("build release %s: %v\n%s", v.Name, err, out)
 	}
 	return tree
+}
+
+func (v Version) directory() string { return "release-" + v.Commit[:7] }
+
+// IsFirstRelease reports whether a path is that of ReleaseBinary, without building the release.
+func IsFirstRelease(binary string) bool {
+	return strings.HasSuffix(binary, filepath.Join(Releases()[0].directory(), "bin", "rowel"))
 }
 
 // Binary returns the rowel binary of the release.

@@ -21,7 +21,7 @@ func install(t *testing.T) (path, id string, info os.FileInfo) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), Name)
 	must(t, exec.Command("install", os.Args[0], path).Run())
-	out, err := exec.Command("go", "tool", "buildid", path).Output()
+	out, err := exec.Command("go", "run", "cmd/buildid", path).Output()
 	must(t, err)
 	info, err = os.Stat(path)
 	must(t, err)
