@@ -62,7 +62,7 @@ LITE_ID = $(MODULE)/cmd/rowel/internal/lite/redirect.buildID
 
 build: plugins ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
 	go build -trimpath $(TAGS) -ldflags '-X main.version=$(VERSION)' -o bin/rowel-lite ./cmd/rowel/rowel-lite
-	go build -trimpath $(TAGS) -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(go run -trimpath cmd/buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
+	go build -trimpath $(TAGS) -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(GOOS= GOARCH= go run -trimpath cmd/buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
 
