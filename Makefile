@@ -109,7 +109,8 @@ demo: ## run examples/hello.sh as a job on a temporary single-process cluster
 # under it takes six times as long, and hashicorp/raft reads the ID of a server without its lock while an address of that
 # server changes (updateLastAppended), which the detector cannot know to be the same before and after.
 MODULE     := github.com/rowelhq/rowel
-SEQUENTIAL := $(patsubst %,$(MODULE)/%,core core/config core/plugin/meter core/scaffold core/state core/trial core/wire)
+SEQUENTIAL := $(patsubst %,$(MODULE)/%,core core/cluster core/config core/plugin/meter core/scaffold core/scheduler/internal/% \
+	core/state core/trial core/wire)
 UNWATCHED  := github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODULE)/core/plugin/meter
 RACED       = $(if $(RACE),$(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,$(PACKAGES))))
 
