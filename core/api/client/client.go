@@ -47,6 +47,30 @@ func (c *Client) Remote() bool {
 type endpoint struct {
 	*rpc.LazyConn
 	batcher *rpc.Batcher
+	once    *endpoint // without fast failover, for requests that cannot be repeated; nil if this one has none either
+}
+
+func newEndpoint(address string, o rpc.Options) (*endpoint, error) {
+	conn, err := rpc.NewLazyConn(address, o)
+	if err != nil {
+		return nil, err
+	}
+	e := &endpoint{LazyConn: conn, batcher: &rpc.Batcher{Jobs: func() rpc.Submitter { return conn.Jobs() }}}
+	if o.FastFailover {
+		o.FastFailover = false
+		e.once, err = newEndpoint(address, o)
+	}
+	return e, err
+}
+
+// try makes one attempt of a call. Abandoning a request that cannot be repeated only makes its outcome unknown, so it
+// waits longer for a silent controller. Its connection is not kept, or the next such request could go to a dead one.
+func (e *endpoint) try(ctx context.Context, idempotent bool, do func(context.Context, *endpoint) error) (used *endpoint, err error) {
+	if !idempotent && e.once != nil {
+		e = e.once
+		defer e.Close()
+	}
+	return e, do(ctx, e)
 }
 
 // opaqueEndpoint is an *endpoint. No field or method of Client may name that type: the compiler would instantiate
@@ -54,7 +78,6 @@ type endpoint struct {
 type opaqueEndpoint interface {
 	Address() string
 	TLS() bool
-	RequiresTLS(context.Context) bool
 	Close()
 }
 
@@ -74,11 +97,11 @@ func New(addresses []string, options ...Option) (*Client, error) {
 	}
 	c := &Client{retryTimeout: cmp.Or(o.RetryTimeout, DefaultRetryTimeout)}
 	for _, address := range addresses {
-		conn, err := rpc.NewLazyConn(address, o)
+		e, err := newEndpoint(address, o)
 		if err != nil {
 			return nil, err
 		}
-		c.endpoints = append(c.endpoints, &endpoint{conn, &rpc.Batcher{Jobs: func() rpc.Submitter { return conn.Jobs() }}})
+		c.endpoints = append(c.endpoints, e)
 	}
 	if o.Fallback == "" {
 		return c, nil
@@ -117,7 +140,7 @@ func call(ctx context.Context, c *Client, idempotent bool, do func(context.Conte
 	tlsOnly := ""         // an address that closed a plaintext connection because it requires TLS
 	for attempt := 1; ; attempt++ {
 		at := c.current.Load() % uint32(len(c.endpoints))
-		err := do(ctx, c.endpoints[at].(*endpoint))
+		used, err := c.endpoints[at].(*endpoint).try(ctx, idempotent, do)
 		if err == nil {
 			return nil
 		}
@@ -125,8 +148,8 @@ func call(ctx context.Context, c *Client, idempotent bool, do func(context.Conte
 			return core.Errorf(core.Unknown, "interrupted while waiting for the controller: %w", context.Cause(ctx))
 		}
 		unreachable := rpc.IsDialError(err)
-		if !connect.IsWireError(err) && c.endpoints[at].RequiresTLS(ctx) {
-			unreachable, tlsOnly = true, c.endpoints[at].Address()
+		if !connect.IsWireError(err) && used.RequiresTLS(ctx) {
+			unreachable, tlsOnly = true, used.Address()
 		}
 		reached = reached || !unreachable
 		if !unreachable {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/http/httptest"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -82,5 +83,48 @@ func TestRetryTimeoutHoldsAlthoughTheLastAddressIsUnreachable(t *testing.T) {
 	defer client.Close()
 	if _, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{{}}); err != nil {
 		t.Error(err)
+	}
+}
+
+type demotions struct {
+	wireconnect.UnimplementedMemberServiceHandler
+	count atomic.Int32
+}
+
+func (d *demotions) Demote(context.Context, *connect.Request[wire.DemoteMemberRequest]) (*connect.Response[wire.DemoteMemberResponse], error) {
+	d.count.Add(1)
+	return connect.NewResponse(&wire.DemoteMemberResponse{}), nil
+}
+
+// The requests are concurrent, because each closes the connection if it is idle.
+func TestRequestsThatCannotBeRepeatedOutlastAPause(t *testing.T) {
+	const callers, each = 4, 25
+	var served demotions
+	_, handler := wireconnect.NewMemberServiceHandler(&served)
+	server := httptest.NewUnstartedServer(handler)
+	server.Config.Protocols = new(http.Protocols)
+	server.Config.Protocols.SetUnencryptedHTTP2(true)
+	defer server.Close()
+	address := server.Listener.Addr().String()
+	client, err := New([]string{address, address})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	var calling sync.WaitGroup
+	for range callers {
+		calling.Go(func() {
+			for range each {
+				if err := client.DemoteMember(t.Context(), "ctl-2"); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	<-time.After(1200 * time.Millisecond) // other requests would have failed over
+	server.Start()
+	calling.Wait()
+	if got := served.count.Load(); got != callers*each {
+		t.Errorf("the controller served %d requests, want %d", got, callers*each)
 	}
 }
