@@ -142,16 +142,17 @@ func TestAuditTrailHasWhoDidWhatAndWhoMayNot(t *testing.T) {
 	if _, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))}); err != nil {
 		t.Fatal(err)
 	}
+	// The denials come first: the next two events start a flush, which could split their count.
+	for range 3 {
+		_ = r.client(r.address).Drain(t.Context(), []string{"n1"}, "test") // unauthenticated
+	}
+	if err := r.server.record(t.Context(), r.server.trail.take()); err != nil {
+		t.Fatal(err)
+	}
 	if _, _, err := save(t, client, false); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := client.TransferLeadership(t.Context(), "ctl-2"); err != nil {
-		t.Fatal(err)
-	}
-	for range 3 {
-		_ = r.client(r.address).Drain(t.Context(), []string{"n1"}, "test") // nobody vouches for them
-	}
-	if err := r.server.record(t.Context(), r.server.trail.take()); err != nil {
 		t.Fatal(err)
 	}
 	var told []string
