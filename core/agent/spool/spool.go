@@ -28,6 +28,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -63,6 +64,9 @@ func Open(dir string) (*Spool, error) {
 	return At(dir), nil
 }
 
+// lockTimeout covers a child that the previous agent had just forked: it shares the lock until it executes its program.
+const lockTimeout = 2 * time.Second
+
 // Lock makes this process the spool's only agent until the file is closed: a second one
 // would take the first one's jobs for its own.
 func (s *Spool) Lock() (*os.File, error) {
@@ -70,11 +74,16 @@ func (s *Spool) Lock() (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock the spool directory: %w", err)
 	}
-	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		_ = file.Close()
-		return nil, fmt.Errorf("spool directory %s is in use by another agent: %w", s.dir, err)
+	for deadline := time.Now().Add(lockTimeout); ; time.Sleep(20 * time.Millisecond) {
+		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+		if err == nil {
+			return file, nil
+		}
+		if !errors.Is(err, unix.EWOULDBLOCK) || time.Now().After(deadline) {
+			_ = file.Close()
+			return nil, fmt.Errorf("spool directory %s is in use by another agent: %w", s.dir, err)
+		}
 	}
-	return file, nil
 }
 
 // Dir returns the directory.
