@@ -268,7 +268,7 @@ func (s *Server) record(ctx context.Context, events []core.AuditEvent) error {
 }
 
 func (s *Server) recordNow(ctx context.Context, events []core.AuditEvent) error {
-	leader, err := s.leaderStubs(nil)
+	leader, err := leaderConn(s, nil)
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (s certificateService) Renew(
 	if len(request.Msg.GetForwarded()) > 0 && !s.config.Leader().Self {
 		return nil, core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name)
 	}
-	leader, err := s.leaderStubs(request.Header())
+	leader, err := leaderConn(s.Server, request.Header())
 	if err != nil {
 		return nil, err
 	}

@@ -79,7 +79,7 @@ func (s dataService) PutFeed(ctx context.Context, stream *connect.ClientStream[w
 	if got := digest(content); got != header.GetSha256() {
 		return nil, core.Errorf(core.Invalid, "checksum mismatch: the upload has the SHA-256 %s, not %.80q; nothing was replaced", got, header.GetSha256())
 	}
-	leader, err := s.leaderStubs(stream.RequestHeader())
+	leader, err := leaderConn(s.Server, stream.RequestHeader())
 	if err != nil {
 		return nil, err
 	}

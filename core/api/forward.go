@@ -30,8 +30,8 @@ func (s *Server) whileLeading(ctx context.Context) (context.Context, context.Can
 	return ctx, func() { cancel(nil) }
 }
 
-// leaderStubs returns nil where this replica leads, otherwise the way to who does.
-func (s *Server) leaderStubs(header http.Header) (*rpc.Conn, error) {
+// leaderConn returns the connection to the leader, or nil if this replica leads. It is no method: see [rpc.Link].
+func leaderConn(s *Server, header http.Header) (*rpc.Conn, error) {
 	leader := s.config.Leader()
 	switch {
 	case leader.Self:
@@ -45,7 +45,11 @@ func (s *Server) leaderStubs(header http.Header) (*rpc.Conn, error) {
 	case leader.APIAddress == "":
 		return nil, core.Errorf(core.Unavailable, "leader %s has not announced its API address yet", leader.Name)
 	}
-	return s.peers.conn(leader.APIAddress, s.config.Credentials)
+	link, err := s.peers.conn(leader.APIAddress, s.config.Credentials)
+	if err != nil {
+		return nil, err
+	}
+	return link.(*rpc.Conn), nil
 }
 
 // method is a method expression of the generated client C, such as wireconnect.JobServiceClient.Cancel.
@@ -81,7 +85,7 @@ func onLeaderWithin[C, Q, A any](
 	remote method[C, Q, A], here func(context.Context, identity, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	id := callerOf(ctx)
-	leader, err := s.leaderStubs(request.Header())
+	leader, err := leaderConn(s, request.Header())
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +134,7 @@ func forwardStream[C, Q, A any](
 	ctx context.Context, s *Server, request *connect.Request[Q],
 	remote func(C, context.Context, *connect.Request[Q]) (*connect.ServerStreamForClient[A], error), to *connect.ServerStream[A],
 ) (here bool, err error) {
-	leader, err := s.leaderStubs(request.Header())
+	leader, err := leaderConn(s, request.Header())
 	if err != nil || leader == nil {
 		return err == nil, err
 	}

@@ -75,7 +75,7 @@ func forwardQueued[Q, A any](
 ) (*connect.Response[A], error) {
 	ctx, release := f.server.whileLeading(ctx)
 	defer release()
-	leader, err := f.server.leaderStubs(nil)
+	leader, err := leaderConn(f.server, nil)
 	if leader == nil {
 		return nil, cmp.Or(err, core.Errorf(core.Unavailable, "the leader has changed: retry the request"))
 	}

@@ -22,7 +22,7 @@ type jobService struct{ *Server }
 // Submit queues jobs.
 func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
 	var response *wire.SubmitResponse
-	leader, err := s.leaderStubs(request.Header())
+	leader, err := leaderConn(s.Server, request.Header())
 	if leader != nil {
 		response, err = s.forwardSubmission(ctx, request.Msg)
 	} else if err == nil {

@@ -20,11 +20,11 @@ import (
 // measures whether forwarding works.
 type peerClients struct {
 	mu    sync.Mutex
-	conns map[string]*rpc.Conn // guarded by mu; by address
-	own   *x509.Certificate    // guarded by mu; the one that conns present
+	conns map[string]rpc.Link // guarded by mu; by address
+	own   *x509.Certificate   // guarded by mu; the one that conns present
 }
 
-func (p *peerClients) conn(address string, credentials *pki.Credentials) (*rpc.Conn, error) {
+func (p *peerClients) conn(address string, credentials *pki.Credentials) (rpc.Link, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if credentials != nil && credentials.Leaf() != p.own {
@@ -38,12 +38,12 @@ func (p *peerClients) conn(address string, credentials *pki.Credentials) (*rpc.C
 	if credentials != nil {
 		options.TLS = credentials.Client()
 	}
-	conn, err := rpc.NewConn(address, options)
+	conn, err := rpc.NewLink(address, options)
 	if err != nil {
 		return nil, err
 	}
 	if p.conns == nil {
-		p.conns = make(map[string]*rpc.Conn)
+		p.conns = make(map[string]rpc.Link)
 	}
 	p.conns[address] = conn
 	return conn, nil

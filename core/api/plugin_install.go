@@ -31,7 +31,7 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 	if err != nil {
 		return nil, err
 	}
-	leader, err := s.leaderStubs(stream.RequestHeader())
+	leader, err := leaderConn(s.Server, stream.RequestHeader())
 	if err != nil {
 		return nil, err
 	}

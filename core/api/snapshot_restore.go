@@ -26,7 +26,7 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 	if err != nil {
 		return nil, err
 	}
-	leader, err := s.leaderStubs(stream.RequestHeader())
+	leader, err := leaderConn(s.Server, stream.RequestHeader())
 	if err != nil {
 		return nil, err
 	}

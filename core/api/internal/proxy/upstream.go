@@ -22,9 +22,9 @@ type upstream struct {
 	config Config
 
 	mu      sync.Mutex
-	current string               // the address to try first; guarded by mu
-	conns   map[string]*rpc.Conn // by address; guarded by mu
-	madeBy  certificate          // of conns; guarded by mu
+	current string              // the address to try first; guarded by mu
+	conns   map[string]rpc.Link // by address; guarded by mu
+	madeBy  certificate         // of conns; guarded by mu
 }
 
 // certificate changes when the agent's credentials do.
@@ -121,7 +121,7 @@ func (u *upstream) after(address string) string {
 
 // conn returns the connection to a controller. After a certificate renewal it returns a new one, because a busy
 // connection would otherwise present the old certificate indefinitely.
-func (u *upstream) conn(address string) (*rpc.Conn, error) {
+func (u *upstream) conn(address string) (rpc.Link, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	options := rpc.Options{ReceiveWindow: receiveWindow}
@@ -131,10 +131,10 @@ func (u *upstream) conn(address string) (*rpc.Conn, error) {
 	}
 	if u.conns == nil || now != u.madeBy {
 		u.closeIdle()
-		u.conns, u.madeBy = map[string]*rpc.Conn{}, now
+		u.conns, u.madeBy = map[string]rpc.Link{}, now
 	}
 	if u.conns[address] == nil {
-		conn, err := rpc.NewConn(address, options)
+		conn, err := rpc.NewLink(address, options)
 		if err != nil {
 			return nil, err
 		}

@@ -1,6 +1,8 @@
 package rpc
 
 import (
+	"context"
+	"net/http"
 	"strings"
 
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -19,6 +21,23 @@ func NewConn(address string, o Options) (*Conn, error) {
 	}
 	c.AttachedJobs = lazily(wireconnect.NewAttachedJobServiceClient, c.endpoint, c.options())
 	return (*Conn)(c), nil
+}
+
+// Link is a *Conn without the types of its generated clients. Fields and methods of exported types must use it:
+// a package that can reach those types compiles 1,500 of Connect's generic functions again.
+type Link interface {
+	Post(ctx context.Context, path string, header http.Header, body []byte) (*http.Response, error)
+	RequiresTLS(ctx context.Context) bool
+	Close()
+}
+
+// NewLink is [NewConn] for callers that keep a Link.
+func NewLink(address string, o Options) (Link, error) {
+	c, err := NewConn(address, o)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
 }
 
 // Address returns the address given to NewConn.
