@@ -31,6 +31,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/internal/flock"
 )
 
 // Unreadable is added to the name of a record that could not be read once its job's end
@@ -74,16 +76,11 @@ func (s *Spool) Lock() (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock the spool directory: %w", err)
 	}
-	for deadline := time.Now().Add(lockTimeout); ; time.Sleep(20 * time.Millisecond) {
-		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil {
-			return file, nil
-		}
-		if !errors.Is(err, unix.EWOULDBLOCK) || time.Now().After(deadline) {
-			_ = file.Close()
-			return nil, fmt.Errorf("spool directory %s is in use by another agent: %w", s.dir, err)
-		}
+	if err := flock.Exclusive(file, lockTimeout); err != nil {
+		_ = file.Close()
+		return nil, fmt.Errorf("spool directory %s is in use by another agent: %w", s.dir, err)
 	}
+	return file, nil
 }
 
 // Dir returns the directory.
