@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -149,12 +150,25 @@ func (c codeCache) sum() (string, error) {
 	hash := sha256.New()
 	fmt.Fprintf(hash, "meter %d\n", meter.Version)
 	for _, path := range append(c.files(), filepath.Join(c.dir, meteredFile)) {
-		code, err := os.ReadFile(path)
-		if err != nil {
+		if err := hashFile(hash, path); err != nil {
 			return "", fmt.Errorf("read the code cache: %w", err)
 		}
-		fmt.Fprintf(hash, "%q %d\n", filepath.Base(path), len(code))
-		hash.Write(code)
 	}
 	return hex.EncodeToString(hash.Sum(nil)), nil
+}
+
+// hashFile writes a file's name, size and contents to hash, without holding the file in memory.
+func hashFile(hash io.Writer, path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(hash, "%q %d\n", info.Name(), info.Size())
+	_, err = io.Copy(hash, file)
+	return err
 }
