@@ -47,7 +47,7 @@ func (o *output) Write(p []byte) (int, error) {
 		return len(p), nil
 	}
 	if over := len(o.tail) + len(p) - maxTail; over > 0 {
-		o.tail = append(o.tail[:0], o.tail[over:]...)
+		o.tail = o.tail[over:]
 	}
 	o.tail = append(o.tail, p...)
 	return len(p), nil

@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 )
@@ -32,15 +33,15 @@ func TestLastWordsOfAGuest(t *testing.T) {
 func TestOnlyTheEndOfWhatAGuestPrintsIsKept(t *testing.T) {
 	for _, piece := range []int{1, 100, maxTail - 1, maxTail, 3 * maxTail} {
 		var o output
-		all := ""
+		var all []byte
 		for i := 0; len(all) < 4*maxTail; i++ {
 			part := strings.Repeat(string(rune('a'+i%26)), piece)
-			all += part
+			all = append(all, part...)
 			if n, err := o.Write([]byte(part)); n != piece || err != nil {
 				t.Fatal(n, err)
 			}
 		}
-		if string(o.tail) != all[len(all)-maxTail:] {
+		if !bytes.Equal(o.tail, all[len(all)-maxTail:]) {
 			t.Errorf("pieces of %d: the tail is not the end of what was written", piece)
 		}
 	}
