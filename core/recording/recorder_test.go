@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/rowelhq/rowel/core"
@@ -146,8 +147,8 @@ func TestFileHoldsWhatWasWritten(t *testing.T) {
 	defer r.Close()
 	for _, want := range calls {
 		got, err := r.Next()
-		if diff := cmp.Diff(want, got, protocmp.Transform()); err != nil || diff != "" {
-			t.Errorf("%v (-written +read):\n%s", err, diff)
+		if err != nil || !proto.Equal(want, got) { // cmp takes seconds for a megabyte
+			t.Errorf("%v (-written +read):\n%s", err, cmp.Diff(want, got, protocmp.Transform()))
 		}
 	}
 	if _, err := r.Next(); !errors.Is(err, io.EOF) || core.KindOf(err) == core.Invalid {
