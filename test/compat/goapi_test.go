@@ -4,10 +4,7 @@ package compat
 
 import (
 	"fmt"
-	"go/importer"
-	"go/token"
 	"go/types"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,6 +13,7 @@ import (
 	"testing"
 
 	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
 
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -28,16 +26,16 @@ var allowedChanges = regexp.MustCompile(`^Rowel/(core/wire\.FeatureLevel|sdk/abi
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
-		name      string
-		dirs, env []string
+		name               string
+		patterns, platform []string
 	}{
-		{"both modules", []string{".", "kubernetes"}, nil},
-		{"SDK for WebAssembly", []string{"sdk"}, []string{"GOFLAGS=-trimpath", "GOOS=wasip1", "GOARCH=wasm"}},
+		{"both modules", []string{"./...", "./kubernetes/..."}, nil},
+		{"SDK for WebAssembly", []string{"./sdk/..."}, []string{"GOOS=wasip1", "GOARCH=wasm"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			current := loadAPI(t, sourceTree(t), tc.dirs, tc.env...)
+			current := loadAPI(t, sourceTree(t), tc.patterns, tc.platform...)
 			for _, release := range testenv.Releases() { // in sequence, so that shared packages are compiled once
-				for _, change := range incompatibleChanges(loadAPI(t, release.Tree(t), tc.dirs, tc.env...), current) {
+				for _, change := range incompatibleChanges(loadAPI(t, release.Tree(t), tc.patterns, tc.platform...), current) {
 					if !allowedChanges.MatchString(change) {
 						t.Errorf("since %s: %s", release.Name, change)
 					}
@@ -49,8 +47,32 @@ func TestGoAPI(t *testing.T) {
 
 func TestClientBuildsForMacOS(t *testing.T) {
 	t.Parallel()
-	run(t, sourceTree(t), "env", "GOOS=darwin", "GOARCH=arm64", "CGO_ENABLED=0",
-		"go", "build", "-gcflags=all=-l -dwarf=false", "./core/api/client")
+	loadPackages(t, sourceTree(t), []string{"./core/api/client"}, "GOOS=darwin", "GOARCH=arm64", "CGO_ENABLED=0")
+}
+
+// loadPackages returns the types of packages, which must have no errors. With the variables of another platform, it
+// type-checks them and their dependencies from source, in a tenth of the time that compiling would take.
+func loadPackages(t *testing.T, tree string, patterns []string, platform ...string) []*packages.Package {
+	t.Helper()
+	workspace := "off"
+	if slices.Contains(patterns, "./kubernetes/...") { // see kubernetes/test/go.work
+		workspace = writeFile(t, t.TempDir(), "go.work",
+			fmt.Sprintf("go 1.26.0\nuse %q\nuse %q\n", tree, filepath.Join(tree, "kubernetes")))
+	}
+	config := packages.Config{
+		Mode: packages.NeedName | packages.NeedImports | packages.NeedTypes,
+		Dir:  tree,
+		Env:  slices.Concat(os.Environ(), platform, []string{"GOWORK=" + workspace}),
+	}
+	if len(platform) > 0 {
+		config.Mode = packages.LoadAllSyntax
+	}
+	loaded, err := packages.Load(&config, patterns...)
+	check(t, err)
+	if packages.PrintErrors(loaded) > 0 || len(loaded) == 0 {
+		t.Fatalf("%v does not build in %s with %v", patterns, tree, platform)
+	}
+	return loaded
 }
 
 func incompatibleChanges(released, current *types.Package) (messages []string) {
@@ -62,40 +84,18 @@ func incompatibleChanges(released, current *types.Package) (messages []string) {
 	return messages
 }
 
-// loadAPI returns the public packages below dirs as one package, with names such as "Rowel/core/api.Client".
+// loadAPI returns the matching public packages as one package, with names such as "Rowel/core/api.Client".
 //
 // apidiff compares the types of other packages by name only. It would report every type that moved behind an alias,
 // and check none of its fields and methods. Within one package it follows aliases and compares both.
-func loadAPI(t *testing.T, tree string, dirs []string, env ...string) *types.Package {
+func loadAPI(t *testing.T, tree string, patterns []string, platform ...string) *types.Package {
 	t.Helper()
-	const format = "{{.ImportPath}}\t{{.Name}}\t{{.Export}}"
-	list := []string{"go", "list", "-buildvcs=false", "-export", "-deps", "-f", format, "./..."}
-	exports := map[string]string{}
-	imports := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
-		return os.Open(exports[path])
-	})
-	public := map[*types.Package]bool{}
-	var listing strings.Builder
-	for _, dir := range dirs {
-		workspace := "off"
-		if dir == "kubernetes" { // see kubernetes/test/go.work
-			workspace = writeFile(t, t.TempDir(), "go.work", fmt.Sprintf("go 1.26.0\nuse %q\nuse %q\n", tree, filepath.Join(tree, dir)))
-		}
-		listing.WriteString(run(t, filepath.Join(tree, dir), slices.Concat([]string{"env", "GOWORK=" + workspace}, env, list)...))
-	}
-	for line := range strings.Lines(listing.String()) {
-		fields := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
-		path, name, export := fields[0], fields[1], fields[2]
-		if !strings.HasPrefix(path, module+"/") || name == "main" || export == "" {
+	merged := types.NewPackage(module, "rowel")
+	for _, loaded := range loadPackages(t, tree, patterns, platform...) {
+		if loaded.Name == "main" {
 			continue
 		}
-		exports[path] = export
-		pkg, err := imports.Import(path)
-		check(t, err)
-		public[pkg] = !strings.Contains(path+"/", "/internal/")
-	}
-	merged := types.NewPackage(module, "rowel")
-	for pkg, isPublic := range public {
+		pkg, isPublic := loaded.Types, !strings.Contains(loaded.PkgPath+"/", "/internal/")
 		for _, name := range pkg.Scope().Names() {
 			object, path := pkg.Scope().Lookup(name), strings.TrimPrefix(pkg.Path(), module)+"."+name
 			if isPublic && object.Exported() {
@@ -134,7 +134,7 @@ func TestMovedTypesAreComparedThroughTheirAliases(t *testing.T) {
 		writeFile(t, dir, "a/a.go", "package a;"+a)
 		writeFile(t, dir, "b/b.go", "package b;"+b)
 		writeFile(t, dir, "internal/m/m.go", "package m;"+moved)
-		return loadAPI(t, dir, []string{"."})
+		return loadAPI(t, dir, []string{"./..."})
 	}
 	const (
 		original = "type T struct{ F int }; func (T) M(int) {}"
