@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 const jobSubmitLua = `#!/usr/bin/env lua
@@ -113,6 +115,7 @@ func checkJobDescAgainstSlurm(t *testing.T, c *cluster, rule string) {
 		words, want, _ := strings.Cut(line, "=>")
 		cmd := exec.CommandContext(t.Context(), rowel, strings.Fields(words)...)
 		cmd.Dir, cmd.Env = c.dir, []string{"TZ=UTC", "PATH=/usr/bin:/bin", "ROWEL_ADDR=" + strings.Join(c.addresses(), ",")}
+		cmd.Env = append(cmd.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
 		output, _ := cmd.CombinedOutput() // the script rejects every job
 		_, got, _ := strings.Cut(string(output), "<")
 		got, _, _ = strings.Cut(got, ">")

@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/rowelhq/rowel/test/network"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // program is the rowel under test, built once; machineCode is the cache of a
@@ -29,8 +30,13 @@ func TestMain(m *testing.M) {
 		}
 		defer os.RemoveAll(dir)
 		program, machineCode = filepath.Join(dir, "rowel"), filepath.Join(dir, "first", "cache")
+		built, err := testenv.BuildBinary()
+		if err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			return 1
+		}
 		for _, step := range [][]string{
-			{"go", "-C", "../..", "build", "-o", program, "./cmd/rowel"},
+			{"cp", built, program}, // the containers link to it, which needs the same file system
 			{program, "dev", "--port", "0", "--data", filepath.Join(dir, "first"), "--wasm", "--", "true"},
 		} {
 			if out, err := exec.Command(step[0], step[1:]...).CombinedOutput(); err != nil {
