@@ -44,16 +44,18 @@ TAGS = -tags=urfave_cli_no_docs
 # tests spend their time. The standard library keeps Go's defaults, which plugin authors' builds use too.
 QUICK   = -l -dwarf=false
 INLINED = github.com/tetratelabs/wazero/... google.golang.org/protobuf/... go.etcd.io/bbolt/... honnef.co/go/tools/... \
-	$(addprefix $(MODULE)/,core core/cluster core/consensus/... core/plugin/... core/scheduler/... sdk/...)
+	github.com/klauspost/compress/flate $(addprefix $(MODULE)/,core core/cluster core/consensus/... core/plugin/... core/scheduler/... sdk/...)
 
 # `make test GCFLAGS=` tests the code as it is released.
 GCFLAGS = '-gcflags=all=$(QUICK)' -gcflags=std= $(INLINED:%=-gcflags=%=-dwarf=false)
 
 # The builds that tests start inherit these flags, so all checks share one compilation, also across checkouts.
 # Compilers, linters and test processes are short-lived, and spend much of their time collecting garbage by default.
+# Compilers also yield to the running tests, whose controllers have timeouts.
+TOOLEXEC     := '-toolexec=nice env GOGC=off GOMEMLIMIT=1500MiB'
 CHECKS       := lint compat test test-short test-install test-timed test-mutations test-ecosystem test-differential
 USER_GOFLAGS := $(shell go env GOFLAGS)
-$(CHECKS): export GOFLAGS = $(USER_GOFLAGS) -trimpath $(TAGS) -ldflags=-w $(GCFLAGS)
+$(CHECKS): export GOFLAGS = $(USER_GOFLAGS) -trimpath $(TAGS) $(TOOLEXEC) -ldflags=-w $(GCFLAGS)
 $(CHECKS) demo: export GOGC ?= 400
 
 # rowel uses the rowel-lite beside it only if that has the build ID linked in here. `go tool buildid` would compile the
@@ -113,14 +115,18 @@ SEQUENTIAL := $(patsubst %,$(MODULE)/%,core core/cluster core/config core/plugin
 	core/state core/trial core/wire)
 UNWATCHED  := github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODULE)/core/plugin/meter
 RACED       = $(if $(RACE),$(filter-out $(SEQUENTIAL),$(filter $(MODULE)/core/%,$(PACKAGES))))
+TWICE       = $(patsubst %/,$(MODULE)/%,$(dir $(shell grep -rlF --include='*_test.go' testenv.Sequential core)))
 
 # The linker may take generic code such as sync.Map's from an unwatched package. Its atomic operations must remain calls, or
 # the detector misses the synchronization and reports false races anywhere in the program.
 NORACE = -dwarf=false -race=false -d=ssa/intrinsics/off
 
+# A test binary does not know its modules' versions. Without wazero's, it cannot use the machine code that rowel cached.
+WAZERO   := github.com/tetratelabs/wazero
+TESTLINK := '-ldflags=-w -X $(WAZERO)/internal/version.version=$(shell awk '$$1 == "$(WAZERO)" { print $$2 }' go.mod)'
+
 # -count=1 because Go's result cache does not know the programs that tests build. `make lint` runs vet.
-# Compilers yield to the running tests, whose controllers have timeouts.
-GOTEST = test -count=1 -vet=off -toolexec nice -parallel 8 -timeout $(TESTLIMIT) $(TESTFLAGS)
+GOTEST = test -count=1 -vet=off $(TESTLINK) -parallel 8 -timeout $(TESTLIMIT) $(TESTFLAGS)
 
 test-short: plugins ## run the quick tests
 	@sh test/list-skips.sh go $(GOTEST) -short -p 4 $(PACKAGES)
@@ -150,11 +156,12 @@ test-mutations: plugins ## check that each timed test fails when its watcher is 
 	go $(GOTEST) -v -run '^TestMutations$$' ./test -mutate
 
 test-packages:
-	@go $(GOTEST) $(filter-out $(RACED),$(PACKAGES))
+	@go $(GOTEST) $(filter-out $(filter-out $(TWICE),$(RACED)),$(PACKAGES))
 
 # By default, every process built with -race sleeps for a second when it exits.
 test-race:
-	@$(if $(RACE),GORACE=atexit_sleep_ms=0 go $(GOTEST) -race $(UNWATCHED:%='-gcflags=%=$(NORACE)') $(RACED),true)
+	@$(if $(RACE),GORACE=atexit_sleep_ms=0 ROWEL_SKIP_SEQUENTIAL=1 \
+		go $(GOTEST) -race $(UNWATCHED:%='-gcflags=%=$(NORACE)') $(RACED),true)
 
 test-kubernetes:
 	@go -C kubernetes/test $(GOTEST) ../...
@@ -181,7 +188,8 @@ torture: plugins ## inject power cuts, network partitions and process kills for 
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
 
-lint: ## run gofumpt, go vet and staticcheck
+# The plugins come first: core/plugin embeds one, so the tests would compile all its importers again.
+lint: plugins ## run gofumpt, go vet and staticcheck
 	@unformatted=$$(go run mvdan.cc/gofumpt@$(GOFUMPT) -l .) || exit 1; \
 	if [ -n "$$unformatted" ]; then \
 		echo "not gofumpt-clean; run: go run mvdan.cc/gofumpt@$(GOFUMPT) -w ."; echo "$$unformatted"; exit 1; \

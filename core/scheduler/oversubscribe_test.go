@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func (c *cluster) allowSharing(rule core.Oversubscribe) {
@@ -97,6 +98,7 @@ func TestSuspendedJobResumesOnSharedCPUs(t *testing.T) {
 }
 
 func TestEveryWaitEndsAmongSharingJobs(t *testing.T) {
+	testenv.Sequential(t)
 	for seed := range uint64(8) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		c := newCluster(t, size(4, 100_000), size(4, 100_000))

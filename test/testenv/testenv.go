@@ -69,3 +69,12 @@ func Slow(t testing.TB) {
 		t.Skip("slow test: run make test")
 	}
 }
+
+// Sequential marks a long test that runs in one goroutine, where the race detector finds nothing and takes seven times
+// as long. `make test RACE=1` runs such a test's package twice: whole without the detector, and the other tests with it.
+func Sequential(t testing.TB) {
+	t.Helper()
+	if os.Getenv("ROWEL_SKIP_SEQUENTIAL") != "" {
+		t.Skip("runs without the race detector, in make test-packages")
+	}
+}
