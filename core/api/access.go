@@ -24,11 +24,11 @@ const (
 )
 
 // accessService answers rowel.v1.AccessService; see core/wire/access.proto for the contract.
-type accessService struct{ *Server }
+type accessService struct{ server *Server }
 
 // CreateToken makes a token.
 func (s accessService) CreateToken(ctx context.Context, request *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.AccessServiceClient.CreateToken, s.createToken)
+	return onLeader(ctx, s.server, request, wireconnect.AccessServiceClient.CreateToken, s.createToken)
 }
 
 func (s accessService) createToken(ctx context.Context, id identity, q *wire.CreateTokenRequest) (*wire.CreateTokenResponse, error) {
@@ -42,7 +42,7 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 	life := time.Duration(q.GetLifeSeconds()) * time.Second
 	if life == 0 && token.Role == core.TokenUser {
 		if life = tokenLife; id.limitedByNode() {
-			life = min(life, s.config.LoginTokenLife)
+			life = min(life, s.server.config.LoginTokenLife)
 		}
 	} else if life == 0 && token.Reusable {
 		life = reusableLife
@@ -50,16 +50,16 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 		life = enrolmentLife
 	}
 	if id.limitedByNode() {
-		if err := s.limitLoginToken(id, &token, life); err != nil {
+		if err := s.server.limitLoginToken(id, &token, life); err != nil {
 			return nil, err
 		}
 	}
 	made := rpc.NewToken(rpc.NoPin + rpc.NoPin)
-	if s.config.Credentials != nil {
-		made = rpc.NewToken(pki.Fingerprint(s.config.Credentials.Root()))
+	if s.server.config.Credentials != nil {
+		made = rpc.NewToken(pki.Fingerprint(s.server.config.Credentials.Root()))
 	}
-	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), s.config.TokenClock.Now().Add(life).UTC().Truncate(time.Second)
-	if _, err := s.config.Replica.Propose(ctx, core.CreateToken{Token: token}); err != nil {
+	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), s.server.config.TokenClock.Now().Add(life).UTC().Truncate(time.Second)
+	if _, err := s.server.config.Replica.Propose(ctx, core.CreateToken{Token: token}); err != nil {
 		return nil, err
 	}
 	return &wire.CreateTokenResponse{Token: toldToken(&token), Secret: made.String()}, nil
@@ -67,8 +67,8 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 
 // mayCreate returns why somebody may not have such a token made, or nil.
 func (s accessService) mayCreate(id identity, token *core.Token) error {
-	if s.config.Credentials == nil && token.Role != core.TokenUser {
-		return core.Errorf(core.Conflict, "join tokens require TLS, and controller %s has no certificate: see docs/security.md", s.config.Name)
+	if s.server.config.Credentials == nil && token.Role != core.TokenUser {
+		return core.Errorf(core.Conflict, "join tokens require TLS, and controller %s has no certificate: see docs/security.md", s.server.config.Name)
 	}
 	if id.User == stranger.User && id.Role < core.RoleAdmin {
 		return core.Errorf(core.Denied, "not authenticated: cannot create a token; use a controller's Unix socket")
@@ -77,7 +77,7 @@ func (s accessService) mayCreate(id identity, token *core.Token) error {
 		if id.Role < core.RoleAdmin {
 			return core.Errorf(core.Denied, "permission denied: user %s cannot create join tokens without the admin role (current role: %s)", id.User, id.Role)
 		}
-		return s.prepareJoinToken(token)
+		return s.server.prepareJoinToken(token)
 	}
 	if token.Name != id.User && id.Role < core.RoleAdmin {
 		return core.Errorf(core.Denied, "permission denied: user %s cannot create tokens for other users without the admin role (current role: %s)", id.User, id.Role)
@@ -85,7 +85,7 @@ func (s accessService) mayCreate(id identity, token *core.Token) error {
 	if id.ByToken {
 		return core.Errorf(core.Denied, "permission denied: a token cannot create another token; use a client certificate or a controller's Unix socket")
 	}
-	if id.Role < core.RoleAdmin && s.tokensOf(id.User) >= maxOwnTokens {
+	if id.Role < core.RoleAdmin && s.server.tokensOf(id.User) >= maxOwnTokens {
 		return core.Errorf(core.Exhausted, "token limit reached: user %s has %d tokens; revoke some", id.User, maxOwnTokens)
 	}
 	if token.Most == "" {
@@ -134,10 +134,10 @@ func toldToken(t *core.Token) *wire.Token {
 
 // ListTokens lists tokens.
 func (s accessService) ListTokens(ctx context.Context, request *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error) {
-	return read(ctx, s.Server, false, request, wireconnect.AccessServiceClient.ListTokens,
+	return read(ctx, s.server, false, request, wireconnect.AccessServiceClient.ListTokens,
 		func(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
 			answer := &wire.ListTokensResponse{}
-			for _, token := range s.config.View().Tokens(ownAlone(callerOf(ctx))) {
+			for _, token := range s.server.config.View().Tokens(ownAlone(callerOf(ctx))) {
 				answer.Tokens = append(answer.Tokens, toldToken(token))
 			}
 			return answer, nil
@@ -154,9 +154,9 @@ func ownAlone(id identity) string {
 
 // RevokeToken makes a token worth nothing.
 func (s accessService) RevokeToken(ctx context.Context, request *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.AccessServiceClient.RevokeToken,
+	return onLeader(ctx, s.server, request, wireconnect.AccessServiceClient.RevokeToken,
 		func(ctx context.Context, id identity, q *wire.RevokeTokenRequest) (*wire.RevokeTokenResponse, error) {
-			_, err := s.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: ownAlone(id), By: id.User})
+			_, err := s.server.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: ownAlone(id), By: id.User})
 			return &wire.RevokeTokenResponse{}, err
 		})
 }
@@ -168,11 +168,11 @@ const (
 
 // ListEvents tells who did what.
 func (s accessService) ListEvents(ctx context.Context, request *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
-	return read(ctx, s.Server, false, request, wireconnect.AccessServiceClient.ListEvents,
+	return read(ctx, s.server, false, request, wireconnect.AccessServiceClient.ListEvents,
 		func(_ context.Context, q *wire.ListEventsRequest) (*wire.ListEventsResponse, error) {
 			since, limit := moment(q.GetSince()), int(q.GetLimit())
 			answer := &wire.ListEventsResponse{}
-			events := s.config.View().AuditEvents(min(cmp.Or(limit, defaultEvents), maxEvents), func(e *core.AuditEvent) bool {
+			events := s.server.config.View().AuditEvents(min(cmp.Or(limit, defaultEvents), maxEvents), func(e *core.AuditEvent) bool {
 				return (len(q.GetUsers()) == 0 || slices.Contains(q.GetUsers(), e.User)) && !e.At.Before(since) && (e.Denied || !q.GetDenied())
 			})
 			for _, event := range events {
@@ -191,6 +191,6 @@ func (s accessService) RecordEvents(ctx context.Context, request *connect.Reques
 	if len(events) > maxWaitingEvents+1 {
 		return nil, core.Errorf(core.Invalid, "too many events in one request: %d, the limit is %d", len(events), maxWaitingEvents+1)
 	}
-	_, err = s.config.Replica.Propose(ctx, core.RecordEvents{Events: events})
+	_, err = s.server.config.Replica.Propose(ctx, core.RecordEvents{Events: events})
 	return connect.NewResponse(&wire.RecordEventsResponse{}), err
 }

@@ -94,7 +94,7 @@ func TestFollowerHoldsAnAgentUntilTheElectionEnds(t *testing.T) {
 	answers := []Leader{{Changed: elected}, {Name: "ctl-2", Changed: elected}, {Name: "ctl-2", APIAddress: "ctl-2:6817"}}
 	var asked atomic.Int32
 	service := agentService{&Server{config: r.server.config}}
-	service.config.Leader = func() Leader { return answers[asked.Add(1)-1] }
+	service.server.config.Leader = func() Leader { return answers[asked.Add(1)-1] }
 	var refusal *connect.Error
 	if err := service.redirect(t.Context()); !errors.As(err, &refusal) || refusal.Meta().Get(rpc.LeaderHeader) != "ctl-2:6817" {
 		t.Errorf("after %d looks: %v", asked.Load(), err)

@@ -19,7 +19,7 @@ import (
 
 // agentService answers rowel.v1.AgentService; see core/wire/agent.proto for the
 // contract.
-type agentService struct{ *Server }
+type agentService struct{ server *Server }
 
 // Connect serves one agent over HTTP/2 for as long as this replica leads.
 func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]) error {
@@ -33,7 +33,7 @@ func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wi
 // upgradable serves the agents that ask for an upgrade, and passes other requests on.
 func (s agentService) upgradable(next http.Handler) http.Handler {
 	const procedure = wireconnect.AgentServiceConnectProcedure
-	refusals, guard := connect.NewErrorWriter(), &guard{s.Server}
+	refusals, guard := connect.NewErrorWriter(), &guard{s.server}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, _ := r.Context().Value(connectionKey{}).(*connection)
 		if conn == nil || !agentconn.Requested(r) {
@@ -45,34 +45,34 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 			_ = refusals.Write(w, r, err) // the agent may be gone
 			return
 		}
-		stream, err := agentconn.Accept(w, r, func() int { return s.config.View().NodeCount() })
+		stream, err := agentconn.Accept(w, r, func() int { return s.server.config.View().NodeCount() })
 		if err != nil {
-			s.log.Debug("agent connection not upgraded", "addr", conn.address, "error", err)
+			s.server.log.Debug("agent connection not upgraded", "addr", conn.address, "error", err)
 			return
 		}
 		// The session gets a new goroutine and context, which frees the buffers of HTTP and the stack of the handshake.
 		header, id := r.Header, callerOf(r.Context())
-		if !s.upgraded.start(func(serving context.Context) {
+		if !s.server.upgraded.start(func(serving context.Context) {
 			ctx := context.WithValue(context.WithValue(serving, connectionKey{}, conn), callerKey{}, id)
 			stream.End(rpc.FromStatus(guard.stream(ctx, procedure, header, func(ctx context.Context) error {
 				return s.serve(ctx, conn.address, stream, stream.Abort)
 			})))
 		}) {
-			stream.End(core.Errorf(core.Unavailable, "controller %s is stopping", s.config.Name))
+			stream.End(core.Errorf(core.Unavailable, "controller %s is stopping", s.server.config.Name))
 		}
 	})
 }
 
 func (s agentService) serve(ctx context.Context, address string, stream dispatch.Stream, abort func()) error {
-	s.noteStreamCertificate(ctx)
+	s.server.noteStreamCertificate(ctx)
 	var once sync.Once
 	ended := func() {}
-	arrived := func() { once.Do(func() { ended = s.config.AgentPaths.Connected(agentName(ctx)) }) }
+	arrived := func() { once.Do(func() { ended = s.server.config.AgentPaths.Connected(agentName(ctx)) }) }
 	defer func() {
 		once.Do(func() {}) // Receive may outlast the session
 		ended()
 	}()
-	return s.config.Agents.Serve(ctx, address, serverStream{stream, callerOf(ctx).agent, abort, arrived})
+	return s.server.config.Agents.Serve(ctx, address, serverStream{stream, callerOf(ctx).agent, abort, arrived})
 }
 
 // agentName identifies an agent before its hello: by its certificate, or else by its machine's address.
@@ -84,11 +84,11 @@ func (s agentService) redirect(ctx context.Context) error {
 	if leader.Self {
 		return nil
 	}
-	refusal := connect.NewError(connect.CodeFailedPrecondition, core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name))
+	refusal := connect.NewError(connect.CodeFailedPrecondition, core.Errorf(core.NotLeader, "controller %s is not the leader", s.server.config.Name))
 	refusal.Meta().Set(rpc.KindHeader, core.NotLeader.String())
 	if leader.APIAddress != "" {
 		refusal.Meta().Set(rpc.LeaderHeader, leader.APIAddress)
-		s.config.AgentPaths.Redirected(agentName(ctx), leader.Name)
+		s.server.config.AgentPaths.Redirected(agentName(ctx), leader.Name)
 	}
 	return refusal
 }
@@ -101,9 +101,9 @@ func (s agentService) awaitElection(ctx context.Context) Leader {
 	timeout := time.NewTimer(electionWait)
 	defer timeout.Stop()
 	for {
-		announced := s.config.View().Changed() // a new leader's address arrives through the log
-		leader := s.config.Leader()
-		if leader.Self || leader.APIAddress != "" && leader.Name != s.config.Name {
+		announced := s.server.config.View().Changed() // a new leader's address arrives through the log
+		leader := s.server.config.Leader()
+		if leader.Self || leader.APIAddress != "" && leader.Name != s.server.config.Name {
 			return leader
 		}
 		select {

@@ -16,7 +16,7 @@ import (
 const unacknowledgedTimeout = 10 * time.Second
 
 // attachedJobService answers rowel.v1.AttachedJobService.
-type attachedJobService struct{ *Server }
+type attachedJobService struct{ server *Server }
 
 // Attend keeps an attached job while its client is connected.
 func (s attachedJobService) Attend(
@@ -25,18 +25,18 @@ func (s attachedJobService) Attend(
 	if conn, _ := ctx.Value(connectionKey{}).(*connection); conn != nil && conn.guest != nil {
 		rpc.LimitUnacknowledged(conn.guest, unacknowledgedTimeout) // unlike a ping, it tolerates a stopped process
 	}
-	if here, err := forwardStream(ctx, s.Server, request, wireconnect.AttachedJobServiceClient.Attend, stream); !here {
+	if here, err := forwardStream(ctx, s.server, request, wireconnect.AttachedJobServiceClient.Attend, stream); !here {
 		return err
 	}
-	if err := s.config.Replica.Barrier(ctx); err != nil {
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return err
 	}
-	job := s.config.View().Job(core.JobID(request.Msg.GetJob()))
+	job := s.server.config.View().Job(core.JobID(request.Msg.GetJob()))
 	switch {
-	case job == nil || s.config.Attend == nil:
+	case job == nil || s.server.config.Attend == nil:
 		return nil
-	case !s.sightOf(ctx).owns(job):
+	case !s.server.sightOf(ctx).owns(job):
 		return core.Errorf(core.Denied, "permission denied: job %s belongs to another user", job.DisplayID())
 	}
-	return s.config.Attend(ctx, job.ID, func(notice string) error { return stream.Send(&wire.AttendResponse{Notice: notice}) })
+	return s.server.config.Attend(ctx, job.ID, func(notice string) error { return stream.Send(&wire.AttendResponse{Notice: notice}) })
 }

@@ -23,33 +23,33 @@ const (
 const levelOfCertificates = 4
 
 // certificateService answers rowel.v1.CertificateService; see core/wire/certificate.proto for the contract.
-type certificateService struct{ *Server }
+type certificateService struct{ server *Server }
 
 // Renew records the caller's certificate and renews it when that is due. A follower forwards the certificate in its
 // own name, because only it has seen the TLS handshake.
 func (s certificateService) Renew(
 	ctx context.Context, request *connect.Request[wire.RenewCertificateRequest],
 ) (*connect.Response[wire.RenewCertificateResponse], error) {
-	chain, err := s.chainToRenew(ctx, request.Msg.GetForwarded())
+	chain, err := s.server.chainToRenew(ctx, request.Msg.GetForwarded())
 	if err != nil {
 		return nil, err
 	}
-	if len(request.Msg.GetForwarded()) > 0 && !s.config.Leader().Self {
-		return nil, core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name)
+	if len(request.Msg.GetForwarded()) > 0 && !s.server.config.Leader().Self {
+		return nil, core.Errorf(core.NotLeader, "controller %s is not the leader", s.server.config.Name)
 	}
-	leader, err := leaderConn(s.Server, request.Header())
+	leader, err := leaderConn(s.server, request.Header())
 	if err != nil {
 		return nil, err
 	}
 	if leader == nil {
-		answer, err := s.renew(ctx, chain[0], request.Msg.GetReportOnly())
+		answer, err := s.server.renew(ctx, chain[0], request.Msg.GetReportOnly())
 		return connect.NewResponse(answer), err
 	}
 	q := &wire.RenewCertificateRequest{ReportOnly: request.Msg.GetReportOnly()}
 	for _, cert := range chain {
 		q.Forwarded = append(q.Forwarded, cert.Raw)
 	}
-	ctx, release := s.whileLeading(ctx)
+	ctx, release := s.server.whileLeading(ctx)
 	defer release()
 	response, err := leader.Certificates().Renew(ctx, connect.NewRequest(q))
 	if err != nil {

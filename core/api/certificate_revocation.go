@@ -24,23 +24,23 @@ const maxRevocationsAtOnce = 4096
 func (s certificateService) Revoke(
 	ctx context.Context, request *connect.Request[wire.RevokeCertificatesRequest],
 ) (*connect.Response[wire.RevokeCertificatesResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.CertificateServiceClient.Revoke, s.revoke)
+	return onLeader(ctx, s.server, request, wireconnect.CertificateServiceClient.Revoke, s.revoke)
 }
 
 func (s certificateService) revoke(
 	ctx context.Context, id identity, q *wire.RevokeCertificatesRequest,
 ) (*wire.RevokeCertificatesResponse, error) {
-	if s.config.Credentials == nil {
-		return nil, core.Errorf(core.Conflict, "no certificates to revoke: controller %s does not use TLS", s.config.Name)
+	if s.server.config.Credentials == nil {
+		return nil, core.Errorf(core.Conflict, "no certificates to revoke: controller %s does not use TLS", s.server.config.Name)
 	}
 	if n := len(q.GetCertificates()) + len(q.GetSerials()) + len(q.GetNames()); n == 0 || n > maxRevocationsAtOnce {
 		return nil, core.Errorf(core.Invalid, "invalid request: name 1 to %d certificates, not %d", maxRevocationsAtOnce, n)
 	}
-	revocations, err := s.revocationsOf(q)
+	revocations, err := s.server.revocationsOf(q)
 	if err != nil {
 		return nil, err
 	}
-	own := s.config.Credentials.Certificate()
+	own := s.server.config.Credentials.Certificate()
 	for i := range revocations {
 		r := &revocations[i]
 		if r.Key == own.Key || r.Serial == own.Serial || r.All && r.Role == own.Role && r.Name == own.Name {
@@ -48,21 +48,21 @@ func (s certificateService) revoke(
 				`cannot revoke the certificate of the leader, %s: run "rowel member transfer" first`, own.Name)
 		}
 		// Renewals made with "rowel tls renew" are unknown here, and only the CA's expiry bounds theirs.
-		r.Reason, r.By, r.ExpiresAt = q.GetReason(), id.User, s.config.Credentials.Trust().LastExpiry()
+		r.Reason, r.By, r.ExpiresAt = q.GetReason(), id.User, s.server.config.Credentials.Trust().LastExpiry()
 	}
-	if _, err := s.config.Replica.Propose(ctx, core.RevokeCertificates{Revocations: revocations}); err != nil {
+	if _, err := s.server.config.Replica.Propose(ctx, core.RevokeCertificates{Revocations: revocations}); err != nil {
 		return nil, err
 	}
 	now := time.Now()
 	for i := range revocations {
 		revocations[i].RevokedAt = now
 	}
-	s.log.Info("certificates revoked", "certificates", revokedText(revocations), "by", id.User)
+	s.server.log.Info("certificates revoked", "certificates", revokedText(revocations), "by", id.User)
 	if len(q.GetNames()) > 0 { // certificates count whole seconds, and one issued after this answer must be valid
 		retry.Sleep(ctx, time.Until(now.Truncate(time.Second).Add(time.Second)))
 	}
 	return &wire.RevokeCertificatesResponse{
-		Revocations: wire.FromRevocations(revocations), Notes: s.remainingAccess(revocations),
+		Revocations: wire.FromRevocations(revocations), Notes: s.server.remainingAccess(revocations),
 	}, nil
 }
 
@@ -164,10 +164,10 @@ func revokedText(revocations []core.Revocation) string {
 func (s certificateService) ListRevoked(
 	ctx context.Context, request *connect.Request[wire.ListRevokedRequest],
 ) (*connect.Response[wire.ListRevokedResponse], error) {
-	return read(ctx, s.Server, false, request, wireconnect.CertificateServiceClient.ListRevoked,
+	return read(ctx, s.server, false, request, wireconnect.CertificateServiceClient.ListRevoked,
 		func(context.Context, *wire.ListRevokedRequest) (*wire.ListRevokedResponse, error) {
 			answer := &wire.ListRevokedResponse{}
-			for r := range s.config.View().Revocations() {
+			for r := range s.server.config.View().Revocations() {
 				if r.ExpiresAt.After(time.Now()) {
 					answer.Revocations = append(answer.Revocations, wire.FromRevocation(r))
 				}

@@ -11,7 +11,7 @@ import (
 
 // clusterService answers rowel.v1.ClusterService; see core/wire/api.proto for the
 // contract.
-type clusterService struct{ *Server }
+type clusterService struct{ server *Server }
 
 // Status describes this controller and what it knows of the cluster.
 func (s clusterService) Status(ctx context.Context, request *connect.Request[wire.StatusRequest]) (*connect.Response[wire.StatusResponse], error) {
@@ -25,10 +25,10 @@ func (s clusterService) Status(ctx context.Context, request *connect.Request[wir
 }
 
 func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
-	status := s.config.Status()
+	status := s.server.config.Status()
 	id := callerOf(ctx)
 	status.User, status.UserRole = id.User, id.Role.String()
-	view := s.config.View()
+	view := s.server.config.View()
 	status.Jobs = make(map[string]uint32)
 	counts := view.Counts()
 	for state := core.JobPending; state.Known(); state++ {
@@ -40,22 +40,22 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	for node := range view.Nodes() {
 		status.Nodes[string(node.State())]++
 	}
-	status.Certificates = s.certificateSummary()
-	status.Warnings = append(status.Warnings, s.CertificateWarnings()...)
-	if s.config.Insecure {
+	status.Certificates = s.server.certificateSummary()
+	status.Warnings = append(status.Warnings, s.server.CertificateWarnings()...)
+	if s.server.config.Insecure {
 		status.Warnings = append(status.Warnings, "insecure = true: clients, agents and controllers on TCP are not authenticated and nothing is encrypted")
 	}
 	return status
 }
 
 func (s clusterService) callerStatus(id identity) *wire.StatusResponse {
-	view := s.config.View()
+	view := s.server.config.View()
 	caller := &wire.CallerStatus{Uid: id.UID, Gid: id.GID, Coordinator: view.Rules().Coordinator(id.User)}
 	if id.Role < core.RoleOperator {
 		caller.OthersJobs = string(view.Rules().Spec().Rights.OthersJobs)
 	}
 	return &wire.StatusResponse{
-		Name: s.config.Name, Leader: s.config.Leader().Name, AppliedIndex: view.Index(),
+		Name: s.server.config.Name, Leader: s.server.config.Leader().Name, AppliedIndex: view.Index(),
 		User: id.User, UserRole: id.Role.String(), Caller: caller,
 	}
 }

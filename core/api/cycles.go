@@ -27,14 +27,14 @@ type automationCalls interface {
 }
 
 // cycleService answers rowel.v1.CycleService; see core/wire/cycle.proto for the contract.
-type cycleService struct{ *Server }
+type cycleService struct{ server *Server }
 
 // Record sends the calls of the leader's policies, or of one automation.
 func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.RecordCyclesRequest], stream *connect.ServerStream[wire.RecordCyclesResponse]) error {
-	if here, err := forwardStream(ctx, s.Server, request, wireconnect.CycleServiceClient.Record, stream); !here {
+	if here, err := forwardStream(ctx, s.server, request, wireconnect.CycleServiceClient.Record, stream); !here {
 		return err
 	}
-	ctx, release := s.whileLeading(ctx)
+	ctx, release := s.server.whileLeading(ctx)
 	defer release()
 	send := func(cycle *wire.RecordedCycle) error {
 		if err := sendLargeData(stream, cycle); err != nil {
@@ -44,14 +44,14 @@ func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.
 	}
 	name := request.Msg.GetAutomation()
 	if name == "" {
-		s.log.Info("recording scheduling cycles", "user", callerOf(ctx).User)
-		return s.config.Cycles.Follow(ctx, send)
+		s.server.log.Info("recording scheduling cycles", "user", callerOf(ctx).User)
+		return s.server.config.Cycles.Follow(ctx, send)
 	}
-	calls, ok := s.config.Cycles.(automationCalls)
+	calls, ok := s.server.config.Cycles.(automationCalls)
 	if !ok {
 		return core.Errorf(core.Conflict, "this controller cannot record automations")
 	}
-	s.log.Info("recording an automation", "plugin", fmt.Sprintf("%.63s", name), "user", callerOf(ctx).User)
+	s.server.log.Info("recording an automation", "plugin", fmt.Sprintf("%.63s", name), "user", callerOf(ctx).User)
 	return calls.FollowAutomation(ctx, name, send)
 }
 

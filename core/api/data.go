@@ -15,7 +15,7 @@ import (
 
 // dataService answers rowel.v1.DataService; see core/wire/data.proto for the contract.
 type dataService struct {
-	*Server
+	server    *Server
 	receiving chan struct{} // a token for each feed that is held in memory before it is stored
 	storing   chan struct{} // a token for the feed that is going through the log
 }
@@ -73,18 +73,18 @@ func (s dataService) PutFeed(ctx context.Context, stream *connect.ClientStream[w
 	if err != nil {
 		return nil, err
 	}
-	if err := s.authorizeFeed(id, header.GetName()); err != nil {
+	if err := s.server.authorizeFeed(id, header.GetName()); err != nil {
 		return nil, err
 	}
 	if got := digest(content); got != header.GetSha256() {
 		return nil, core.Errorf(core.Invalid, "checksum mismatch: the upload has the SHA-256 %s, not %.80q; nothing was replaced", got, header.GetSha256())
 	}
-	leader, err := leaderConn(s.Server, stream.RequestHeader())
+	leader, err := leaderConn(s.server, stream.RequestHeader())
 	if err != nil {
 		return nil, err
 	}
 	if leader != nil {
-		return forwardUpload(ctx, s.Server, rpc.FeedUpload, leader.Data().PutFeed, header, content)
+		return forwardUpload(ctx, s.server, rpc.FeedUpload, leader.Data().PutFeed, header, content)
 	}
 	result, err := s.storeFeed(ctx, core.PutFeed{Name: header.GetName(), SHA256: header.GetSha256(), By: id.User}, content)
 	if err != nil {
@@ -101,13 +101,13 @@ func (s dataService) storeFeed(ctx context.Context, put core.PutFeed, content []
 		return nil, err
 	}
 	defer release()
-	if err := s.config.Replica.Barrier(ctx); err != nil {
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.config.Admit(); err != nil {
+	if err := s.server.config.Admit(); err != nil {
 		return nil, core.Errorf(core.KindOf(err), "feed %s not stored: %w", put.Name, err)
 	}
-	view := s.config.View()
+	view := s.server.config.View()
 	if err := view.CheckFeed(put.Name, uint64(len(content))); err != nil {
 		return nil, err
 	}
@@ -117,28 +117,28 @@ func (s dataService) storeFeed(ctx context.Context, put core.PutFeed, content []
 		put.Content = content
 	default:
 		put.Upload = NewRequestKey()
-		if err := s.proposePieces(ctx, core.BeginUpload{Upload: put.Upload, SHA256: put.SHA256, Feed: true}, content); err != nil {
+		if err := s.server.proposePieces(ctx, core.BeginUpload{Upload: put.Upload, SHA256: put.SHA256, Feed: true}, content); err != nil {
 			return nil, err
 		}
 	}
-	return s.config.Replica.Propose(ctx, put)
+	return s.server.config.Replica.Propose(ctx, put)
 }
 
 // GetFeed sends a feed. An agent is always answered here: its identity cannot be forwarded.
 func (s dataService) GetFeed(ctx context.Context, request *connect.Request[wire.GetFeedRequest], stream *connect.ServerStream[wire.GetFeedResponse]) error {
 	id := callerOf(ctx)
-	if err := s.authorizeFeed(id, request.Msg.GetName()); err != nil && id.agent == "" {
+	if err := s.server.authorizeFeed(id, request.Msg.GetName()); err != nil && id.agent == "" {
 		return err
 	}
 	if !request.Msg.GetStale() && id.agent == "" {
-		if here, err := forwardStream(ctx, s.Server, request, wireconnect.DataServiceClient.GetFeed, stream); !here {
+		if here, err := forwardStream(ctx, s.server, request, wireconnect.DataServiceClient.GetFeed, stream); !here {
 			return err
 		}
-		if err := s.config.Replica.Barrier(ctx); err != nil {
+		if err := s.server.config.Replica.Barrier(ctx); err != nil {
 			return err
 		}
 	}
-	feed, err := s.config.View().Feed(request.Msg.GetName())
+	feed, err := s.server.config.View().Feed(request.Msg.GetName())
 	if err != nil {
 		return err
 	}
@@ -155,10 +155,10 @@ func (s dataService) GetFeed(ctx context.Context, request *connect.Request[wire.
 
 // ListFeeds describes all feeds.
 func (s dataService) ListFeeds(ctx context.Context, request *connect.Request[wire.ListFeedsRequest]) (*connect.Response[wire.ListFeedsResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale() || callerOf(ctx).agent != "", request, wireconnect.DataServiceClient.ListFeeds,
+	return read(ctx, s.server, request.Msg.GetStale() || callerOf(ctx).agent != "", request, wireconnect.DataServiceClient.ListFeeds,
 		func(context.Context, *wire.ListFeedsRequest) (*wire.ListFeedsResponse, error) {
 			response := &wire.ListFeedsResponse{}
-			for feed := range s.config.View().Feeds() {
+			for feed := range s.server.config.View().Feeds() {
 				response.Feeds = append(response.Feeds, wire.FromFeed(feed))
 			}
 			return response, nil
@@ -167,21 +167,21 @@ func (s dataService) ListFeeds(ctx context.Context, request *connect.Request[wir
 
 // RemoveFeed deletes a feed.
 func (s dataService) RemoveFeed(ctx context.Context, request *connect.Request[wire.RemoveFeedRequest]) (*connect.Response[wire.RemoveFeedResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.DataServiceClient.RemoveFeed,
+	return onLeader(ctx, s.server, request, wireconnect.DataServiceClient.RemoveFeed,
 		func(ctx context.Context, id identity, q *wire.RemoveFeedRequest) (*wire.RemoveFeedResponse, error) {
-			if err := s.authorizeFeed(id, q.GetName()); err != nil {
+			if err := s.server.authorizeFeed(id, q.GetName()); err != nil {
 				return nil, err
 			}
-			_, err := s.config.Replica.Propose(ctx, core.RemoveFeed{Name: q.GetName()})
+			_, err := s.server.config.Replica.Propose(ctx, core.RemoveFeed{Name: q.GetName()})
 			return &wire.RemoveFeedResponse{}, err
 		})
 }
 
 // GetState returns a plugin's state.
 func (s dataService) GetState(ctx context.Context, request *connect.Request[wire.GetStateRequest]) (*connect.Response[wire.GetStateResponse], error) {
-	return read(ctx, s.Server, false, request, wireconnect.DataServiceClient.GetState,
+	return read(ctx, s.server, false, request, wireconnect.DataServiceClient.GetState,
 		func(_ context.Context, q *wire.GetStateRequest) (*wire.GetStateResponse, error) {
-			view := s.config.View()
+			view := s.server.config.View()
 			return &wire.GetStateResponse{
 				State:   wire.FromPluginState(view.PluginState(q.GetPlugin())),
 				Entries: wire.FromStateEntries(slices.Collect(view.StateEntries(q.GetPlugin()))),
@@ -191,19 +191,19 @@ func (s dataService) GetState(ctx context.Context, request *connect.Request[wire
 
 // ClearState deletes a plugin's state.
 func (s dataService) ClearState(ctx context.Context, request *connect.Request[wire.ClearStateRequest]) (*connect.Response[wire.ClearStateResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.DataServiceClient.ClearState,
+	return onLeader(ctx, s.server, request, wireconnect.DataServiceClient.ClearState,
 		func(ctx context.Context, _ identity, q *wire.ClearStateRequest) (*wire.ClearStateResponse, error) {
 			if err := s.checkStateOwner(q.GetPlugin()); err != nil {
 				return nil, err
 			}
-			_, err := s.config.Replica.Propose(ctx, core.ClearPluginState{Plugin: q.GetPlugin()})
+			_, err := s.server.config.Replica.Propose(ctx, core.ClearPluginState{Plugin: q.GetPlugin()})
 			return &wire.ClearStateResponse{}, err
 		})
 }
 
 // checkStateOwner tells a mistyped name from a plugin whose state is empty.
 func (s dataService) checkStateOwner(name string) error {
-	view := s.config.View()
+	view := s.server.config.View()
 	known := view.PluginState(name).Version != 0
 	for plugin := range view.Plugins() {
 		known = known || plugin.Name == name

@@ -47,20 +47,20 @@ func (s *Server) prepareJoinToken(token *core.Token) error {
 
 // Enrol exchanges a join token for a certificate.
 func (s accessService) Enrol(ctx context.Context, request *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.AccessServiceClient.Enrol, s.enrol)
+	return onLeader(ctx, s.server, request, wireconnect.AccessServiceClient.Enrol, s.enrol)
 }
 
 // enrol checks everything before it uses the token, so that an unauthenticated client cannot write to the log.
 func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequest) (*wire.EnrolResponse, error) {
-	token, _, err := s.tokenOf(q.GetSecret())
+	token, _, err := s.server.tokenOf(q.GetSecret())
 	if err != nil {
 		return nil, err
 	}
-	holder, err := s.enrollee(token, q)
+	holder, err := s.server.enrollee(token, q)
 	if err != nil {
 		return nil, err
 	}
-	authority, err := s.authority()
+	authority, err := s.server.authority()
 	if err != nil {
 		return nil, err
 	}
@@ -71,27 +71,27 @@ func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequ
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "invalid certificate signing request: %w", err)
 	}
-	now := s.config.SigningClock.Now()
-	if now.Before(s.config.Credentials.Leaf().NotBefore) { // the token would buy a certificate that may have expired
+	now := s.server.config.SigningClock.Now()
+	if now.Before(s.server.config.Credentials.Leaf().NotBefore) { // the token would buy a certificate that may have expired
 		return nil, core.Errorf(core.Unavailable, "cannot issue certificates: the clock of controller %s is behind; correct it",
-			s.config.Name)
+			s.server.config.Name)
 	}
-	terms := pki.Terms{Holder: holder, Life: cmp.Or(s.config.Fleet.Lifetime, pki.DefaultLifetime)}
+	terms := pki.Terms{Holder: holder, Life: cmp.Or(s.server.config.Fleet.Lifetime, pki.DefaultLifetime)}
 	signed, err := authority.Issue(terms, key.PublicKey, now)
 	if err != nil {
 		return nil, err
 	}
 	cert := describePEM(signed)
-	if err := s.useJoinToken(ctx, token, cert); err != nil {
-		if core.KindOf(err) == core.Denied && s.refusals.first(cert.Name) {
-			s.log.Warn("enrolment refused", "node", cert.Name, "token", token.ID, "addr", id.From, "error", err)
+	if err := s.server.useJoinToken(ctx, token, cert); err != nil {
+		if core.KindOf(err) == core.Denied && s.server.refusals.first(cert.Name) {
+			s.server.log.Warn("enrolment refused", "node", cert.Name, "token", token.ID, "addr", id.From, "error", err)
 		}
 		return nil, err
 	}
-	s.log.Info("machine enrolled", "role", cert.Role, "name", cert.Name, "token", token.ID, "addr", id.From)
+	s.server.log.Info("machine enrolled", "role", cert.Role, "name", cert.Name, "token", token.ID, "addr", id.From)
 	return &wire.EnrolResponse{
 		Role: cert.Role, Name: cert.Name, Cluster: holder.Cluster, Certificate: signed,
-		Authorities: s.config.Credentials.Authorities(),
+		Authorities: s.server.config.Credentials.Authorities(),
 	}, nil
 }
 

@@ -20,7 +20,7 @@ const eventsEvery = 100 * time.Millisecond
 // Events tells what happened since a time, and on request goes on with what happens. It is
 // answered by the controller that was asked: each has the whole state.
 func (s clusterService) Events(ctx context.Context, request *connect.Request[wire.EventsRequest], stream *connect.ServerStream[wire.EventsResponse]) error {
-	view, leader := s.config.View(), s.config.Leader()
+	view, leader := s.server.config.View(), s.server.config.Leader()
 	after := moment(request.Msg.GetAfter())
 	sight := sight{callerOf(ctx), view.Rules()}
 	events := slices.DeleteFunc(sight.eventsOf(state.New().View(), view), func(e *wire.Event) bool { return !e.GetAt().AsTime().After(after) })
@@ -44,7 +44,7 @@ func (s clusterService) Events(ctx context.Context, request *connect.Request[wir
 		case <-ctx.Done():
 			return nil
 		}
-		next, now := s.config.View(), s.config.Leader()
+		next, now := s.server.config.View(), s.server.config.Leader()
 		sight.rules = next.Rules()
 		events = sight.eventsOf(view, next)
 		if now.Name != leader.Name && now.Name != "" {

@@ -22,13 +22,13 @@ type Forecast interface {
 
 // Explain says why a job waits.
 func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Explain,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Explain,
 		func(ctx context.Context, _ identity, q *wire.ExplainRequest) (*wire.ExplainResponse, error) {
-			if err := s.config.Replica.Barrier(ctx); err != nil {
+			if err := s.server.config.Replica.Barrier(ctx); err != nil {
 				return nil, err
 			}
-			jobs, err := s.resolve(ctx, s.config.View(), wire.ToJobRef(q.GetRef()))
-			sight := s.sightOf(ctx)
+			jobs, err := s.server.resolve(ctx, s.server.config.View(), wire.ToJobRef(q.GetRef()))
+			sight := s.server.sightOf(ctx)
 			if err == nil {
 				err = sight.look(jobs)
 			}
@@ -37,7 +37,7 @@ func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.E
 			}
 			for _, job := range jobs {
 				if job.State == core.JobPending {
-					explanation := s.config.Forecast.Explain(job)
+					explanation := s.server.config.Forecast.Explain(job)
 					answer := wire.FromExplanation(&explanation)
 					if !sight.whole(job) {
 						answer.Job, answer.Message = redacted(job), ""
@@ -51,11 +51,11 @@ func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.E
 
 // Expected lists the starts that the last plan expects, and the estimates for further jobs if the Forecast has any.
 func (s jobService) Expected(ctx context.Context, request *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Expected,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Expected,
 		func(ctx context.Context, _ identity, _ *wire.ExpectedRequest) (*wire.ExpectedResponse, error) {
-			answer, view, sight := &wire.ExpectedResponse{}, s.config.View(), s.sightOf(ctx)
-			expected := s.config.Forecast.Expected
-			if estimator, ok := s.config.Forecast.(interface{ Estimates() []core.ExpectedStart }); ok {
+			answer, view, sight := &wire.ExpectedResponse{}, s.server.config.View(), s.server.sightOf(ctx)
+			expected := s.server.config.Forecast.Expected
+			if estimator, ok := s.server.config.Forecast.(interface{ Estimates() []core.ExpectedStart }); ok {
 				expected = estimator.Estimates
 			}
 			for _, start := range expected() {

@@ -21,27 +21,27 @@ const maxWait = 60 * time.Second
 
 // Wait answers when a job is over.
 func (s jobService) Wait(ctx context.Context, request *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Wait, s.wait)
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Wait, s.wait)
 }
 
 func (s jobService) wait(ctx context.Context, _ identity, q *wire.WaitRequest) (*wire.WaitResponse, error) {
-	if err := s.config.Replica.Barrier(ctx); err != nil {
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.lookAt(ctx, wire.ToJobRef(q.GetRef())); err != nil {
+	if err := s.server.lookAt(ctx, wire.ToJobRef(q.GetRef())); err != nil {
 		return nil, err
 	}
 	limit := min(time.Duration(q.GetTimeoutSeconds())*time.Second, maxWait)
 	timed, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	jobs, err := s.until(timed, wire.ToJobRef(q.GetRef()), over)
+	jobs, err := s.server.until(timed, wire.ToJobRef(q.GetRef()), over)
 	if timed.Err() != nil && ctx.Err() == nil {
 		return &wire.WaitResponse{}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &wire.WaitResponse{Done: true, Jobs: s.sightOf(ctx).show(jobs)}, nil
+	return &wire.WaitResponse{Done: true, Jobs: s.server.sightOf(ctx).show(jobs)}, nil
 }
 
 // until follows the view until every record of a job has come so far.
@@ -94,10 +94,10 @@ func all(jobs []*core.Job, reached func(*core.Job) bool) bool {
 
 // Logs streams a job's output.
 func (s jobService) Logs(ctx context.Context, request *connect.Request[wire.LogsRequest], stream *connect.ServerStream[wire.LogsResponse]) error {
-	if here, err := forwardStream(ctx, s.Server, request, wireconnect.JobServiceClient.Logs, stream); !here {
+	if here, err := forwardStream(ctx, s.server, request, wireconnect.JobServiceClient.Logs, stream); !here {
 		return err
 	}
-	if err := s.config.Replica.Barrier(ctx); err != nil {
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return err
 	}
 	return s.sendLogs(ctx, request.Msg, stream)
@@ -105,13 +105,13 @@ func (s jobService) Logs(ctx context.Context, request *connect.Request[wire.Logs
 
 func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *connect.ServerStream[wire.LogsResponse]) error {
 	ref := wire.ToJobRef(q.GetRef())
-	job, err := s.oneJob(ctx, s.config.View(), ref)
+	job, err := s.server.oneJob(ctx, s.server.config.View(), ref)
 	if err == nil {
-		err = s.sightOf(ctx).touch(job)
+		err = s.server.sightOf(ctx).touch(job)
 	}
 	if err == nil && q.GetFollow() && job.State == core.JobPending {
-		if _, err = s.until(ctx, core.JobRef{ID: job.ID}, placed); err == nil {
-			job, err = s.oneJob(ctx, s.config.View(), ref)
+		if _, err = s.server.until(ctx, core.JobRef{ID: job.ID}, placed); err == nil {
+			job, err = s.server.oneJob(ctx, s.server.config.View(), ref)
 		}
 	}
 	switch {
@@ -122,7 +122,7 @@ func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *c
 	case len(job.Placements) == 0:
 		return core.Errorf(core.Conflict, "job %s has not started, so it has no output yet: it is %s (%s)", job.DisplayID(), job.State, job.Reason)
 	}
-	release, err := s.limitReader(callerOf(ctx), job)
+	release, err := s.server.limitReader(callerOf(ctx), job)
 	if err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *c
 	if !q.GetFollow() || err != nil && core.KindOf(err) != core.NotFound {
 		return err
 	}
-	again, unknown := s.requeued(ctx, job)
+	again, unknown := s.server.requeued(ctx, job)
 	if again {
 		return s.sendLogs(ctx, q, stream)
 	}
@@ -187,7 +187,7 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 			offset = q.GetStderrOffset()
 		}
 		readers.Go(func() error {
-			err := s.config.Agents.ReadOutput(ctx, job, which, offset, q.GetFollow(), func(chunk *wire.OutputChunk) error {
+			err := s.server.config.Agents.ReadOutput(ctx, job, which, offset, q.GetFollow(), func(chunk *wire.OutputChunk) error {
 				select {
 				case chunks <- &wire.LogsResponse{Stream: which, Data: chunk.GetData(), Offset: chunk.GetOffset(), Attempt: job.Attempt}:
 					return nil

@@ -25,7 +25,7 @@ const (
 
 // History returns jobs of now and before.
 func (s jobService) History(ctx context.Context, request *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.History, s.history)
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.History, s.history)
 }
 
 func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.HistoryResponse, error) {
@@ -43,7 +43,7 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 	for _, state := range q.GetStates() {
 		filter.States = append(filter.States, core.JobState(state))
 	}
-	from, err := s.past(q.GetArchive())
+	from, err := s.server.past(q.GetArchive())
 	if err != nil {
 		return nil, err
 	}
@@ -51,8 +51,8 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 	if err != nil {
 		return nil, err
 	}
-	jobs := history.Merge(past, s.live(filter))
-	sight := s.sightOf(ctx)
+	jobs := history.Merge(past, s.server.live(filter))
+	sight := s.server.sightOf(ctx)
 	if len(filter.Users)+len(filter.Accounts)+len(filter.Names) > 0 { // to list jobs by user would tell whose they are
 		jobs = slices.DeleteFunc(jobs, func(job *core.Job) bool { return !sight.whole(job) })
 	}
@@ -70,11 +70,11 @@ const maxEnded = 1000
 
 // Ended gives the history as this controller has it.
 func (s jobService) Ended(ctx context.Context, request *connect.Request[wire.EndedRequest]) (*connect.Response[wire.EndedResponse], error) {
-	jobs, last, err := s.config.Ended(request.Msg.GetAfter(), int(min(request.Msg.GetLimit(), maxEnded)))
+	jobs, last, err := s.server.config.Ended(request.Msg.GetAfter(), int(min(request.Msg.GetLimit(), maxEnded)))
 	if err != nil {
 		return nil, err
 	}
-	answer, sight := &wire.EndedResponse{Last: last}, s.sightOf(ctx)
+	answer, sight := &wire.EndedResponse{Last: last}, s.server.sightOf(ctx)
 	for _, job := range jobs {
 		if !sight.whole(job) { // a copy with parts left out would be a false one
 			return nil, core.Errorf(core.Denied, "permission denied: jobs are private in this cluster, so copying the job history requires the operator role")

@@ -12,13 +12,13 @@ import (
 
 // Cancel ends jobs.
 func (s jobService) Cancel(ctx context.Context, request *connect.Request[wire.CancelRequest]) (*connect.Response[wire.CancelResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Cancel,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Cancel,
 		func(ctx context.Context, id identity, q *wire.CancelRequest) (*wire.CancelResponse, error) {
-			jobs, err := s.selection(id, &wire.JobSelection{Refs: q.GetRefs(), Filter: q.GetFilter()})
+			jobs, err := s.server.selection(id, &wire.JobSelection{Refs: q.GetRefs(), Filter: q.GetFilter()})
 			if err != nil {
 				return nil, err
 			}
-			answer, err := s.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+			answer, err := s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
 				return core.CancelJobs{JobSelection: part, By: id.User}
 			})
 			return &wire.CancelResponse{Outcomes: answer.GetOutcomes(), Changed: answer.GetChanged()}, err
@@ -28,9 +28,9 @@ func (s jobService) Cancel(ctx context.Context, request *connect.Request[wire.Ca
 // Hold keeps jobs from starting. An operator's hold is one that only operators undo,
 // unless they want it otherwise.
 func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.HoldRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Hold,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Hold,
 		func(ctx context.Context, id identity, q *wire.HoldRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.selection(id, q.GetJobs())
+			jobs, err := s.server.selection(id, q.GetJobs())
 			if err != nil {
 				return nil, err
 			}
@@ -38,7 +38,7 @@ func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.Hold
 			if q.GetReleasable() || jobs.Owner != nil {
 				hold = core.HeldByUser
 			}
-			return s.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+			return s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
 				return core.HoldJobs{JobSelection: part, Hold: hold, By: id.User}
 			})
 		})
@@ -46,13 +46,13 @@ func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.Hold
 
 // Release undoes holds.
 func (s jobService) Release(ctx context.Context, request *connect.Request[wire.ReleaseRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Release,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Release,
 		func(ctx context.Context, id identity, q *wire.ReleaseRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.selection(id, q.GetJobs())
+			jobs, err := s.server.selection(id, q.GetJobs())
 			if err != nil {
 				return nil, err
 			}
-			return s.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+			return s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
 				return core.ReleaseJobs{JobSelection: part, By: id.User}
 			})
 		})
@@ -60,9 +60,9 @@ func (s jobService) Release(ctx context.Context, request *connect.Request[wire.R
 
 // Requeue ends running jobs and queues them again.
 func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.RequeueRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Requeue,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Requeue,
 		func(ctx context.Context, id identity, q *wire.RequeueRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.selection(id, q.GetJobs())
+			jobs, err := s.server.selection(id, q.GetJobs())
 			if err != nil {
 				return nil, err
 			}
@@ -73,7 +73,7 @@ func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.R
 			case q.GetHold():
 				hold = core.HeldByOperator
 			}
-			return s.control(ctx, jobs, func(part core.JobSelection) core.Command {
+			return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
 				return core.RequeueJobs{JobSelection: part, Hold: hold, By: id.User, Finished: true}
 			})
 		})
@@ -81,9 +81,9 @@ func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.R
 
 // Update changes what jobs ask for.
 func (s jobService) Update(ctx context.Context, request *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Update,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Update,
 		func(ctx context.Context, id identity, q *wire.UpdateRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.selection(id, q.GetJobs())
+			jobs, err := s.server.selection(id, q.GetJobs())
 			if err != nil {
 				return nil, err
 			}
@@ -91,7 +91,7 @@ func (s jobService) Update(ctx context.Context, request *connect.Request[wire.Up
 			if err != nil {
 				return nil, err
 			}
-			return s.update(ctx, id, core.UpdateJobs{JobSelection: jobs, Changes: changes, By: id.User})
+			return s.server.update(ctx, id, core.UpdateJobs{JobSelection: jobs, Changes: changes, By: id.User})
 		})
 }
 

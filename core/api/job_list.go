@@ -17,13 +17,13 @@ import (
 
 // List lists jobs.
 func (s jobService) List(ctx context.Context, request *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.List, s.list)
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.List, s.list)
 }
 
 func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.ListJobsResponse, error) {
-	view := s.config.View()
+	view := s.server.config.View()
 	var found []*core.Job
-	sight := s.sightOf(ctx)
+	sight := s.server.sightOf(ctx)
 	keep := func(job *core.Job) {
 		// To list jobs by user would tell whose they are.
 		if matches(job, q.GetStates(), q.GetUsers()) && (len(q.GetUsers()) == 0 || sight.whole(job)) {

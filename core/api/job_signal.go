@@ -12,13 +12,13 @@ import (
 
 // Suspend stops the processes of running jobs.
 func (s jobService) Suspend(ctx context.Context, request *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Suspend,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Suspend,
 		func(ctx context.Context, id identity, q *wire.SuspendJobsRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.selection(id, q.GetJobs())
+			jobs, err := s.server.selection(id, q.GetJobs())
 			if err != nil {
 				return nil, err
 			}
-			return s.control(ctx, jobs, func(part core.JobSelection) core.Command {
+			return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
 				return core.SuspendJobs{JobSelection: part, By: id.User}
 			})
 		})
@@ -26,13 +26,13 @@ func (s jobService) Suspend(ctx context.Context, request *connect.Request[wire.S
 
 // Resume lets suspended jobs run on.
 func (s jobService) Resume(ctx context.Context, request *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Resume,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Resume,
 		func(ctx context.Context, id identity, q *wire.ResumeJobsRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.selection(id, q.GetJobs())
+			jobs, err := s.server.selection(id, q.GetJobs())
 			if err != nil {
 				return nil, err
 			}
-			return s.control(ctx, jobs, func(part core.JobSelection) core.Command {
+			return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
 				return core.ResumeJobs{JobSelection: part, By: id.User}
 			})
 		})
@@ -40,13 +40,13 @@ func (s jobService) Resume(ctx context.Context, request *connect.Request[wire.Re
 
 // Signal sends a signal to the processes of running jobs. Nothing of it is replicated.
 func (s jobService) Signal(ctx context.Context, request *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.Signal,
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Signal,
 		func(_ context.Context, id identity, q *wire.SignalJobsRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.selection(id, q.GetJobs())
+			jobs, err := s.server.selection(id, q.GetJobs())
 			if err != nil {
 				return nil, err
 			}
-			return s.signal(id, jobs, q)
+			return s.server.signal(id, jobs, q)
 		})
 }
 

@@ -17,14 +17,14 @@ import (
 )
 
 // jobService answers rowel.v1.JobService; see core/wire/api.proto for the contract.
-type jobService struct{ *Server }
+type jobService struct{ server *Server }
 
 // Submit queues jobs.
 func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
 	var response *wire.SubmitResponse
-	leader, err := leaderConn(s.Server, request.Header())
+	leader, err := leaderConn(s.server, request.Header())
 	if leader != nil {
-		response, err = s.forwardSubmission(ctx, request.Msg)
+		response, err = s.server.forwardSubmission(ctx, request.Msg)
 	} else if err == nil {
 		response, err = s.submit(ctx, callerOf(ctx), request.Msg)
 	}
@@ -36,7 +36,7 @@ func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.Su
 
 // SubmitEach queues the jobs of several requests.
 func (s jobService) SubmitEach(ctx context.Context, request *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.JobServiceClient.SubmitEach, s.submitEach)
+	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.SubmitEach, s.submitEach)
 }
 
 func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitEachRequest) (*wire.SubmitEachResponse, error) {
@@ -53,18 +53,18 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 		}
 		command, response, err := s.draftSafely(ctx, id, one)
 		outcomes[i] = outcomeOf(response, err)
-		if s.denied(id, err); errors.Is(err, activation.ErrLoading) {
+		if s.server.denied(id, err); errors.Is(err, activation.ErrLoading) {
 			loading = err
 		}
 		if err == nil && !one.GetTestOnly() && len(command.State) == 0 {
 			commands, drafted = append(commands, command), append(drafted, i)
 		}
 	}
-	for n, result := range s.config.Replica.ProposeEach(ctx, commands) {
+	for n, result := range s.server.config.Replica.ProposeEach(ctx, commands) {
 		outcome := outcomes[drafted[n]]
 		if err, failed := result.(error); failed {
 			*outcome = *outcomeOf(nil, err)
-			s.denied(id, err)
+			s.server.denied(id, err)
 		} else {
 			accept(outcome.GetResponse(), result.(core.Submitted))
 		}
@@ -75,7 +75,7 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 // draftSafely is draft for one of several requests, of which none must be the others' end.
 // A command with state changes is proposed here, because the next request must read them.
 func (s jobService) draftSafely(ctx context.Context, id identity, q *wire.SubmitRequest) (_ core.SubmitJobs, _ *wire.SubmitResponse, err error) {
-	defer (&guard{s.Server}).recover(wireconnect.JobServiceSubmitProcedure, &err)
+	defer (&guard{s.server}).recover(wireconnect.JobServiceSubmitProcedure, &err)
 	ctx, transaction := activation.Begin(ctx)
 	defer transaction.End()
 	command, response, err := s.draft(ctx, id, q)
@@ -109,7 +109,7 @@ func (s jobService) submit(ctx context.Context, id identity, q *wire.SubmitReque
 
 // enqueue proposes a drafted command and completes its response.
 func (s jobService) enqueue(ctx context.Context, command core.SubmitJobs, response *wire.SubmitResponse) (*wire.SubmitResponse, error) {
-	result, err := s.config.Replica.Propose(ctx, command)
+	result, err := s.server.config.Replica.Propose(ctx, command)
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +125,7 @@ func accept(response *wire.SubmitResponse, submitted core.Submitted) {
 // draft returns the command that a request comes to, and the answer but for what becomes of the
 // jobs. A request that is only a test has its whole answer, and is not to be proposed.
 func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitRequest) (command core.SubmitJobs, _ *wire.SubmitResponse, err error) {
-	if err := s.config.Admit(); err != nil {
+	if err := s.server.config.Admit(); err != nil {
 		return command, nil, err
 	}
 	if command.RequestKey = q.GetRequestKey(); command.RequestKey == "" {
@@ -140,21 +140,21 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if i < len(q.GetOptions()) {
 			job.Options = append([]string{}, q.GetOptions()[i].GetNames()...)
 		}
-		if err := s.sign(id, &job.Spec); err != nil {
+		if err := s.server.sign(id, &job.Spec); err != nil {
 			return command, nil, err
 		}
 		if job.Spec.On().MailOn != "" {
 			if _, err := job.Spec.Recipients(); err != nil {
 				return command, nil, err
 			}
-			if !s.config.SendsMail {
+			if !s.server.config.SendsMail {
 				unsent = []string{"no mail will be sent: mail.program is not set on the controllers"}
 			}
 		}
 		if err := checkDeadline(&job.Spec, time.Now()); err != nil {
 			return command, nil, err
 		}
-		if err := checkShards(s.config.View(), &job.Spec); err != nil {
+		if err := checkShards(s.server.config.View(), &job.Spec); err != nil {
 			return command, nil, err
 		}
 		if job.Spec.On().Priority > 0 && id.Role < core.RoleOperator {
@@ -163,32 +163,32 @@ func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitReques
 		if job.Spec.On().AdminComment != "" {
 			return command, nil, errAdminComment
 		}
-		s.config.View().Rules().FoldNames(&job.Spec.Account, &job.Spec.QOS)
+		s.server.config.View().Rules().FoldNames(&job.Spec.Account, &job.Spec.QOS)
 		job.Spec.SetOmitted(0) // a client must not hide a second request from the admission rules
 		noteAllMemory(&job)
 		if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
 			job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
 		}
-		if s.config.View().Rules().Spec().Slurm.Strict {
+		if s.server.config.View().Rules().Spec().Slurm.Strict {
 			preferMostNodes(&job)
 		}
-		if s.config.View().Level() < levelOfCPULayout {
+		if s.server.config.View().Level() < levelOfCPULayout {
 			restrictToPlainCores(&job.Spec)
 		}
-		if size := len(job.Payload.Script); size > s.config.MaxScriptBytes {
-			return command, nil, core.Errorf(core.Exhausted, "script too large: %d bytes, the limit is %d; move data into files", size, s.config.MaxScriptBytes)
+		if size := len(job.Payload.Script); size > s.server.config.MaxScriptBytes {
+			return command, nil, core.Errorf(core.Exhausted, "script too large: %d bytes, the limit is %d; move data into files", size, s.server.config.MaxScriptBytes)
 		}
 		command.Jobs = append(command.Jobs, job)
 	}
-	if err := s.config.View().CheckCost(command); err != nil { // admission expands node lists too
+	if err := s.server.config.View().CheckCost(command); err != nil { // admission expands node lists too
 		return command, nil, err
 	}
-	notes, err := s.askRules(ctx, id, &command)
+	notes, err := s.server.askRules(ctx, id, &command)
 	if err != nil {
 		return command, nil, err
 	}
 	if q.GetTestOnly() {
-		forecast, err := s.foretell(command.Jobs)
+		forecast, err := s.server.foretell(command.Jobs)
 		return command, &wire.SubmitResponse{Notes: notes, Forecast: forecast}, err
 	}
 	return command, &wire.SubmitResponse{Notes: append(notes, unsent...)}, nil
@@ -242,16 +242,16 @@ func (s *Server) askRules(ctx context.Context, id identity, command *core.Submit
 
 // Get returns one job or array.
 func (s jobService) Get(ctx context.Context, request *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Get, s.get)
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Get, s.get)
 }
 
 func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJobResponse, error) {
-	view := s.config.View()
-	jobs, err := s.resolve(ctx, view, wire.ToJobRef(q.GetRef()))
+	view := s.server.config.View()
+	jobs, err := s.server.resolve(ctx, view, wire.ToJobRef(q.GetRef()))
 	if err != nil {
 		return nil, err
 	}
-	sight := s.sightOf(ctx)
+	sight := s.server.sightOf(ctx)
 	if err := sight.look(jobs); err != nil {
 		return nil, err
 	}

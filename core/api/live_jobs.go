@@ -22,13 +22,13 @@ type LiveJobs interface {
 }
 
 // liveJobService answers rowel.v1.LiveJobService.
-type liveJobService struct{ *Server }
+type liveJobService struct{ server *Server }
 
 // Notify shows a message to a job's user.
 func (s liveJobService) Notify(
 	ctx context.Context, request *connect.Request[wire.NotifyJobRequest],
 ) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.LiveJobServiceClient.Notify, s.notify)
+	return onLeader(ctx, s.server, request, wireconnect.LiveJobServiceClient.Notify, s.notify)
 }
 
 // notify succeeds if any element of an array gets the message.
@@ -38,7 +38,7 @@ func (s liveJobService) notify(ctx context.Context, id identity, q *wire.NotifyJ
 		if message == "" || len(message) > maxNoticeBytes {
 			return core.Errorf(core.Invalid, "invalid message: it has %d bytes, and must have 1 to %d", len(message), maxNoticeBytes)
 		}
-		return s.config.LiveJobs.Notify(ctx, job, message)
+		return s.server.config.LiveJobs.Notify(ctx, job, message)
 	})
 }
 
@@ -46,7 +46,7 @@ func (s liveJobService) notify(ctx context.Context, id identity, q *wire.NotifyJ
 func (s liveJobService) SetStepTimeLimit(
 	ctx context.Context, request *connect.Request[wire.SetStepTimeLimitRequest],
 ) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.LiveJobServiceClient.SetStepTimeLimit, s.setStepTimeLimit)
+	return onLeader(ctx, s.server, request, wireconnect.LiveJobServiceClient.SetStepTimeLimit, s.setStepTimeLimit)
 }
 
 func (s liveJobService) setStepTimeLimit(
@@ -60,13 +60,13 @@ func (s liveJobService) setStepTimeLimit(
 		if !job.State.Allocated() {
 			return core.Errorf(core.Conflict, "job %s is not running", ref)
 		}
-		return s.config.LiveJobs.SetStepTimeLimit(ctx, job, q.GetLimit())
+		return s.server.config.LiveJobs.SetStepTimeLimit(ctx, job, q.GetLimit())
 	})
 }
 
 // forEach calls act for the unfinished jobs of a reference, if the caller may signal them. It fails if no call succeeds.
 func (s liveJobService) forEach(id identity, ref core.JobRef, act func(*core.Job) error) (*wire.ControlResponse, error) {
-	view, selected := s.config.View(), core.JobSelection{Refs: []core.JobRef{ref}}
+	view, selected := s.server.config.View(), core.JobSelection{Refs: []core.JobRef{ref}}
 	if id.Role < core.RoleOperator {
 		selected.Owner = &id.UID
 	}
@@ -77,10 +77,10 @@ func (s liveJobService) forEach(id identity, ref core.JobRef, act func(*core.Job
 	if err != nil {
 		return nil, err
 	}
-	if s.config.LiveJobs == nil {
+	if s.server.config.LiveJobs == nil {
 		return nil, core.Errorf(core.Conflict, "job %s cannot be reached: this server has no agents", ref)
 	}
-	release, err := s.limitStepQuery(id)
+	release, err := s.server.limitStepQuery(id)
 	if err != nil {
 		return nil, err
 	}

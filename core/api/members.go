@@ -31,7 +31,7 @@ type Members interface {
 
 // memberService answers rowel.v1.MemberService; see core/wire/member.proto for the
 // contract.
-type memberService struct{ *Server }
+type memberService struct{ server *Server }
 
 // memberLimit bounds a change of the membership, a hand-over of leadership included.
 const memberLimit = 20 * time.Second
@@ -77,12 +77,12 @@ func serverOf(request any) string {
 // is the very one to ask who does not answer.
 func (s memberService) List(ctx context.Context, request *connect.Request[wire.ListMembersRequest]) (*connect.Response[wire.ListMembersResponse], error) {
 	list := func() *wire.ListMembersResponse {
-		return &wire.ListMembersResponse{Members: s.config.Members.Members(), At: timestamppb.Now()}
+		return &wire.ListMembersResponse{Members: s.server.config.Members.Members(), At: timestamppb.Now()}
 	}
 	if request.Msg.GetStale() {
 		return connect.NewResponse(list()), nil
 	}
-	return onLeader(ctx, s.Server, request, wireconnect.MemberServiceClient.List,
+	return onLeader(ctx, s.server, request, wireconnect.MemberServiceClient.List,
 		func(context.Context, identity, *wire.ListMembersRequest) (*wire.ListMembersResponse, error) {
 			return list(), nil
 		})
@@ -90,45 +90,45 @@ func (s memberService) List(ctx context.Context, request *connect.Request[wire.L
 
 // Add takes in the controller that waits at an address.
 func (s memberService) Add(ctx context.Context, request *connect.Request[wire.AddMemberRequest]) (*connect.Response[wire.AddMemberResponse], error) {
-	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Add,
+	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Add,
 		func(ctx context.Context, q *wire.AddMemberRequest) (*wire.AddMemberResponse, error) {
 			if host, port, err := net.SplitHostPort(q.GetRaftAddress()); err != nil || host == "" || port == "" {
 				return nil, core.Errorf(core.Invalid, "invalid Raft address %.80q: use host:port", q.GetRaftAddress())
 			}
-			member, err := s.config.Members.Add(ctx, q.GetRaftAddress())
+			member, err := s.server.config.Members.Add(ctx, q.GetRaftAddress())
 			return &wire.AddMemberResponse{Member: member}, err
 		})
 }
 
 // Promote gives a member a vote.
 func (s memberService) Promote(ctx context.Context, request *connect.Request[wire.PromoteMemberRequest]) (*connect.Response[wire.PromoteMemberResponse], error) {
-	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Promote,
+	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Promote,
 		func(ctx context.Context, q *wire.PromoteMemberRequest) (*wire.PromoteMemberResponse, error) {
-			return &wire.PromoteMemberResponse{}, s.config.Members.Promote(ctx, q.GetServer())
+			return &wire.PromoteMemberResponse{}, s.server.config.Members.Promote(ctx, q.GetServer())
 		})
 }
 
 // Demote takes a member's vote.
 func (s memberService) Demote(ctx context.Context, request *connect.Request[wire.DemoteMemberRequest]) (*connect.Response[wire.DemoteMemberResponse], error) {
-	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Demote,
+	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Demote,
 		func(ctx context.Context, q *wire.DemoteMemberRequest) (*wire.DemoteMemberResponse, error) {
-			return &wire.DemoteMemberResponse{}, s.config.Members.Demote(ctx, q.GetServer())
+			return &wire.DemoteMemberResponse{}, s.server.config.Members.Demote(ctx, q.GetServer())
 		})
 }
 
 // Remove takes a member out of the cluster.
 func (s memberService) Remove(ctx context.Context, request *connect.Request[wire.RemoveMemberRequest]) (*connect.Response[wire.RemoveMemberResponse], error) {
-	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Remove,
+	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Remove,
 		func(ctx context.Context, q *wire.RemoveMemberRequest) (*wire.RemoveMemberResponse, error) {
-			return &wire.RemoveMemberResponse{}, s.config.Members.Remove(ctx, q.GetServer())
+			return &wire.RemoveMemberResponse{}, s.server.config.Members.Remove(ctx, q.GetServer())
 		})
 }
 
 // Transfer hands leadership to another voter.
 func (s memberService) Transfer(ctx context.Context, request *connect.Request[wire.TransferLeadershipRequest]) (*connect.Response[wire.TransferLeadershipResponse], error) {
-	return changeMembers(ctx, s.Server, request, wireconnect.MemberServiceClient.Transfer,
+	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Transfer,
 		func(ctx context.Context, q *wire.TransferLeadershipRequest) (*wire.TransferLeadershipResponse, error) {
-			leader, err := s.config.Members.Transfer(ctx, q.GetServer())
+			leader, err := s.server.config.Members.Transfer(ctx, q.GetServer())
 			return &wire.TransferLeadershipResponse{Leader: leader}, err
 		})
 }

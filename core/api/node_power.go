@@ -12,13 +12,13 @@ import (
 )
 
 // nodePowerService answers rowel.v1.NodePowerService; see core/wire/api.proto for the contract.
-type nodePowerService struct{ *Server }
+type nodePowerService struct{ server *Server }
 
 // Reboot requests or cancels a reboot of nodes.
 func (s nodePowerService) Reboot(
 	ctx context.Context, request *connect.Request[wire.RebootNodesRequest],
 ) (*connect.Response[wire.RebootNodesResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.NodePowerServiceClient.Reboot, s.reboot)
+	return onLeader(ctx, s.server, request, wireconnect.NodePowerServiceClient.Reboot, s.reboot)
 }
 
 func (s nodePowerService) reboot(ctx context.Context, id identity, q *wire.RebootNodesRequest) (*wire.RebootNodesResponse, error) {
@@ -28,7 +28,7 @@ func (s nodePowerService) reboot(ctx context.Context, id identity, q *wire.Reboo
 	case next != "" && next != core.RebootThenResume && next != core.RebootThenDrain:
 		return nil, core.Errorf(core.Invalid, "invalid state after the reboot %.40q: use resume or drain", next)
 	}
-	_, err := s.config.Replica.Propose(ctx, core.RebootNodes{Names: q.GetNames(), Cancel: q.GetCancel(), Reboot: core.Reboot{
+	_, err := s.server.config.Replica.Propose(ctx, core.RebootNodes{Names: q.GetNames(), Cancel: q.GetCancel(), Reboot: core.Reboot{
 		By: cmp.Or(id.User, "unknown"), Reason: cmp.Or(q.GetReason(), "reboot requested"), ASAP: q.GetAsap(), Next: q.GetNext(),
 	}})
 	return &wire.RebootNodesResponse{}, err

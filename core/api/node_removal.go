@@ -13,20 +13,20 @@ import (
 )
 
 // nodeAdminService answers rowel.v1.NodeAdminService; see core/wire/api.proto for the contract.
-type nodeAdminService struct{ *Server }
+type nodeAdminService struct{ server *Server }
 
 // Remove deletes nodes.
 func (s nodeAdminService) Remove(
 	ctx context.Context, request *connect.Request[wire.RemoveNodesRequest],
 ) (*connect.Response[wire.RemoveNodesResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.NodeAdminServiceClient.Remove, s.remove)
+	return onLeader(ctx, s.server, request, wireconnect.NodeAdminServiceClient.Remove, s.remove)
 }
 
 func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.RemoveNodesRequest) (*wire.RemoveNodesResponse, error) {
 	if len(q.GetNames()) == 0 {
 		return nil, core.Errorf(core.Invalid, "no node specified")
 	}
-	view, command := s.config.View(), core.RemoveNodes{Names: q.GetNames(), Force: q.GetForce()}
+	view, command := s.server.config.View(), core.RemoveNodes{Names: q.GetNames(), Force: q.GetForce()}
 	var busy []string
 	for _, name := range command.Names {
 		node, cert := view.Node(name), view.AgentCertificate(name)
@@ -38,7 +38,7 @@ func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.Remov
 		case node.Jobs > 0:
 			busy = append(busy, name)
 		}
-		if s.connected(node) || node.Jobs == 0 && s.agentAlive(name) { // it may be looking for a new leader
+		if s.server.connected(node) || node.Jobs == 0 && s.server.agentAlive(name) { // it may be looking for a new leader
 			command.Connected = append(command.Connected, name)
 		}
 	}
@@ -51,10 +51,10 @@ func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.Remov
 		return nil, core.Errorf(core.Conflict,
 			"agents are connected on %s: stop them, or add --force", shortHostList(command.Connected))
 	}
-	if _, err := s.config.Replica.Propose(ctx, command); err != nil {
+	if _, err := s.server.config.Replica.Propose(ctx, command); err != nil {
 		return nil, err
 	}
-	s.log.Info("nodes removed", "nodes", shortHostList(command.Names), "by", id.User)
+	s.server.log.Info("nodes removed", "nodes", shortHostList(command.Names), "by", id.User)
 	return &wire.RemoveNodesResponse{Notes: referencesTo(view.Rules().Spec(), command.Names)}, nil
 }
 

@@ -16,11 +16,11 @@ import (
 )
 
 // nodeService answers rowel.v1.NodeService; see core/wire/api.proto for the contract.
-type nodeService struct{ *Server }
+type nodeService struct{ server *Server }
 
 // List lists nodes.
 func (s nodeService) List(ctx context.Context, request *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.NodeServiceClient.List,
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.NodeServiceClient.List,
 		func(_ context.Context, q *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
 			if q.GetLoads() {
 				return &wire.ListNodesResponse{Loads: s.loads()}, nil
@@ -30,13 +30,13 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 			}
 			answer := &wire.ListNodesResponse{}
 			if q.GetOutages() {
-				for outage := range s.config.View().Outages() {
+				for outage := range s.server.config.View().Outages() {
 					answer.Outages = append(answer.Outages, wire.FromOutage(&outage))
 				}
 				return answer, nil
 			}
 			if len(q.GetNames()) > 0 {
-				view := s.config.View()
+				view := s.server.config.View()
 				for _, name := range slices.Compact(slices.Sorted(slices.Values(q.GetNames()))) {
 					if node := view.Node(name); node != nil {
 						answer.Nodes = append(answer.Nodes, wire.FromNode(node))
@@ -44,13 +44,13 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 				}
 				return answer, nil
 			}
-			for node := range s.config.View().Nodes() {
+			for node := range s.server.config.View().Nodes() {
 				answer.Nodes = append(answer.Nodes, wire.FromNode(node))
 			}
 			if q.GetWithoutCertificates() {
 				return answer, nil
 			}
-			for _, cert := range s.AgentCertificates() {
+			for _, cert := range s.server.AgentCertificates() {
 				answer.Certificates = append(answer.Certificates, wire.FromCertificateStatus(cert))
 			}
 			return answer, nil
@@ -59,7 +59,7 @@ func (s nodeService) List(ctx context.Context, request *connect.Request[wire.Lis
 
 // mostCPUs returns the CPUs of each partition's largest node.
 func (s nodeService) mostCPUs() map[string]uint32 {
-	view, most := s.config.View(), map[string]uint32{}
+	view, most := s.server.config.View(), map[string]uint32{}
 	for _, named := range view.Rules().Spec().Partitions {
 		partition, err := view.Rules().Partition(named.Name)
 		if err != nil {
@@ -76,20 +76,20 @@ func (s nodeService) mostCPUs() map[string]uint32 {
 
 // Get returns one node.
 func (s nodeService) Get(ctx context.Context, request *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.NodeServiceClient.Get, s.get)
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.NodeServiceClient.Get, s.get)
 }
 
 func (s nodeService) get(ctx context.Context, q *wire.GetNodeRequest) (*wire.GetNodeResponse, error) {
-	view := s.config.View()
+	view := s.server.config.View()
 	node := view.Node(q.GetName())
 	if node == nil {
 		return nil, noSuchNode(q.GetName())
 	}
-	answer := &wire.GetNodeResponse{Node: wire.FromNode(node), Jobs: s.sightOf(ctx).show(slices.Collect(view.JobsOn(node.Name)))}
-	if cert := s.certificateStatus(view, view.AgentCertificate(node.Name)); cert != nil {
+	answer := &wire.GetNodeResponse{Node: wire.FromNode(node), Jobs: s.server.sightOf(ctx).show(slices.Collect(view.JobsOn(node.Name)))}
+	if cert := s.server.certificateStatus(view, view.AgentCertificate(node.Name)); cert != nil {
 		answer.Certificate = wire.FromCertificateStatus(*cert)
 	}
-	if at, vitals, ok := s.config.Heard(node.Name); ok {
+	if at, vitals, ok := s.server.config.Heard(node.Name); ok {
 		answer.HeardAt, answer.LoadAverage = timestamppb.New(at), vitals.Load
 		answer.ClockSkew, answer.Lacks = durationpb.New(vitals.ClockSkew), vitals.Lacks
 		answer.Checks = wire.FromCheckReports(vitals.Checks, time.Now())
@@ -113,26 +113,26 @@ func hideJobValues(answer *wire.GetNodeResponse) {
 
 // Drain takes nodes out of service.
 func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.NodeServiceClient.Drain,
+	return onLeader(ctx, s.server, request, wireconnect.NodeServiceClient.Drain,
 		func(ctx context.Context, id identity, q *wire.DrainRequest) (*wire.DrainResponse, error) {
 			if q.GetReason() == "" {
 				return nil, core.Errorf(core.Invalid, "a reason is required to drain a node")
 			}
-			return &wire.DrainResponse{}, s.setDrain(ctx, q.GetNames(),
+			return &wire.DrainResponse{}, s.server.setDrain(ctx, q.GetNames(),
 				core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User})
 		})
 }
 
 // Resume puts nodes back into service.
 func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.NodeServiceClient.Resume,
+	return onLeader(ctx, s.server, request, wireconnect.NodeServiceClient.Resume,
 		func(ctx context.Context, id identity, q *wire.ResumeRequest) (*wire.ResumeResponse, error) {
-			if err := s.setDrain(ctx, q.GetNames(), core.DrainNode{By: id.User}); err != nil {
+			if err := s.server.setDrain(ctx, q.GetNames(), core.DrainNode{By: id.User}); err != nil {
 				return nil, err
 			}
 			answer := &wire.ResumeResponse{}
 			for _, name := range q.GetNames() {
-				if node := s.config.View().Node(name); node != nil && !node.Schedulable() {
+				if node := s.server.config.View().Node(name); node != nil && !node.Schedulable() {
 					answer.Notes = append(answer.Notes, fmt.Sprintf("node %s does not accept jobs yet: %s", name, node.Why()))
 				}
 			}

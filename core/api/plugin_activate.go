@@ -16,7 +16,7 @@ import (
 
 // Activate puts a plugin to work.
 func (s pluginService) Activate(ctx context.Context, request *connect.Request[wire.ActivatePluginRequest]) (*connect.Response[wire.ActivatePluginResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Activate, s.activate)
+	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Activate, s.activate)
 }
 
 func (s pluginService) activate(ctx context.Context, id identity, q *wire.ActivatePluginRequest) (*wire.ActivatePluginResponse, error) {
@@ -25,7 +25,7 @@ func (s pluginService) activate(ctx context.Context, id identity, q *wire.Activa
 		Grants: q.GetGrants(), Position: q.GetPosition(), Routine: wire.ToRoutine(q.GetRoutine()), By: id.User,
 		OnFailure: q.GetOnFailure(),
 	}
-	activated, err := s.ActivatePlugin(ctx, command)
+	activated, err := s.server.ActivatePlugin(ctx, command)
 	if err != nil {
 		return nil, err
 	}
@@ -55,30 +55,30 @@ func (s *Server) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 
 // Deactivate takes a plugin out of its slot.
 func (s pluginService) Deactivate(ctx context.Context, request *connect.Request[wire.DeactivatePluginRequest]) (*connect.Response[wire.DeactivatePluginResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Deactivate,
+	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Deactivate,
 		func(ctx context.Context, id identity, q *wire.DeactivatePluginRequest) (*wire.DeactivatePluginResponse, error) {
-			_, err := s.config.Replica.Propose(ctx, core.DeactivatePlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})
+			_, err := s.server.config.Replica.Propose(ctx, core.DeactivatePlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})
 			return &wire.DeactivatePluginResponse{}, err
 		})
 }
 
 // Rollback undoes the last activation or deactivation of a plugin's slot.
 func (s pluginService) Rollback(ctx context.Context, request *connect.Request[wire.RollbackPluginRequest]) (*connect.Response[wire.RollbackPluginResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Rollback, s.rollback)
+	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Rollback, s.rollback)
 }
 
 func (s pluginService) rollback(ctx context.Context, id identity, q *wire.RollbackPluginRequest) (*wire.RollbackPluginResponse, error) {
-	if err := s.config.Replica.Barrier(ctx); err != nil {
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	slot := s.config.View().PluginSlotOf(q.GetName(), q.GetPartition())
+	slot := s.server.config.View().PluginSlotOf(q.GetName(), q.GetPartition())
 	if slot != nil && len(slot.Before) > 0 {
 		earlier := slot.Before[0]
-		if err := s.config.Plugins.Prepare(ctx, earlier.Command(q.GetPartition())); err != nil {
+		if err := s.server.config.Plugins.Prepare(ctx, earlier.Command(q.GetPartition())); err != nil {
 			return nil, core.Errorf(core.KindOf(err), "cannot roll back to %s: %w", earlier.PluginRef, err)
 		}
 	}
-	result, err := s.config.Replica.Propose(ctx, core.RollbackPlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})
+	result, err := s.server.config.Replica.Propose(ctx, core.RollbackPlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})
 	if err != nil {
 		return nil, err
 	}
@@ -91,10 +91,10 @@ func (s pluginService) rollback(ctx context.Context, id identity, q *wire.Rollba
 
 // Reset closes a plugin's circuit wherever it runs.
 func (s pluginService) Reset(ctx context.Context, request *connect.Request[wire.ResetPluginRequest]) (*connect.Response[wire.ResetPluginResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Reset,
+	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Reset,
 		func(ctx context.Context, id identity, q *wire.ResetPluginRequest) (*wire.ResetPluginResponse, error) {
 			name := q.GetName()
-			_, err := s.config.Replica.Propose(ctx, core.ResetPlugin{Name: name, Fallback: s.config.Plugins.StandsBy(name), By: id.User})
+			_, err := s.server.config.Replica.Propose(ctx, core.ResetPlugin{Name: name, Fallback: s.server.config.Plugins.StandsBy(name), By: id.User})
 			return &wire.ResetPluginResponse{}, err
 		})
 }

@@ -14,7 +14,7 @@ import (
 // Fetch sends the bytes of an installed plugin. Every controller has them: none is passed on to the leader.
 func (s pluginService) Fetch(_ context.Context, request *connect.Request[wire.FetchPluginRequest], stream *connect.ServerStream[wire.FetchPluginResponse]) error {
 	ref := wire.ToPluginRef(request.Msg.GetPlugin())
-	view := s.config.View()
+	view := s.server.config.View()
 	plugin := view.Plugin(ref)
 	if plugin == nil {
 		return core.Errorf(core.NotFound, "plugin %.80s is not installed: see rowel plugin list", ref)

@@ -22,27 +22,27 @@ import (
 func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream[wire.InstallPluginRequest]) (*connect.Response[wire.InstallPluginResponse], error) {
 	id := callerOf(ctx)
 	select {
-	case s.installs <- struct{}{}:
-		defer func() { <-s.installs }()
+	case s.server.installs <- struct{}{}:
+		defer func() { <-s.server.installs }()
 	default:
-		return nil, core.Errorf(core.Exhausted, "too many plugin installations (%d) in progress on controller %s: try again later", cap(s.installs), s.config.Name)
+		return nil, core.Errorf(core.Exhausted, "too many plugin installations (%d) in progress on controller %s: try again later", cap(s.server.installs), s.server.config.Name)
 	}
 	header, module, err := receiveModule(stream)
 	if err != nil {
 		return nil, err
 	}
-	leader, err := leaderConn(s.Server, stream.RequestHeader())
+	leader, err := leaderConn(s.server, stream.RequestHeader())
 	if err != nil {
 		return nil, err
 	}
 	if leader == nil {
-		plugin, duplicate, err := s.install(ctx, id.User, "", module, header.GetSignature())
+		plugin, duplicate, err := s.server.install(ctx, id.User, "", module, header.GetSignature())
 		if err != nil {
 			return nil, err
 		}
 		return connect.NewResponse(&wire.InstallPluginResponse{Plugin: wire.FromPlugin(plugin), Duplicate: duplicate}), nil
 	}
-	return forwardUpload(ctx, s.Server, rpc.ModuleUpload, leader.Plugins().Install, header, module)
+	return forwardUpload(ctx, s.server, rpc.ModuleUpload, leader.Plugins().Install, header, module)
 }
 
 // receiveModule reads a header and the module behind it, and checks what the header

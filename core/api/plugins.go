@@ -31,23 +31,23 @@ type Plugins interface {
 
 // pluginService answers rowel.v1.PluginService; see core/wire/plugin.proto for the
 // contract.
-type pluginService struct{ *Server }
+type pluginService struct{ server *Server }
 
 // Remove forgets a plugin.
 func (s pluginService) Remove(ctx context.Context, request *connect.Request[wire.RemovePluginRequest]) (*connect.Response[wire.RemovePluginResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.PluginServiceClient.Remove,
+	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Remove,
 		func(ctx context.Context, id identity, q *wire.RemovePluginRequest) (*wire.RemovePluginResponse, error) {
-			_, err := s.config.Replica.Propose(ctx, core.RemovePlugin{Plugin: wire.ToPluginRef(q.GetPlugin()), By: id.User})
+			_, err := s.server.config.Replica.Propose(ctx, core.RemovePlugin{Plugin: wire.ToPluginRef(q.GetPlugin()), By: id.User})
 			return &wire.RemovePluginResponse{}, err
 		})
 }
 
 // List lists what is installed and what is active.
 func (s pluginService) List(ctx context.Context, request *connect.Request[wire.ListPluginsRequest]) (*connect.Response[wire.ListPluginsResponse], error) {
-	return read(ctx, s.Server, false, request, wireconnect.PluginServiceClient.List,
+	return read(ctx, s.server, false, request, wireconnect.PluginServiceClient.List,
 		func(context.Context, *wire.ListPluginsRequest) (*wire.ListPluginsResponse, error) {
 			answer := &wire.ListPluginsResponse{}
-			view := s.config.View()
+			view := s.server.config.View()
 			for plugin := range view.Plugins() {
 				answer.Plugins = append(answer.Plugins, wire.FromPlugin(plugin))
 			}
@@ -56,19 +56,19 @@ func (s pluginService) List(ctx context.Context, request *connect.Request[wire.L
 					answer.Slots = append(answer.Slots, wire.FromPluginSlot(slot))
 				}
 			}
-			answer.Standings = rpc.FromPluginStatuses(s.config.Plugins.Standings())
+			answer.Standings = rpc.FromPluginStatuses(s.server.config.Plugins.Standings())
 			return answer, nil
 		})
 }
 
 // Show returns all that is known of a plugin.
 func (s pluginService) Show(ctx context.Context, request *connect.Request[wire.ShowPluginRequest]) (*connect.Response[wire.ShowPluginResponse], error) {
-	return read(ctx, s.Server, false, request, wireconnect.PluginServiceClient.Show, s.show)
+	return read(ctx, s.server, false, request, wireconnect.PluginServiceClient.Show, s.show)
 }
 
 func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire.ShowPluginResponse, error) {
 	answer := &wire.ShowPluginResponse{}
-	view := s.config.View()
+	view := s.server.config.View()
 	for plugin := range view.Plugins() {
 		if plugin.Name == q.GetName() && (q.GetVersion() == "" || plugin.Version == q.GetVersion()) {
 			answer.Plugins = append(answer.Plugins, wire.FromPlugin(plugin))
@@ -88,7 +88,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 			}
 		}
 	}
-	for _, standing := range s.config.Plugins.Standings() {
+	for _, standing := range s.server.config.Plugins.Standings() {
 		if standing.Name == q.GetName() {
 			answer.Standings = append(answer.Standings, rpc.FromPluginStatus(standing))
 		}
@@ -116,14 +116,14 @@ const (
 
 // History tells who did what to plugins.
 func (s pluginService) History(ctx context.Context, request *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error) {
-	return read(ctx, s.Server, false, request, wireconnect.PluginServiceClient.History,
+	return read(ctx, s.server, false, request, wireconnect.PluginServiceClient.History,
 		func(_ context.Context, q *wire.PluginHistoryRequest) (*wire.PluginHistoryResponse, error) {
 			limit := int(q.GetLimit())
 			if limit == 0 {
 				limit = defaultPluginEvents
 			}
 			answer := &wire.PluginHistoryResponse{}
-			for _, event := range s.config.View().PluginEvents(q.GetName(), min(limit, maxPluginEvents)) {
+			for _, event := range s.server.config.View().PluginEvents(q.GetName(), min(limit, maxPluginEvents)) {
 				answer.Events = append(answer.Events, wire.FromPluginEvent(event))
 			}
 			return answer, nil

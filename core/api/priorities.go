@@ -35,11 +35,11 @@ func weighed(order *cluster.Priorities, jobs []*core.Job) []*core.Job {
 
 // Priorities says what the priority of jobs that wait is made of.
 func (s jobService) Priorities(ctx context.Context, request *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Priorities, s.priorities)
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Priorities, s.priorities)
 }
 
 func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (*wire.PrioritiesResponse, error) {
-	view, sight := s.config.View(), s.sightOf(ctx)
+	view, sight := s.server.config.View(), s.server.sightOf(ctx)
 	jobs := slices.Collect(view.Pending())
 	if len(q.GetIds()) > 0 {
 		jobs = nil
@@ -78,9 +78,9 @@ func fromFactors(f cluster.Factors) *wire.Factors {
 
 // Shares says how accounts and users stand in fair share.
 func (s specService) Shares(ctx context.Context, request *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Shares,
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Shares,
 		func(ctx context.Context, _ *wire.SharesRequest) (*wire.SharesResponse, error) {
-			view, sight, answer := s.config.View(), s.sightOf(ctx), &wire.SharesResponse{}
+			view, sight, answer := s.server.config.View(), s.server.sightOf(ctx), &wire.SharesResponse{}
 			for _, f := range view.Rules().FairShares(view.Rules().Costs(time.Now(), view.Bills())) {
 				if !sight.counted(f.User, f.Account) {
 					continue

@@ -15,16 +15,16 @@ import (
 
 // Report sums up what jobs took in a span of time.
 func (s jobService) Report(ctx context.Context, request *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Report, s.report)
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Report, s.report)
 }
 
 func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.ReportResponse, error) {
-	past, err := s.past(q.GetArchive())
+	past, err := s.server.past(q.GetArchive())
 	if err != nil {
 		return nil, err
 	}
 	since, until := moment(q.GetSince()), moment(q.GetUntil())
-	now := s.config.View().Time()
+	now := s.server.config.View().Time()
 	if clock := time.Now(); until.After(now) && clock.After(now) { // jobs run on while nothing is logged
 		now = clock
 	}
@@ -37,8 +37,8 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	report, usages := history.NewReport(since, until), history.Usages{}
 	filter := report.Filter()
 	filter.Users, filter.Accounts, filter.Partitions = q.GetUsers(), q.GetAccounts(), q.GetPartitions()
-	sight := s.sightOf(ctx)
-	live := s.live(filter)
+	sight := s.server.sightOf(ctx)
+	live := s.server.live(filter)
 	known := history.Known(live)
 	add := func(job *core.Job) {
 		if sight.whole(job) { // sums would tell what others do
@@ -71,7 +71,7 @@ func (s jobService) fromReport(r *history.Report) *wire.ReportResponse {
 		Since: wire.FromTime(r.Since), Until: wire.FromTime(r.Until), All: fromSum(r.All),
 		Step: durationpb.New(r.Step), Busy: r.Busy, Waiting: r.Waiting,
 	}
-	for node := range s.config.View().Nodes() {
+	for node := range s.server.config.View().Nodes() {
 		m.Cpus += uint64(node.Capacity.CPUs)
 	}
 	for _, by := range []struct {

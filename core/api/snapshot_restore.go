@@ -17,27 +17,27 @@ import (
 func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.RestoreSnapshotResponse], error) {
 	id := callerOf(ctx)
 	select {
-	case s.restores <- struct{}{}:
-		defer func() { <-s.restores }()
+	case s.server.restores <- struct{}{}:
+		defer func() { <-s.server.restores }()
 	default:
-		return nil, core.Errorf(core.Exhausted, "a restore is already in progress on controller %s: wait until it finishes", s.config.Name)
+		return nil, core.Errorf(core.Exhausted, "a restore is already in progress on controller %s: wait until it finishes", s.server.config.Name)
 	}
 	header, snapshot, err := rpc.SnapshotUpload.Receive(stream)
 	if err != nil {
 		return nil, err
 	}
-	leader, err := leaderConn(s.Server, stream.RequestHeader())
+	leader, err := leaderConn(s.server, stream.RequestHeader())
 	if err != nil {
 		return nil, err
 	}
 	if leader == nil {
-		answer, err := s.restore(ctx, id, header, snapshot)
+		answer, err := s.server.restore(ctx, id, header, snapshot)
 		if err != nil {
 			return nil, err
 		}
 		return connect.NewResponse(answer), nil
 	}
-	return forwardUpload(ctx, s.Server, rpc.SnapshotUpload, leader.Snapshots().Restore, header, snapshot)
+	return forwardUpload(ctx, s.server, rpc.SnapshotUpload, leader.Snapshots().Restore, header, snapshot)
 }
 
 // restore checks a snapshot, sends its state through the log and has it applied. Until

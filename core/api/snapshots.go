@@ -32,25 +32,25 @@ type UnpackedSnapshot struct {
 
 // snapshotService answers rowel.v1.SnapshotService; see core/wire/snapshot.proto for the
 // contract.
-type snapshotService struct{ *Server }
+type snapshotService struct{ server *Server }
 
 // Save sends a snapshot.
 func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire.SaveSnapshotRequest], stream *connect.ServerStream[wire.SaveSnapshotResponse]) error {
 	id := callerOf(ctx)
 	if !request.Msg.GetStale() {
-		if here, err := forwardStream(ctx, s.Server, request, wireconnect.SnapshotServiceClient.Save, stream); !here {
+		if here, err := forwardStream(ctx, s.server, request, wireconnect.SnapshotServiceClient.Save, stream); !here {
 			return err
 		}
-		if err := s.config.Replica.Barrier(ctx); err != nil {
+		if err := s.server.config.Replica.Barrier(ctx); err != nil {
 			return err
 		}
 	}
-	snapshot, size, err := s.config.Snapshots.TakeSnapshot(ctx)
+	snapshot, size, err := s.server.config.Snapshots.TakeSnapshot(ctx)
 	if err != nil {
 		return err
 	}
 	defer snapshot.Close()
-	s.log.Info("saving a snapshot", "user", id.User, "bytes", size)
+	s.server.log.Info("saving a snapshot", "user", id.User, "bytes", size)
 	return sendSnapshot(stream, snapshot, size)
 }
 

@@ -16,15 +16,15 @@ import (
 )
 
 // specService answers rowel.v1.SpecService; see core/wire/spec.proto for the contract.
-type specService struct{ *Server }
+type specService struct{ server *Server }
 
 // Get returns the cluster's specification.
 func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Get, s.get)
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Get, s.get)
 }
 
 func (s specService) get(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
-	view := s.config.View()
+	view := s.server.config.View()
 	spec, index := view.Spec()
 	answer := &wire.GetSpecResponse{Index: index}
 	if q.GetOnlyUsers() {
@@ -64,7 +64,7 @@ func usersNamed(all []core.User, names []string) (users []core.User) {
 
 // Replace gives the cluster another specification.
 func (s specService) Replace(ctx context.Context, request *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.SpecServiceClient.Replace, s.replace)
+	return onLeader(ctx, s.server, request, wireconnect.SpecServiceClient.Replace, s.replace)
 }
 
 func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSpecRequest) (*wire.ReplaceSpecResponse, error) {
@@ -72,10 +72,10 @@ func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSp
 	if err != nil {
 		return nil, err
 	}
-	if err := s.config.Replica.Barrier(ctx); err != nil {
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	view := s.config.View()
+	view := s.server.config.View()
 	current, _ := view.Spec()
 	if spec, err = wire.SpecFromClient(spec, current, q.GetFeatureLevel()); err != nil {
 		return nil, err
@@ -92,11 +92,11 @@ func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSp
 		if _, err := wire.EncodeCommandFor(command, view.Level()); err != nil { // so that a dry run reports it too
 			return nil, err
 		}
-		if err := s.preparePlugins(ctx, view, &spec); err != nil {
+		if err := s.server.preparePlugins(ctx, view, &spec); err != nil {
 			return nil, err
 		}
 		if !q.GetDryRun() {
-			if result, err = s.config.Replica.Propose(ctx, command); err != nil {
+			if result, err = s.server.config.Replica.Propose(ctx, command); err != nil {
 				return nil, err
 			}
 		}
@@ -132,16 +132,16 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 
 // Limits says what is taken of each limit.
 func (s specService) Limits(ctx context.Context, request *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Limits,
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Limits,
 		func(ctx context.Context, q *wire.LimitsRequest) (*wire.LimitsResponse, error) {
-			answer, sight := &wire.LimitsResponse{}, s.sightOf(ctx)
+			answer, sight := &wire.LimitsResponse{}, s.server.sightOf(ctx)
 			if q.GetAllowances() {
-				for a := range s.config.View().Allowances() {
+				for a := range s.server.config.View().Allowances() {
 					answer.Allowances = append(answer.Allowances, wire.FromAllowance(a))
 				}
 				return answer, nil
 			}
-			for _, l := range s.config.View().Limits() {
+			for _, l := range s.server.config.View().Limits() {
 				account := ""
 				if l.Scope == cluster.OfAccount || l.Scope == cluster.OfMember {
 					account, _, _ = strings.Cut(l.Name, ":") // see core.Membership.Label

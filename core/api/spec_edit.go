@@ -18,25 +18,25 @@ import (
 )
 
 // specEditService answers rowel.v1.SpecEditService; see core/wire/spec.proto for the contract.
-type specEditService struct{ *Server }
+type specEditService struct{ server *Server }
 
 // Edit changes blocks of the specification.
 func (s specEditService) Edit(
 	ctx context.Context, request *connect.Request[wire.EditSpecRequest],
 ) (*connect.Response[wire.EditSpecResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.SpecEditServiceClient.Edit, s.edit)
+	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.Edit, s.edit)
 }
 
 // Reload has the leader read its configuration file again.
 func (s specEditService) Reload(
 	ctx context.Context, request *connect.Request[wire.ReloadRequest],
 ) (*connect.Response[wire.ReloadResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.SpecEditServiceClient.Reload,
+	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.Reload,
 		func(context.Context, identity, *wire.ReloadRequest) (*wire.ReloadResponse, error) {
-			if s.config.Reload == nil {
+			if s.server.config.Reload == nil {
 				return &wire.ReloadResponse{Notes: []string{"the controller has no configuration file to reload"}}, nil
 			}
-			notes, err := s.config.Reload()
+			notes, err := s.server.config.Reload()
 			return &wire.ReloadResponse{Notes: notes}, err
 		})
 }
@@ -45,9 +45,9 @@ func (s specEditService) Reload(
 func (s specEditService) ResetUsage(
 	ctx context.Context, request *connect.Request[wire.ResetUsageRequest],
 ) (*connect.Response[wire.ResetUsageResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.SpecEditServiceClient.ResetUsage,
+	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.ResetUsage,
 		func(ctx context.Context, _ identity, q *wire.ResetUsageRequest) (*wire.ResetUsageResponse, error) {
-			_, err := s.config.Replica.Propose(ctx, core.ResetUsage{Account: q.GetAccount(), User: q.GetUser()})
+			_, err := s.server.config.Replica.Propose(ctx, core.ResetUsage{Account: q.GetAccount(), User: q.GetUser()})
 			return &wire.ResetUsageResponse{}, err
 		})
 }
@@ -57,10 +57,10 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 	if err != nil {
 		return nil, err
 	}
-	if err := s.config.Replica.Barrier(ctx); err != nil {
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	view, answer := s.config.View(), &wire.EditSpecResponse{}
+	view, answer := s.server.config.View(), &wire.EditSpecResponse{}
 	current, index := view.Spec()
 	if answer.Outdated = index != q.GetSeen(); answer.Outdated {
 		return answer, nil
@@ -79,8 +79,8 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 	if err := cmp.Or(view.CheckCost(command), checkUnused(view, &before, &after)); err != nil {
 		return nil, err
 	}
-	_, err = s.config.Replica.Propose(ctx, command)
-	if _, now := s.config.View().Spec(); core.KindOf(err) == core.Conflict && now != index {
+	_, err = s.server.config.Replica.Propose(ctx, command)
+	if _, now := s.server.config.View().Spec(); core.KindOf(err) == core.Conflict && now != index {
 		return &wire.EditSpecResponse{Outdated: true}, nil
 	}
 	switch users := len(current.Users); {

@@ -16,30 +16,30 @@ type (
 
 // leaderStatus returns the leader's status with its statistics.
 func (s clusterService) leaderStatus(ctx context.Context, request *statusRequest) (*statusResponse, error) {
-	return read(ctx, s.Server, false, request, wireconnect.ClusterServiceClient.Status,
+	return read(ctx, s.server, false, request, wireconnect.ClusterServiceClient.Status,
 		func(ctx context.Context, _ *wire.StatusRequest) (*wire.StatusResponse, error) {
 			status := s.status(ctx)
-			if s.config.Statistics != nil {
-				status.Statistics = s.config.Statistics()
+			if s.server.config.Statistics != nil {
+				status.Statistics = s.server.config.Statistics()
 			}
-			if s.config.AgentSettings != nil {
-				status.AgentSettings = s.config.AgentSettings()
+			if s.server.config.AgentSettings != nil {
+				status.AgentSettings = s.server.config.AgentSettings()
 			}
 			return status, nil
 		})
 }
 
 // statisticsService answers rowel.v1.StatisticsService.
-type statisticsService struct{ *Server }
+type statisticsService struct{ server *Server }
 
 // Reset restarts the leader's statistics from zero.
 func (s statisticsService) Reset(
 	ctx context.Context, request *connect.Request[wire.ResetStatisticsRequest],
 ) (*connect.Response[wire.ResetStatisticsResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.StatisticsServiceClient.Reset,
+	return onLeader(ctx, s.server, request, wireconnect.StatisticsServiceClient.Reset,
 		func(context.Context, identity, *wire.ResetStatisticsRequest) (*wire.ResetStatisticsResponse, error) {
-			if s.config.ResetStatistics != nil {
-				s.config.ResetStatistics()
+			if s.server.config.ResetStatistics != nil {
+				s.server.config.ResetStatistics()
 			}
 			return &wire.ResetStatisticsResponse{}, nil
 		})
@@ -48,8 +48,8 @@ func (s statisticsService) Reset(
 // loads returns the utilization of each node that has sent this controller a heartbeat.
 func (s nodeService) loads() map[string]*wire.NodeLoad {
 	loads := map[string]*wire.NodeLoad{}
-	for node := range s.config.View().Nodes() {
-		if _, vitals, ok := s.config.Heard(node.Name); ok {
+	for node := range s.server.config.View().Nodes() {
+		if _, vitals, ok := s.server.config.Heard(node.Name); ok {
 			loads[node.Name] = &wire.NodeLoad{LoadAverage: vitals.Load, FreeMemoryMib: vitals.FreeMemoryMiB}
 		}
 	}

@@ -23,7 +23,7 @@ const (
 func (s stepService) List(
 	ctx context.Context, request *connect.Request[wire.ListStepsRequest],
 ) (*connect.Response[wire.ListStepsResponse], error) {
-	return read(ctx, s.Server, request.Msg.GetStale(), request, listLeaderSteps, s.list)
+	return read(ctx, s.server, request.Msg.GetStale(), request, listLeaderSteps, s.list)
 }
 
 func listLeaderSteps(
@@ -50,17 +50,17 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 			ids = append(ids, core.JobID(id))
 		}
 	}
-	sight := s.sightOf(ctx)
+	sight := s.server.sightOf(ctx)
 	answer := &wire.ListStepsResponse{Strict: sight.rules.Spec().Slurm.Strict}
 	var steps []core.Step
 	var err error
 	if !q.GetStale() {
-		release, err := s.limitStepQuery(callerOf(ctx))
+		release, err := s.server.limitStepQuery(callerOf(ctx))
 		if err != nil {
 			return nil, err
 		}
-		running := runningJobs(s.config.View(), ids, sight)
-		steps, answer.UnreachableNodes, err = s.config.Steps.Managers.LiveSteps(ctx, running, !q.GetRunning(), q.GetBatch())
+		running := runningJobs(s.server.config.View(), ids, sight)
+		steps, answer.UnreachableNodes, err = s.server.config.Steps.Managers.LiveSteps(ctx, running, !q.GetRunning(), q.GetBatch())
 		if release(); err != nil {
 			return nil, err
 		}
@@ -97,12 +97,12 @@ func runningJobs(view *state.View, ids []core.JobID, sight sight) (jobs []*core.
 func (s stepService) finishedSteps(
 	ctx context.Context, ids []core.JobID, from core.StepKey, archive bool,
 ) (steps []core.Step, next *core.StepKey, err error) {
-	past, view := s.config.Steps.History, s.config.View()
+	past, view := s.server.config.Steps.History, s.server.config.View()
 	if archive {
-		if _, err := s.past(archive); err != nil {
+		if _, err := s.server.past(archive); err != nil {
 			return nil, nil, err
 		}
-		past = s.config.Steps.Archive
+		past = s.server.config.Steps.Archive
 	}
 	steps, more, err := past.Steps(ctx, ids, from, maxStepPage)
 	if err != nil {
@@ -175,10 +175,10 @@ func (s stepService) jobOf(ctx context.Context, step *core.Step, archive bool) (
 	matches := func(job *core.Job) bool {
 		return job != nil && job.ID == step.Job && job.SubmittedAt.Equal(step.JobSubmittedAt)
 	}
-	if job := s.config.View().Job(step.Job); matches(job) {
+	if job := s.server.config.View().Job(step.Job); matches(job) {
 		return job, nil
 	}
-	past, err := s.past(archive)
+	past, err := s.server.past(archive)
 	if err != nil {
 		return nil, err
 	}

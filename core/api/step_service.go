@@ -48,19 +48,19 @@ func (noSteps) Steps(context.Context, []core.JobID, core.StepKey, int) ([]core.S
 
 func (noSteps) ended(history.Mark, int) ([]core.StepBatch, history.Mark, error) { return nil, nil, nil }
 
-type stepService struct{ *Server }
+type stepService struct{ server *Server }
 
 // Signal sends a signal to a step of running jobs, or cancels it. Nothing of it is replicated.
 func (s stepService) Signal(
 	ctx context.Context, request *connect.Request[wire.SignalStepRequest],
 ) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.Server, request, wireconnect.StepServiceClient.Signal, s.signalStep)
+	return onLeader(ctx, s.server, request, wireconnect.StepServiceClient.Signal, s.signalStep)
 }
 
 func (s stepService) signalStep(
 	ctx context.Context, id identity, q *wire.SignalStepRequest,
 ) (*wire.ControlResponse, error) {
-	selected, err := s.selection(id, q.GetJobs())
+	selected, err := s.server.selection(id, q.GetJobs())
 	switch {
 	case err != nil:
 		return nil, err
@@ -69,7 +69,7 @@ func (s stepService) signalStep(
 	case q.GetSignal() < 0 || q.GetSignal() > maxSignal:
 		return nil, core.Errorf(core.Invalid, "invalid signal %d: use 1 to %d, or 0 to cancel", q.GetSignal(), maxSignal)
 	}
-	release, err := s.limitStepQuery(id)
+	release, err := s.server.limitStepQuery(id)
 	if err != nil {
 		return nil, err
 	}
@@ -77,12 +77,12 @@ func (s stepService) signalStep(
 	var done core.Controlled
 	for _, ref := range selected.Refs {
 		one := core.JobSelection{Refs: []core.JobRef{ref}, Filter: selected.Filter, Owner: selected.Owner}
-		jobs, err := s.config.View().Running(one, id.User)
+		jobs, err := s.server.config.View().Running(one, id.User)
 		if core.KindOf(err) == core.Conflict && q.GetSignal() == 0 && s.finished(ref) {
 			err = nil // as with cancelling a finished job
 		}
 		for _, job := range jobs {
-			failed := s.config.Steps.Managers.SignalStep(ctx, job, core.StepID(q.GetStep()), q.GetSignal(), id.User)
+			failed := s.server.config.Steps.Managers.SignalStep(ctx, job, core.StepID(q.GetStep()), q.GetSignal(), id.User)
 			if failed != nil {
 				err = failed
 				continue
@@ -91,11 +91,11 @@ func (s stepService) signalStep(
 		}
 		done.Errors = append(done.Errors, err)
 	}
-	return s.controlResponse(ctx, done), nil
+	return s.server.controlResponse(ctx, done), nil
 }
 
 func (s stepService) finished(ref core.JobRef) bool {
-	jobs, _ := s.config.View().Resolve(ref) // none: it was forgotten meanwhile
+	jobs, _ := s.server.config.View().Resolve(ref) // none: it was forgotten meanwhile
 	return !slices.ContainsFunc(jobs, func(job *core.Job) bool { return job.State == core.JobPending })
 }
 
@@ -103,11 +103,11 @@ func (s stepService) finished(ref core.JobRef) bool {
 func (s stepService) Ended(
 	ctx context.Context, request *connect.Request[wire.EndedRequest],
 ) (*connect.Response[wire.EndedStepsResponse], error) {
-	if sight := s.sightOf(ctx); sight.rules.Spec().Rights.OthersJobs != "" && sight.Role < core.RoleOperator {
+	if sight := s.server.sightOf(ctx); sight.rules.Spec().Rights.OthersJobs != "" && sight.Role < core.RoleOperator {
 		return nil, core.Errorf(core.Denied,
 			"permission denied: jobs are private in this cluster, so copying the step history requires the operator role")
 	}
-	batches, last, err := s.config.Steps.Ended(request.Msg.GetAfter(), int(min(request.Msg.GetLimit(), maxEnded)))
+	batches, last, err := s.server.config.Steps.Ended(request.Msg.GetAfter(), int(min(request.Msg.GetLimit(), maxEnded)))
 	if err != nil {
 		return nil, err
 	}
