@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "write the golden file of the newest for
 // TestSnapshotsReadAsTheyWereFirstWritten restores what each version wrote. A later
 // format gets a file of its own beside these, which must stay readable.
 func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
-	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), busyAtLevel5(t)} // by version, from 1
+	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), atLevel(5, busyAtLevel5(t)), busyAtLevel6(t)} // by version, from 1
 	if len(written) != snapshotVersion {
 		t.Fatalf("there are examples of %d formats, of %d", len(written), snapshotVersion)
 	}
@@ -84,4 +84,8 @@ func busyAtLevel5(t *testing.T) *replica {
 	r.accepted(core.DrainNode{Name: "spare", Drain: true, Reason: "fan", By: "root"})
 	r.accepted(core.DrainNode{Name: "spare", Drain: true, Down: true, Reason: "fire", By: "root"})
 	return r
+}
+
+func busyAtLevel6(t *testing.T) *replica {
+	return busyAtLevel5(t)
 }

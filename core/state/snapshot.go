@@ -24,15 +24,15 @@ import (
 // the audit trail. Version 7 added what jobs used on their other nodes, and promises.
 // Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes,
 // and stores payloads as deltas. Version 9 added jobs that end with their client, automations, outages
-// of nodes, and edits of the specification.
-const snapshotVersion = 9
+// of nodes, and edits of the specification. Version 10 added the receipts of writes and the delays of requeued jobs.
+const snapshotVersion = 10
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
 const versionOfDeltas = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
 // is written until all are upgraded.
-var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, snapshotVersion}
+var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, snapshotVersion}
 
 // trailerBytes is the length of the checksum behind the last record: the CRC-64 (ECMA)
 // of every byte before it, big-endian.

@@ -14,7 +14,7 @@ import (
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
 // release that adds anything to commands or to the specification freezes the list of what they can hold as
 // levels/LEVEL.txt (go test ./core/wire -freeze). The next addition raises the level.
-const FeatureLevel = 5
+const FeatureLevel = 6
 
 //go:embed levels/1.txt
 var level1 string
@@ -28,9 +28,12 @@ var level3 string
 //go:embed levels/4.txt
 var level4 string
 
+//go:embed levels/5.txt
+var level5 string
+
 // released has the schema of each level from 1, without the newest level.
 var released = sync.OnceValue(func() []*schema {
-	schemas := []*schema{parseSchema(level1), parseSchema(level2), parseSchema(level3), parseSchema(level4)}
+	schemas := []*schema{parseSchema(level1), parseSchema(level2), parseSchema(level3), parseSchema(level4), parseSchema(level5)}
 	for i, s := range schemas {
 		s.level = i + 1
 	}

@@ -20,6 +20,7 @@ func Releases() []Version {
 	return []Version{
 		{"0.1.0", Release, 3},
 		{"0.2.0", "652c449b85086a505edf1d252088f79c00b2072c", 4},
+		{"0.3.0", "e92d4ba42cb5ed01a004f513e40d33cb7ec146b3", 5},
 	}
 }
 
