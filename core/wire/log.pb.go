@@ -147,8 +147,9 @@ type Command struct {
 	//	*Command_WantNodes
 	//	*Command_EditSpec
 	//	*Command_ResetUsage
-	Kind          isCommand_Kind `protobuf_oneof:"kind"`
-	Event         *AuditEvent    `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"` // audit event of the command; not set: it is not audited
+	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
+	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
+	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -616,6 +617,13 @@ func (x *Command) GetResetUsage() *ResetUsage {
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
+	}
+	return nil
+}
+
+func (x *Command) GetReceipt() *ReceiptRequest {
+	if x != nil {
+		return x.Receipt
 	}
 	return nil
 }
@@ -3701,6 +3709,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Allowance
 	//	*SnapshotRecord_Edit
 	//	*SnapshotRecord_Outage
+	//	*SnapshotRecord_Receipt
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -4014,6 +4023,15 @@ func (x *SnapshotRecord) GetOutage() *Outage {
 	return nil
 }
 
+func (x *SnapshotRecord) GetReceipt() *StoredReceipt {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Receipt); ok {
+			return x.Receipt
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -4147,6 +4165,10 @@ type SnapshotRecord_Outage struct {
 	Outage *Outage `protobuf:"bytes,115,opt,name=outage,proto3,oneof"`
 }
 
+type SnapshotRecord_Receipt struct {
+	Receipt *StoredReceipt `protobuf:"bytes,120,opt,name=receipt,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -4210,6 +4232,8 @@ func (*SnapshotRecord_Allowance) isSnapshotRecord_Kind() {}
 func (*SnapshotRecord_Edit) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_Outage) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_Receipt) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
@@ -5071,12 +5095,12 @@ var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/spec.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
+	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x17core/wire/receipt.proto\x1a\x14core/wire/spec.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
 	"\x05Entry\x12$\n" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xcd\x16\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x81\x17\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -5141,7 +5165,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\tedit_spec\x18r \x01(\v2\x12.rowel.v1.EditSpecH\x00R\beditSpec\x127\n" +
 	"\vreset_usage\x18x \x01(\v2\x14.rowel.v1.ResetUsageH\x00R\n" +
 	"resetUsage\x12*\n" +
-	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05eventB\x06\n" +
+	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
+	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceiptB\x06\n" +
 	"\x04kind\"4\n" +
 	"\vCreateToken\x12%\n" +
 	"\x05token\x18\x01 \x01(\v2\x0f.rowel.v1.TokenR\x05token\"C\n" +
@@ -5364,7 +5389,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\x8c\f\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xc1\f\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -5399,7 +5424,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x04call\x18p \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04call\x123\n" +
 	"\tallowance\x18q \x01(\v2\x13.rowel.v1.AllowanceH\x00R\tallowance\x12*\n" +
 	"\x04edit\x18r \x01(\v2\x14.rowel.v1.StoredEditH\x00R\x04edit\x12*\n" +
-	"\x06outage\x18s \x01(\v2\x10.rowel.v1.OutageH\x00R\x06outage\x12)\n" +
+	"\x06outage\x18s \x01(\v2\x10.rowel.v1.OutageH\x00R\x06outage\x123\n" +
+	"\areceipt\x18x \x01(\v2\x17.rowel.v1.StoredReceiptH\x00R\areceipt\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\xeb\x01\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -5561,40 +5587,42 @@ var (
 		(*RebootNodes)(nil),           // 73: rowel.v1.RebootNodes
 		(*WantNodes)(nil),             // 74: rowel.v1.WantNodes
 		(*AuditEvent)(nil),            // 75: rowel.v1.AuditEvent
-		(*Token)(nil),                 // 76: rowel.v1.Token
-		(*Certificate)(nil),           // 77: rowel.v1.Certificate
-		(*Revocation)(nil),            // 78: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 79: rowel.v1.JobSpec
-		(*Payload)(nil),               // 80: rowel.v1.Payload
-		(*StateChange)(nil),           // 81: rowel.v1.StateChange
-		(*JobRef)(nil),                // 82: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 83: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 84: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 85: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 86: google.protobuf.Timestamp
-		JobState(0),                   // 87: rowel.v1.JobState
-		(*Usage)(nil),                 // 88: rowel.v1.Usage
-		(*StepRecord)(nil),            // 89: rowel.v1.StepRecord
-		(*Resources)(nil),             // 90: rowel.v1.Resources
-		(*Member)(nil),                // 91: rowel.v1.Member
-		(*Node)(nil),                  // 92: rowel.v1.Node
-		(*Job)(nil),                   // 93: rowel.v1.Job
-		(*Plugin)(nil),                // 94: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 95: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 96: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 97: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 98: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 99: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 100: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 101: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 102: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 103: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 104: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 105: rowel.v1.Allowance
-		(*Outage)(nil),                // 106: rowel.v1.Outage
-		(*StepBatch)(nil),             // 107: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 108: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 109: rowel.v1.EditedBlock
+		(*ReceiptRequest)(nil),        // 76: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 77: rowel.v1.Token
+		(*Certificate)(nil),           // 78: rowel.v1.Certificate
+		(*Revocation)(nil),            // 79: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 80: rowel.v1.JobSpec
+		(*Payload)(nil),               // 81: rowel.v1.Payload
+		(*StateChange)(nil),           // 82: rowel.v1.StateChange
+		(*JobRef)(nil),                // 83: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 84: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 85: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 86: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 87: google.protobuf.Timestamp
+		JobState(0),                   // 88: rowel.v1.JobState
+		(*Usage)(nil),                 // 89: rowel.v1.Usage
+		(*StepRecord)(nil),            // 90: rowel.v1.StepRecord
+		(*Resources)(nil),             // 91: rowel.v1.Resources
+		(*Member)(nil),                // 92: rowel.v1.Member
+		(*Node)(nil),                  // 93: rowel.v1.Node
+		(*Job)(nil),                   // 94: rowel.v1.Job
+		(*Plugin)(nil),                // 95: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 96: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 97: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 98: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 99: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 100: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 101: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 102: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 103: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 104: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 105: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 106: rowel.v1.Allowance
+		(*Outage)(nil),                // 107: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 108: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 109: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 110: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 111: rowel.v1.EditedBlock
 	}
 )
 
@@ -5647,93 +5675,95 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	55,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
 	57,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
 	75,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	76,  // 48: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	77,  // 49: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	77,  // 50: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	77,  // 51: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	78,  // 52: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	75,  // 53: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	79,  // 54: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	80,  // 55: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	10,  // 56: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	12,  // 57: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	81,  // 58: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	82,  // 59: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	83,  // 60: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	84,  // 61: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 62: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 63: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 64: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 65: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	81,  // 66: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	84,  // 67: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	85,  // 68: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	20,  // 69: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	24,  // 70: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	26,  // 71: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	23,  // 72: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	22,  // 73: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	81,  // 74: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	86,  // 75: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	25,  // 76: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	24,  // 77: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	25,  // 78: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	28,  // 79: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	87,  // 80: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	86,  // 81: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	88,  // 82: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	89,  // 83: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	31,  // 84: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	88,  // 85: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	58,  // 86: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	90,  // 87: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	35,  // 88: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	86,  // 89: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	37,  // 90: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	86,  // 91: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	91,  // 92: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	45,  // 93: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	91,  // 94: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	46,  // 95: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	50,  // 96: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	92,  // 97: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	93,  // 98: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	93,  // 99: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	51,  // 100: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	53,  // 101: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	94,  // 102: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	95,  // 103: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	96,  // 104: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	97,  // 105: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	98,  // 106: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	76,  // 107: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	75,  // 108: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	22,  // 109: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	99,  // 110: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	100, // 111: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	101, // 112: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	49,  // 113: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	47,  // 114: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	78,  // 115: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	48,  // 116: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	102, // 117: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	103, // 118: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	104, // 119: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	105, // 120: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	56,  // 121: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	106, // 122: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	54,  // 123: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	77,  // 124: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	107, // 125: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	80,  // 126: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	52,  // 127: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	108, // 128: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	109, // 129: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	130, // [130:130] is the sub-list for method output_type
-	130, // [130:130] is the sub-list for method input_type
-	130, // [130:130] is the sub-list for extension type_name
-	130, // [130:130] is the sub-list for extension extendee
-	0,   // [0:130] is the sub-list for field type_name
+	76,  // 48: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	77,  // 49: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	78,  // 50: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	78,  // 51: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	78,  // 52: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	79,  // 53: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	75,  // 54: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	80,  // 55: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	81,  // 56: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	10,  // 57: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	12,  // 58: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	82,  // 59: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	83,  // 60: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	84,  // 61: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	85,  // 62: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	85,  // 63: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	85,  // 64: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	85,  // 65: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	85,  // 66: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	82,  // 67: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	85,  // 68: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	86,  // 69: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	20,  // 70: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	24,  // 71: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	26,  // 72: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	23,  // 73: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	22,  // 74: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	82,  // 75: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	87,  // 76: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	25,  // 77: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	24,  // 78: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	25,  // 79: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	28,  // 80: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	88,  // 81: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	87,  // 82: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	89,  // 83: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	90,  // 84: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	31,  // 85: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	89,  // 86: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	58,  // 87: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	91,  // 88: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	35,  // 89: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	87,  // 90: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	37,  // 91: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	87,  // 92: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	92,  // 93: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	45,  // 94: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	92,  // 95: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	46,  // 96: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	50,  // 97: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	93,  // 98: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	94,  // 99: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	94,  // 100: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	51,  // 101: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	53,  // 102: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	95,  // 103: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	96,  // 104: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	97,  // 105: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	98,  // 106: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	99,  // 107: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	77,  // 108: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	75,  // 109: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	22,  // 110: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	100, // 111: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	101, // 112: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	102, // 113: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	49,  // 114: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	47,  // 115: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	79,  // 116: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	48,  // 117: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	103, // 118: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	104, // 119: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	105, // 120: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	106, // 121: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	56,  // 122: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	107, // 123: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	108, // 124: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	54,  // 125: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	78,  // 126: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	109, // 127: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	81,  // 128: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	52,  // 129: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	110, // 130: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	111, // 131: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	132, // [132:132] is the sub-list for method output_type
+	132, // [132:132] is the sub-list for method input_type
+	132, // [132:132] is the sub-list for extension type_name
+	132, // [132:132] is the sub-list for extension extendee
+	0,   // [0:132] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5746,6 +5776,7 @@ func file_core_wire_log_proto_init() {
 	file_core_wire_certificate_proto_init()
 	file_core_wire_data_proto_init()
 	file_core_wire_plugin_types_proto_init()
+	file_core_wire_receipt_proto_init()
 	file_core_wire_spec_proto_init()
 	file_core_wire_step_record_proto_init()
 	file_core_wire_types_proto_init()
@@ -5830,6 +5861,7 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_Allowance)(nil),
 		(*SnapshotRecord_Edit)(nil),
 		(*SnapshotRecord_Outage)(nil),
+		(*SnapshotRecord_Receipt)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}
