@@ -58,9 +58,8 @@ func (a *Awaits) Verdict() (Reason, string) {
 	return ReasonDependency, "depends on " + strings.Join(list, ", ")
 }
 
-// Earliest returns the earliest start time of a pending job, or zero if it may start now. It returns false
-// while the job depends on an event that has not happened.
-func (j *Job) Earliest() (time.Time, bool) {
+// EarliestRequested is Earliest by the job's begin time and dependencies alone, without its Backoff.
+func (j *Job) EarliestRequested() (time.Time, bool) {
 	begin := j.Spec.On().Begin
 	if j.Awaits == nil {
 		return begin, true

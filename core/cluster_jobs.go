@@ -12,6 +12,9 @@ type JobRules struct {
 	CPUsPerGPU uint32   `json:"cpus_per_gpu,omitempty"` // for jobs without --cpus-per-task and --cpus-per-gpu
 	MinRunTime Duration `json:"min_run_time,omitempty"` // before preemption may cancel or requeue a job
 
+	// MaxRequeueDelay bounds the wait of a job that is requeued again and again; see Backoff. It requires feature level 6.
+	MaxRequeueDelay Duration `json:"max_requeue_delay,omitempty"`
+
 	ReclaimLicenses *bool `json:"reclaim_licenses,omitempty"` // jobs preempt for licenses, not only for nodes
 
 	// These are true if unset.
@@ -64,6 +67,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		ExclusiveMemory: cmp.Or(own.ExclusiveMemory, all.ExclusiveMemory),
 		CPUsPerGPU:      cmp.Or(own.CPUsPerGPU, all.CPUsPerGPU),
 		MinRunTime:      cmp.Or(own.MinRunTime, all.MinRunTime),
+		MaxRequeueDelay: cmp.Or(own.MaxRequeueDelay, all.MaxRequeueDelay),
 		DefaultMemory:   own.DefaultMemory.inheriting(all.DefaultMemory),
 		MaxMemory:       own.MaxMemory.inheriting(all.MaxMemory),
 		Oversubscribe:   cmp.Or(own.Oversubscribe, all.Oversubscribe),
@@ -81,6 +85,7 @@ func (r *JobRules) CountsMemory() bool { return r.CountMemory == nil || *r.Count
 
 func (c *specChecker) checkJobRules(at string, r *JobRules) {
 	c.duration(at+".min_run_time", r.MinRunTime)
+	c.duration(at+".max_requeue_delay", r.MaxRequeueDelay)
 	if r.CPUsPerGPU > MaxCPUsPerTask {
 		c.addf(at+".cpus_per_gpu", "%d exceeds the maximum for a node", r.CPUsPerGPU)
 	}

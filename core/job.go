@@ -177,7 +177,7 @@ type Job struct {
 	StartedAt   time.Time // when its nodes were allocated
 	EndedAt     time.Time
 
-	Pause *Pause // nil: never suspended, preempted or released; read it with Paused
+	Pause *Pause // nil: never suspended, preempted, released or requeued; read it with Paused
 
 	ExitCode    int32  // as wait(2) gives it; 0 when ended by a signal
 	Signal      int32  // the signal that ended it, or 0
@@ -208,8 +208,8 @@ func (j *Job) PlacedBy() Placer {
 	return *j.Placed
 }
 
-// Pause records a job's suspension, preemption and release. It is a separate struct because few jobs have one. It is
-// replaced, never modified.
+// Pause records a job's suspension, preemption, release and requeues. It is a separate struct because few jobs have one.
+// It is replaced, never modified.
 type Pause struct {
 	// A suspended job keeps its memory and generic resources, and releases its CPUs.
 	Since       time.Time     // set until it resumes or its processes exit
@@ -218,6 +218,10 @@ type Pause struct {
 
 	Released time.Time // when its last hold or dependency ended; set from feature level 5
 	Recovery Recovery  // likewise
+
+	// These are set from feature level 6.
+	Backoff Backoff
+	Freed   time.Time // when a job that it preempted last exited
 }
 
 // Suspended reports whether the job has ever been suspended.

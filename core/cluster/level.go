@@ -52,13 +52,24 @@ func (c *Class) LevelAt(job *core.Job, now time.Time) Level {
 }
 
 // MakesWay reports whether running jobs of one level make way for pending ones of another: those of a
-// higher tier, or of a QOS that names theirs.
+// higher tier, or of a QOS that names theirs. Preempts has the final word.
 func (r *Rules) MakesWay(jobs, others Level) bool {
 	if jobs.Preempt == "" {
 		return false
 	}
 	q := r.qos[others.QOS]
 	return others.Tier > jobs.Tier && !jobs.QOSOnly || q != nil && jobs.QOS != "" && slices.Contains(q.Preempts, jobs.QOS)
+}
+
+// PreemptsByQOS reports whether a QOS lists others that its jobs may preempt.
+func (r *Rules) PreemptsByQOS(qos string) bool { return r.reaches[qos] != nil }
+
+// MaxRequeueDelay returns the longest wait of a partition's jobs after a requeue.
+func (r *Rules) MaxRequeueDelay(partition string) time.Duration {
+	if p := r.partitions[partition]; p != nil && p.jobs.MaxRequeueDelay > 0 {
+		return time.Duration(p.jobs.MaxRequeueDelay)
+	}
+	return core.DefaultMaxRequeueDelay
 }
 
 // Levelled reports whether there may be jobs of different levels.

@@ -186,7 +186,7 @@ func (p *Priorities) age(job *core.Job) time.Duration {
 }
 
 func agesSince(job *core.Job) time.Time {
-	begin, _ := job.Earliest()
+	begin, _ := job.EarliestRequested()
 	since := job.SubmittedAt
 	for _, later := range [...]time.Time{begin, job.Paused().Released} {
 		if later.After(since) {

@@ -23,6 +23,8 @@ type Rules struct {
 
 	reservations []reservation // by name
 
+	reaches map[string]func() *reach // by QOS; see Preempts
+
 	highest struct{ partition, qos uint32 }            // priorities
 	listed  struct{ partitions, accounts, qos string } // for messages
 }
@@ -64,6 +66,7 @@ func New(spec *core.ClusterSpec) *Rules {
 		a := r.accounts[spec.Accounts[i].Name]
 		a.parent = r.accounts[a.Parent]
 	}
+	r.reaches = r.prepareReaches()
 	r.listed.partitions, r.listed.accounts, r.listed.qos = listed(r.partitions), listed(r.accounts), listed(r.qos)
 	return r
 }

@@ -29,6 +29,7 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	defer release()
 	if s.reserved.byPolicy == nil {
 		s.reserved.byPolicy, s.reserved.all = map[Policy][]core.ExpectedStart{}, s.reserved.stored.Load(view, s.clock())
+		s.preemptions = inheritPreemptions(view)
 	}
 	s.assigned.Store(&assignments)
 	force = s.absent.refresh(view, s.clock()) || force

@@ -56,7 +56,7 @@ func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool,
 // sharingScope returns the scope of a partition's sharing jobs. All reservations bind them, except their own.
 func (s *Scheduler) sharingScope(a assignment, view *state.View, partition string) eligible.Scope {
 	scope := s.scopeOf(assignment{splits: a.splits, partitions: []string{partition}}, view, s.clock())
-	scope.Hidden = s.absent.hiddenNodes()
+	scope.Hidden, scope.Preemptions = s.absent.hiddenNodes(), s.preemptions.claims()
 	asked := core.JobSpec{Partition: partition, Terms: &core.Terms{Oversubscribe: true}}
 	scope.Sharing = inventory.Sharing{Partition: partition, JobsPerCPU: view.Rules().JobsPerCPU(&asked)}
 	for policy, other := range s.pipelines {

@@ -33,6 +33,7 @@ func TestPeerPreemptionIsOptInAndCannotLoop(t *testing.T) {
 		victim, preempted := c.submit(1), 0
 		c.submit(1)
 		for range 8 {
+			c.pass(core.DefaultMaxRequeueDelay)
 			c.planned() // the default policy starts the victim again, and never preempts it
 			c.wants(victim, core.JobRunning)
 			out, err := c.scheduler(scheduler.Config{}, test.policy, greedy).Cycle(t.Context())

@@ -109,22 +109,36 @@ func (s *Scheduler) declareInputs(p *pipeline, policy Policy, view *state.View) 
 	}
 }
 
-// schedule runs all stages for one policy, and returns the fingerprint of its input. Unless forced, it does not call the
-// policy if that is the same as in the last cycle.
-func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment, force bool) (Outcome, uint64, error) {
-	p, now := s.pipelineOf(a.policy), s.clock()
-	if force || now.Sub(p.turned).Abs() >= s.config.SafetyInterval {
-		p.turn, p.turned = p.turn+1, now
-	}
-	s.number = max(s.number+1, view.Index()) // so it also exceeds the numbers of earlier leaders
+// cycleScope is scopeOf with the claims that bind a policy's cycle.
+func (s *Scheduler) cycleScope(a assignment, view *state.View, now time.Time) eligible.Scope {
 	scope := s.scopeOf(a, view, now)
-	scope.Hidden = s.absent.hiddenNodes()
+	scope.Hidden, scope.Preemptions = s.absent.hiddenNodes(), s.preemptions.claims()
 	for policy, other := range s.pipelines {
 		if policy != a.policy {
 			scope.Claims = append(scope.Claims, other.claims...)
 			scope.LicenseWaits = append(scope.LicenseWaits, other.queue.Claimants()...)
 		}
 	}
+	return scope
+}
+
+// schedule runs all stages for one policy, and returns the fingerprint of its input. Unless forced, it does not call the
+// policy if that is the same as in the last cycle.
+func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment, force bool) (Outcome, uint64, error) {
+	preemptors, err := s.startPreemptors(ctx, view, a)
+	if err != nil {
+		return Outcome{}, 0, err
+	}
+	if preemptors > 0 {
+		view = s.view()
+		s.preemptions.prune(view)
+	}
+	p, now := s.pipelineOf(a.policy), s.clock()
+	if force || now.Sub(p.turned).Abs() >= s.config.SafetyInterval {
+		p.turn, p.turned = p.turn+1, now
+	}
+	s.number = max(s.number+1, view.Index()) // so it also exceeds the numbers of earlier leaders
+	scope := s.cycleScope(a, view, now)
 	p.queue.Backfill.Load(s.reserved.of(a.policy))
 	last, called := s.fingerprints[a.policy]
 	if err := s.prepareGated(ctx, p, a.policy, scope, view, !force && called && last == p.built.fingerprint); err != nil {
@@ -135,9 +149,9 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 	out := Outcome{
 		Cycle: s.number, Unchanged: !force && called && fingerprint == last, Durations: Durations{Picture: s.clock().Sub(now)},
 		Nodes: len(p.queue.Nodes.List), Jobs: len(p.window.Jobs), Running: p.input.Picture.Running.Len(),
+		Started: preemptors,
 	}
 	var plan core.Plan
-	var err error
 	if !out.Unchanged && len(p.window.Jobs)+p.input.Optional.Finished.Unseen > 0 {
 		plan, err = s.decide(ctx, p, a.policy, view, &out)
 		if err == nil && p.validator.RevertReservations() {
@@ -173,6 +187,7 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		} else {
 			out.Durations.Apply = s.clock().Sub(began)
 		}
+		s.preemptions.follow(s.view(), &plan, out.Policy, p.window.Jobs)
 	}
 	if err == nil && out.Policy != "" && !out.FellBack {
 		p.input.Optional.Finished.Unseen = 0
@@ -203,6 +218,7 @@ func (s *Scheduler) decide(ctx context.Context, p *pipeline, policy Policy, view
 		p.validator.SetReasons(result.Policy, p.stranded.rows)
 	}
 	plan := core.Plan{Starts: p.validator.Starts, Preempts: p.validator.Preempts}
+	s.preemptions.protect(view, &plan)
 	if !result.FellBack { // the state is not the fallback's
 		plan.State = plugindata.Changes(view, pluginName(policy), result.Plan.State)
 	}

@@ -166,6 +166,7 @@ type Scheduler struct {
 	fingerprints map[Policy]uint64 // of the inputs of the last complete cycle
 	number       uint64            // of the last cycle
 	reserved     reservations
+	preemptions  preemptions
 	throttle     commit.Throttle
 
 	mu         sync.Mutex

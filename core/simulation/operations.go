@@ -136,7 +136,7 @@ func (s *simulation) specOf(job *Job) core.JobSpec {
 // unfinished reports whether an event is left that matters.
 func (s *simulation) unfinished() bool {
 	switch o := s.ops; {
-	case s.submitted < len(s.trace.Jobs) || len(s.ends) > 0:
+	case s.submitted < len(s.trace.Jobs) || len(s.ends)+len(s.delays) > 0:
 		return true
 	case o == nil || o.next == none:
 		return s.retry > 0
@@ -153,7 +153,7 @@ func (s *simulation) settle(ctx context.Context, sched *scheduler.Scheduler, pol
 	}
 	o.policy = policy
 	o.measure()
-	due := policy.deferred || o.recovery != none && o.recovery <= o.now() // time alone can change the plan
+	due := policy.deferred || s.delayed || o.recovery != none && o.recovery <= o.now() // time alone can change the plan
 	if err := errors.Join(o.replayFaults(), o.expireHung()); err != nil {
 		return err
 	}

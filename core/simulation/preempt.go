@@ -26,7 +26,18 @@ func (s *simulation) requeuePreempted() error {
 		s.account.busy -= s.account.started[id].cpus
 		s.account.preemptions++
 	}
-	s.preempted = nil
 	_, err := s.apply(report)
+	for _, id := range s.preempted {
+		s.noteDelay(id)
+	}
+	s.preempted = nil
 	return err
+}
+
+// noteDelay makes the end of a requeued job's delay an event.
+func (s *simulation) noteDelay(id core.JobID) {
+	if until := s.store.View().Job(id).Paused().Backoff.Until; until.After(s.now) {
+		at, _ := slices.BinarySearch(s.delays, until.Sub(epoch))
+		s.delays = slices.Insert(s.delays, at, until.Sub(epoch))
+	}
 }

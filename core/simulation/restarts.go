@@ -123,6 +123,7 @@ func (o *operations) follow(ids []core.JobID) error {
 			heap.Remove(&s.ends, at)
 			s.account.busy -= s.account.started[id].cpus
 			o.interrupt(id)
+			s.noteDelay(id)
 		}
 		if state.Terminal() {
 			delete(s.indices, id)

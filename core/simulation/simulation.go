@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -68,8 +69,10 @@ type simulation struct {
 	account   account
 	ops       *operations // nil without Config.Operations
 
-	preempted []core.JobID  // by the last plan
-	retry     time.Duration // the time until the policy is called without an event; 0: it is not
+	preempted []core.JobID    // by the last plan
+	retry     time.Duration   // the time until the policy is called without an event; 0: it is not
+	delays    []time.Duration // when requeued jobs may start again, ascending
+	delayed   bool            // one of those times is now
 	gateFault error
 }
 
@@ -175,12 +178,17 @@ func (s *simulation) advance() error {
 	if s.ops != nil {
 		next = earlier(next, s.ops.next)
 	}
+	if len(s.delays) > 0 {
+		next = earlier(next, s.delays[0])
+	}
 	if at := s.now.Sub(epoch) + s.retry; s.retry > 0 && (next < 0 || at < next) {
 		next = at
 	} else {
 		s.retry = 0
 	}
 	s.now = epoch.Add(next)
+	over, _ := slices.BinarySearch(s.delays, next+1)
+	s.delays, s.delayed = s.delays[over:], over > 0
 	if err := s.end(next); err != nil {
 		return err
 	}

@@ -39,6 +39,7 @@ func TestOnlyFailedStartsHoldAJob(t *testing.T) {
 	id := r.submit(job(func(s *core.JobSpec) { s.Requeue = true }))[0]
 	for i, unstarted := range []bool{false, false, true, true, true} {
 		want(t, "hold", r.View().Job(id).Held, core.NotHeld)
+		r.now = r.now.Add(delayOf(r, id))
 		r.mustStart(id, "n1")
 		r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: uint32(i + 1), State: core.JobNodeFail, Unstarted: unstarted}}})
 	}

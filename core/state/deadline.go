@@ -15,7 +15,7 @@ func (e *entry) timely(job *core.Job) error {
 		_, why := job.Awaits.Verdict()
 		return core.Errorf(core.Conflict, "job %s %s", job.DisplayID(), why)
 	case at.After(e.at):
-		_, why := core.TooEarly(at)
+		_, why := job.TooEarly()
 		return core.Errorf(core.Conflict, "job %s %s", job.DisplayID(), why)
 	case limited && e.at.After(latest):
 		return core.Errorf(core.Conflict, "job %s can no longer finish by its deadline", job.DisplayID())

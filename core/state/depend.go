@@ -285,7 +285,7 @@ func (e *entry) tell(job *core.Job) {
 	default:
 		job.Reason, job.Message = core.ReasonNone, ""
 		if at, _ := job.Earliest(); at.After(e.at) {
-			job.Reason, job.Message = core.TooEarly(at)
+			job.Reason, job.Message = job.TooEarly()
 		}
 	}
 }

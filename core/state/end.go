@@ -35,6 +35,7 @@ func (e *entry) free(job *core.Job) {
 		e.release(placement)
 	}
 	e.countRunning(job, -1)
+	e.noteFreed(job)
 	e.giveBack(e.takesOf(job))
 	e.charge(job, ends)
 }

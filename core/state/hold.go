@@ -49,7 +49,8 @@ const levelOfReleaseTimes = 5
 // noteRelease restarts the age of a staged record that is pending.
 func (e *entry) noteRelease(job *core.Job) {
 	if e.level >= levelOfReleaseTimes {
-		job.SetPause(core.Pause{Released: e.at, Recovery: job.Paused().Recovery})
+		old := job.Paused()
+		job.SetPause(core.Pause{Released: e.at, Recovery: old.Recovery, Backoff: old.Backoff, Freed: old.Freed})
 	}
 }
 

@@ -75,6 +75,9 @@ func checkInvariants(t *testing.T, v *View) {
 		}
 	}
 	for _, j := range jobs {
+		if by := v.Job(j.Paused().PreemptedBy); by != nil && by.State == core.JobPending {
+			continue // its CPUs may be that job's
+		}
 		if j.State == core.JobSuspended && j.Held == core.NotHeld && !slices.ContainsFunc(j.Placements, func(p core.Placement) bool {
 			return v.Node(p.Node).Free().CPUs < p.CPUs
 		}) {

@@ -72,7 +72,7 @@ func (m *model) preempt(p core.Preempt, out *planned) {
 	}
 	for _, victim := range victims {
 		e := m.elements[victim]
-		e.makesWay = true
+		e.makesWay, e.preemptor = true, p.Job
 		if e.fate() == core.PreemptSuspend {
 			e.state, e.stopped = core.JobSuspended, true
 			continue
@@ -82,7 +82,33 @@ func (m *model) preempt(p core.Preempt, out *planned) {
 	out.Preempted = append(out.Preempted, p.Victims...)
 	if name, ok := m.startable(p.Start, m.used); ok {
 		out.Started = append(out.Started, m.start(name, p.Nodes))
+		return
 	}
+	for _, e := range m.elements {
+		if e.state == core.JobSuspended && e.held == core.NotHeld && slices.Contains(e.nodes, p.Nodes[0]) {
+			e.makesWay, e.preemptor = true, p.Job
+		}
+	}
+}
+
+// exit tells the preemptor of an element, if it has one, that its processes are gone.
+func (m *model) exit(victim *modelElement) {
+	for _, e := range m.elements {
+		if victim.makesWay && victim.state == core.JobCompleting && e.record == victim.preemptor && e.state == core.JobPending {
+			e.freed = m.at
+		}
+	}
+}
+
+// yields reports whether a suspended element leaves free CPUs to a preemptor that has yet to start.
+func (m *model) yields(suspended *modelElement) bool {
+	exiting := m.find(func(_ elementName, e *modelElement) bool {
+		return e.makesWay && e.preemptor == suspended.preemptor && e.state == core.JobCompleting
+	})
+	return suspended.makesWay && len(m.find(func(_ elementName, e *modelElement) bool {
+		return e.record == suspended.preemptor && e.state == core.JobPending && e.held == core.NotHeld &&
+			(len(exiting) > 0 || m.at.Sub(e.freed) < startGrace)
+	})) > 0
 }
 
 // fate is what becomes of a job that makes way, empty: it does not.
@@ -99,7 +125,7 @@ func (e *modelElement) fate() string {
 // resume lets everything run on at the end of an entry whose CPUs are free.
 func (m *model) resume() {
 	stopped := m.find(func(_ elementName, e *modelElement) bool {
-		return e.state == core.JobSuspended && e.held == core.NotHeld
+		return e.state == core.JobSuspended && e.held == core.NotHeld && !m.yields(e)
 	})
 	slices.SortFunc(stopped, func(a, b elementName) int { return int(m.elements[a].record) - int(m.elements[b].record) })
 	for _, name := range stopped {

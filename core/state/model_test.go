@@ -47,6 +47,12 @@ type modelElement struct {
 	endedAt  time.Time
 	changed  uint64
 
+	ran       time.Duration // in this attempt
+	delay     time.Duration // after its next quick requeue
+	notBefore time.Time
+	preemptor core.JobID
+	freed     time.Time // when a victim of it last exited
+
 	awaits []expected
 	never  bool // can they be met
 }
@@ -162,7 +168,7 @@ func (m *model) plan(plan core.Plan) any {
 
 func (m *model) start(name elementName, nodes []string) core.JobID {
 	e := m.leave(name)
-	e.state, e.nodes = core.JobRunning, nodes
+	e.state, e.nodes, e.ran = core.JobRunning, nodes, 0
 	e.starts++
 	return e.record
 }
@@ -174,6 +180,9 @@ func (m *model) startable(start core.Start, used func(node string) (core.Resourc
 		return e.record == start.Job && e.state == core.JobPending
 	})
 	if len(waiting) == 0 || m.elements[waiting[0]].held != core.NotHeld || len(m.elements[waiting[0]].awaits) > 0 || len(start.Nodes) != int(m.elements[waiting[0]].spec.Nodes) {
+		return elementName{}, false
+	}
+	if m.elements[waiting[0]].notBefore.After(m.at) {
 		return elementName{}, false
 	}
 	spec := m.elements[waiting[0]].spec
@@ -240,6 +249,7 @@ func (m *model) leave(name elementName) *modelElement {
 }
 
 func (m *model) end(e *modelElement, state core.JobState) {
+	m.exit(e)
 	e.state, e.endedAt, e.changed, e.held, e.stopped = state, m.at, m.index, core.NotHeld, false
 }
 
@@ -274,7 +284,22 @@ func (m *model) report(c core.ReportJobs) any {
 }
 
 func (m *model) queueAgain(e *modelElement) {
-	e.state, e.again, e.makesWay, e.stopped = core.JobPending, false, false, false
+	m.exit(e)
+	e.state, e.again, e.makesWay, e.stopped, e.freed = core.JobPending, false, false, false, time.Time{}
+	if e.ran >= time.Minute {
+		e.delay = 0
+	}
+	e.notBefore, e.delay = m.at.Add(e.delay), min(max(2*e.delay, time.Second), 5*time.Minute)
+}
+
+// advance moves the clock to the next entry.
+func (m *model) advance(index uint64, at time.Time) {
+	for _, e := range m.elements {
+		if e.state.Allocated() && !e.stopped {
+			e.ran += at.Sub(m.at)
+		}
+	}
+	m.index, m.at = index, at
 }
 
 func (m *model) register(c core.RegisterNode) any {
@@ -405,7 +430,7 @@ func compareStateWithModel(t *testing.T, entries int, prepare func(*replica, *mo
 	for n := 0; n < entries || int(m.next) < entries/4 && n < 4*entries; n++ { // some seeds need longer for enough jobs
 		commands := source.entry(t, r.View())
 		results := r.apply(commands...)
-		m.index, m.at = r.index, r.now
+		m.advance(r.index, r.now)
 		for i, command := range commands {
 			expected := m.apply(command)
 			if diff := cmp.Diff(expected, comparableResult(results[i])); diff != "" {

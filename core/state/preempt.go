@@ -43,6 +43,8 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 	planned.Preempted = append(planned.Preempted, p.Victims...)
 	if e.admits(p.Start) == nil { // else the processes of the others are not gone yet
 		planned.Started = append(planned.Started, e.start(p.Start, plan))
+	} else {
+		e.keepSuspended(p.Start)
 	}
 	return nil
 }
@@ -70,17 +72,28 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 		return core.Errorf(core.Conflict, "job %s is %s and cannot be preempted by job %s", victim.DisplayID(), victim.State, job.DisplayID())
 	case e.at.Before(e.classes.Of(e.rules, victim.Spec).ExemptUntil(victim)):
 		return core.Errorf(core.Conflict, "job %s has not had its minimum run time", victim.DisplayID())
-	case !e.rules.MakesWay(e.classes.Of(e.rules, victim.Spec).Level, level) && !e.yieldsToPeer(victim, job, level):
+	case !e.preempts(level, e.classes.Of(e.rules, victim.Spec).Level) && !e.yieldsToPeer(victim, job, level):
 		return core.Errorf(core.Denied, "job %s cannot be preempted by job %s: neither tier nor QOS allows it", victim.DisplayID(), job.DisplayID())
 	}
 	return nil
+}
+
+// levelOfOrderedPreemption is the feature level from which preemption has no cycles, and suspended jobs leave freed
+// CPUs to the preemptor.
+const levelOfOrderedPreemption = 6
+
+func (e *entry) preempts(pending, running cluster.Level) bool {
+	if e.level < levelOfOrderedPreemption {
+		return e.rules.MakesWay(running, pending)
+	}
+	return e.rules.Preempts(pending, running)
 }
 
 // yieldsToPeer reports whether preempt_peers lets a job of the given level preempt the victim.
 func (e *entry) yieldsToPeer(victim, job *core.Job, level cluster.Level) bool {
 	own := e.classes.Of(e.rules, victim.Spec).Level
 	group := e.rules.VictimGroup(victim, own)
-	return group != 0 && group == e.rules.PeerGroup(job.Spec.Partition) && !e.rules.MakesWay(level, own)
+	return group != 0 && group == e.rules.PeerGroup(job.Spec.Partition) && !e.preempts(own, level)
 }
 
 // suffices reports whether a node has room for a need once the victims have made way and those

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -56,16 +57,39 @@ func refuseRequeue(job *core.Job) error {
 // requeue frees what a staged record held and makes it wait again. Its payload was kept
 // for it, and the next start is another attempt; this one ended as end says.
 func (e *entry) requeue(job *core.Job, end core.JobReport) {
+	backoff := e.backoffAfter(job, cmp.Or(end.EndedAt, e.at))
 	e.keepAttempt(job, end)
 	e.free(job)
 	e.transition(job, core.JobPending)
-	job.SetPause(core.Pause{Released: job.Paused().Released, Recovery: e.recoveryOf(job, end.State)})
+	job.SetPause(core.Pause{Released: job.Paused().Released, Recovery: e.recoveryOf(job, end.State), Backoff: backoff})
 	job.Placements, job.Placed, job.StartedAt = nil, nil, time.Time{}
 	job.Reason, job.Message = core.ReasonNone, ""
+	if backoff.Until.After(e.at) {
+		job.Reason, job.Message = job.TooEarly()
+	}
 	if job.Held != core.NotHeld {
 		hold(job, job.Held, job.RequeuedBy)
 	}
 	job.RequeuedBy = ""
+}
+
+// levelOfBackoff is the feature level from which quick requeues delay a job.
+const levelOfBackoff = 6
+
+// backoffAfter returns the backoff of a job that is requeued, given the end of its last attempt.
+func (e *entry) backoffAfter(job *core.Job, ended time.Time) core.Backoff {
+	backoff := job.Paused().Backoff
+	if e.level < levelOfBackoff || job.StartedAt.IsZero() { // it was cancelled while pending
+		return backoff
+	}
+	return backoff.After(job.Ran(ended), ended, e.rules.MaxRequeueDelay(job.Spec.Partition))
+}
+
+// endBackoff ends the delay of a staged record whose begin time was updated. Its next requeue still waits longer.
+func endBackoff(job *core.Job) {
+	pause := job.Paused()
+	pause.Backoff.Until = time.Time{}
+	job.SetPause(pause)
 }
 
 // refuseRevival returns why a finished job cannot be requeued, or nil.
@@ -100,11 +124,13 @@ func (e *entry) revive(job *core.Job, held core.Hold, by string) {
 	e.putAttempt(ended)
 	payload := e.editPayload(job.PayloadID())
 	payload.unfinished, payload.retired = payload.unfinished+1, 0
+	backoff := e.backoffAfter(job, job.EndedAt)
 	*job = core.Job{
 		ID: job.ID, Spec: job.Spec, State: core.JobPending, Priority: job.Priority, Attempt: job.Attempt,
 		ArrayID: job.ArrayID, ArrayIndex: job.ArrayIndex, SubmittedAt: job.SubmittedAt, ModifyIndex: job.ModifyIndex,
 		ArrayFailed: job.ArrayFailed,
 	}
+	job.SetPause(core.Pause{Backoff: backoff})
 	if origin := job.Spec.From(); origin.Attached { // its client has exited
 		spec := *job.Spec
 		origin.Attached = false

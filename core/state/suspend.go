@@ -74,14 +74,16 @@ func (e *entry) suspend(job *core.Job) {
 	e.charge(job, starts)
 }
 
-// resumeSuspended lets all suspended jobs run on that are not held and whose CPUs are free:
-// there are none such after an entry. Nothing may be staged.
+// resumeSuspended lets all suspended jobs run on that are not held and whose CPUs are free,
+// unless those were freed for a pending job. Nothing may be staged.
 func (e *entry) resumeSuspended() {
 	if e.counts.Of(core.JobSuspended) == 0 {
 		return
 	}
-	for _, job := range slices.Collect(e.tables.jobs.in(phaseAllocated)) {
-		if job.State != core.JobSuspended || job.Held != core.NotHeld || !e.hasCPUsFor(job) {
+	allocated := slices.Collect(e.tables.jobs.in(phaseAllocated))
+	preemptors := e.waitingPreemptors(allocated)
+	for _, job := range allocated {
+		if job.State != core.JobSuspended || job.Held != core.NotHeld || preemptors[job.Paused().PreemptedBy] || !e.hasCPUsFor(job) {
 			continue
 		}
 		job = e.editJob(job.ID)
@@ -93,7 +95,8 @@ func (e *entry) resumeSuspended() {
 		e.awaken(job)
 		e.charge(job, starts)
 		job.Reason, job.Message = core.ReasonNone, ""
-		job.SetPause(core.Pause{Earlier: job.Paused().Earlier, Released: job.Paused().Released})
+		pause := job.Paused()
+		job.SetPause(core.Pause{Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff})
 	}
 	e.flush()
 }

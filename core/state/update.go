@@ -41,6 +41,9 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 				job.Awaits = awaits
 				e.dependent = append(e.dependent, job.ID)
 			}
+			if c.Changes.Begin != nil {
+				endBackoff(job)
+			}
 			if c.Changes.Dependencies != nil || c.Changes.Begin != nil {
 				e.tell(job)
 			}

@@ -61,6 +61,9 @@ func setJob(m *Job, j *core.Job, spec *JobSpec) *Job {
 		SuspendedNanoseconds: int64(pause.Earlier),
 		ReleasedAt:           FromTime(pause.Released),
 		Recovery:             fromRecovery(pause.Recovery),
+		QuickRequeues:        pause.Backoff.Requeues,
+		DelayedUntil:         FromTime(pause.Backoff.Until),
+		FreedAt:              FromTime(pause.Freed),
 	}
 	if j.Placed != nil {
 		m.Policy, m.Cycle = j.Placed.Policy, j.Placed.Cycle
@@ -184,9 +187,18 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 	if err != nil {
 		return err
 	}
+	delayed, err := ToTime(m.GetDelayedUntil())
+	if err != nil {
+		return err
+	}
+	freed, err := ToTime(m.GetFreedAt())
+	if err != nil {
+		return err
+	}
 	job.SetPause(core.Pause{
 		Since: since, Earlier: time.Duration(m.GetSuspendedNanoseconds()), PreemptedBy: core.JobID(m.GetPreemptedBy()),
-		Released: released, Recovery: recovery,
+		Released: released, Recovery: recovery, Freed: freed,
+		Backoff: core.Backoff{Requeues: m.GetQuickRequeues(), Until: delayed},
 	})
 	job.EndedAt, err = ToTime(m.GetEndedAt())
 	return err

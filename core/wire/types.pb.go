@@ -1460,6 +1460,9 @@ type Job struct {
 	Weighted             bool                   `protobuf:"varint,66,opt,name=weighted,proto3" json:"weighted,omitempty"`                                                     // billing weights applied when the job started
 	JobsPerCpu           uint32                 `protobuf:"varint,67,opt,name=jobs_per_cpu,json=jobsPerCpu,proto3" json:"jobs_per_cpu,omitempty"`                             // how many jobs of its partition may share its CPUs; 0: it shares none
 	Recovery             *Recovery              `protobuf:"bytes,68,opt,name=recovery,proto3" json:"recovery,omitempty"`
+	QuickRequeues        uint32                 `protobuf:"varint,69,opt,name=quick_requeues,json=quickRequeues,proto3" json:"quick_requeues,omitempty"` // in a row, without a long run in between
+	DelayedUntil         *timestamppb.Timestamp `protobuf:"bytes,70,opt,name=delayed_until,json=delayedUntil,proto3" json:"delayed_until,omitempty"`     // the end of the delay after its last requeue
+	FreedAt              *timestamppb.Timestamp `protobuf:"bytes,71,opt,name=freed_at,json=freedAt,proto3" json:"freed_at,omitempty"`                    // when a job that it preempted last exited
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1749,6 +1752,27 @@ func (x *Job) GetJobsPerCpu() uint32 {
 func (x *Job) GetRecovery() *Recovery {
 	if x != nil {
 		return x.Recovery
+	}
+	return nil
+}
+
+func (x *Job) GetQuickRequeues() uint32 {
+	if x != nil {
+		return x.QuickRequeues
+	}
+	return 0
+}
+
+func (x *Job) GetDelayedUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.DelayedUntil
+	}
+	return nil
+}
+
+func (x *Job) GetFreedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FreedAt
 	}
 	return nil
 }
@@ -3687,8 +3711,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xf1\n" +
-	"\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\x90\f\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -3734,7 +3757,10 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\bweighted\x18B \x01(\bR\bweighted\x12 \n" +
 	"\fjobs_per_cpu\x18C \x01(\rR\n" +
 	"jobsPerCpu\x12.\n" +
-	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\"\xa2\x01\n" +
+	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\x12%\n" +
+	"\x0equick_requeues\x18E \x01(\rR\rquickRequeues\x12?\n" +
+	"\rdelayed_until\x18F \x01(\v2\x1a.google.protobuf.TimestampR\fdelayedUntil\x125\n" +
+	"\bfreed_at\x18G \x01(\v2\x1a.google.protobuf.TimestampR\afreedAt\"\xa2\x01\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
@@ -4065,40 +4091,42 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	0,  // 24: rowel.v1.Job.result:type_name -> rowel.v1.JobState
 	37, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
 	19, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	15, // 27: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	34, // 28: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 29: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 30: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	37, // 31: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	37, // 32: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	20, // 33: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	21, // 34: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	17, // 35: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	37, // 36: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	18, // 37: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	37, // 38: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	37, // 39: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	37, // 40: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	38, // 41: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	38, // 42: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	23, // 43: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	35, // 44: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	24, // 45: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	36, // 46: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 47: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	26, // 48: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	27, // 49: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 50: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	29, // 51: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	31, // 52: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	37, // 53: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	37, // 54: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 55: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	56, // [56:56] is the sub-list for method output_type
-	56, // [56:56] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	37, // 27: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
+	37, // 28: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
+	15, // 29: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	34, // 30: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 31: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 32: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	37, // 33: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	37, // 34: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	20, // 35: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	21, // 36: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	17, // 37: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	37, // 38: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	18, // 39: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	37, // 40: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	37, // 41: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	37, // 42: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	38, // 43: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	38, // 44: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	23, // 45: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	35, // 46: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	24, // 47: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	36, // 48: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 49: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	26, // 50: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	27, // 51: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 52: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	29, // 53: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	31, // 54: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	37, // 55: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	37, // 56: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 57: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	58, // [58:58] is the sub-list for method output_type
+	58, // [58:58] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }

@@ -36,7 +36,7 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	if a.variants.nextCycle(); !sameRules {
 		a.variants.previous = nil
 	}
-	return sameRules, a.Nodes.Update(scope.Source, scope.Hidden, scope.Sharing, !sameRules)
+	return sameRules, a.Nodes.Update(scope.Source, scope.Hidden, scope.preemptors(), scope.Sharing, !sameRules)
 }
 
 func (a *Assessor) resetCaches() {

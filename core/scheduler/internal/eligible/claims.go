@@ -82,7 +82,7 @@ func (q *Queue) avoidClaims(c *Candidate) {
 }
 
 func (q *Queue) withoutClaimed(set uint32, binding uint64) uint32 {
-	claimed, left := q.Nodes.NewSet(), q.Nodes.NewSet()
+	claimed := q.Nodes.NewSet()
 	for i := range (inventory.Set{binding}).All() {
 		for _, name := range q.claims.list[i].Nodes {
 			if row, known := q.Nodes.Rows[name]; known {
@@ -90,9 +90,15 @@ func (q *Queue) withoutClaimed(set uint32, binding uint64) uint32 {
 			}
 		}
 	}
+	return q.without(set, claimed)
+}
+
+// without returns the number of a node set less the claimed nodes.
+func (q *Queue) without(set uint32, claimed inventory.Set) uint32 {
 	if !claimed.Overlaps(q.Match.Sets.Nodes(set)) {
 		return set
 	}
+	left := q.Nodes.NewSet()
 	left.AddExcept(q.Match.Sets.Nodes(set), claimed)
 	return q.Match.Sets.AddRows(slices.Collect(left.All()))
 }

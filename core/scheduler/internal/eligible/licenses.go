@@ -94,7 +94,7 @@ func (q *Queue) claimLicenses() {
 		claim.spare = left - min(left, claim.Amount)
 	}
 	for _, record := range q.licensed {
-		if q.delaysLicenseClaim(q.Entries[record]) {
+		if e := q.Entries[record]; e.Kind != 0 && !q.freed.jobs[q.ID(&e)] && q.delaysLicenseClaim(e) {
 			q.Remove(record)
 		}
 	}

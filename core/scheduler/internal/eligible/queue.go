@@ -41,6 +41,7 @@ type Queue struct {
 	cohorts      cohorts
 	associations associations
 	claims       claims
+	freed        freed
 	allowances   []*core.Allowance
 	licenses     []licenseClaim
 	generation   uint64 // counts resets of the caches
@@ -50,7 +51,7 @@ type Queue struct {
 // Update assesses the pending jobs of a scope.
 func (q *Queue) Update(scope Scope) {
 	sameRules, rebuilt := q.begin(scope)
-	q.Unchanged = !q.Nodes.Changed && len(q.claims.list) == 0
+	q.Unchanged = !q.Nodes.Changed && len(q.claims.list)+len(q.freed.list) == 0
 	q.Priorities = scope.Source.Priorities(scope.Now)
 	if q.Updates++; q.Updates == 1 {
 		q.allocate()
@@ -82,9 +83,11 @@ func (q *Queue) Update(scope Scope) {
 	if q.visitDirty(); all {
 		q.cohorts.prune(q.Updates)
 	}
+	q.freed = q.newFreed()
+	q.keepFreedLicenses()
 	q.claimLicenses()
 	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
-	q.Unchanged = q.Unchanged && len(q.claims.list) == 0
+	q.Unchanged = q.Unchanged && len(q.claims.list)+len(q.freed.list) == 0
 	if q.baseSize == 0 {
 		q.baseSize = q.cacheSize()
 	}
@@ -227,5 +230,8 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 	}
 	if c.Count = min(c.Count, r.starts, r.cohort.affordable); len(q.claims.list) > 0 {
 		q.avoidClaims(c)
+	}
+	if len(q.freed.list) > 0 {
+		q.avoidFreed(c)
 	}
 }

@@ -29,7 +29,7 @@ func checkReady(job *core.Job, now time.Time, arrays *arrayCounts) (r readiness)
 		r.reason = stored // the state sets these reasons
 		return r
 	case from.After(now):
-		if r.reason.Reason, r.reason.Message = core.TooEarly(from); r.until.IsZero() || from.Before(r.until) {
+		if r.reason.Reason, r.reason.Message = job.TooEarly(); r.until.IsZero() || from.Before(r.until) {
 			r.until = from
 		}
 		return r

@@ -96,7 +96,7 @@ func (c *Reclaimed) Victims(l *Limits, r *Request, victims []core.JobID) (all []
 		case h.level.Preempt == core.PreemptSuspend:
 			continue
 		case slices.Contains(victims, h.ID) || slices.Contains(c.victims, h.ID):
-		case l.Rules.MakesWay(h.level, level):
+		case l.Rules.Preempts(level, h.level):
 			candidates = append(candidates, h)
 		default:
 			continue

@@ -29,11 +29,24 @@ type Scope struct {
 	Hidden       map[string]bool // nodes to treat as down
 	Claims       []Claim         // of the other policies
 	LicenseWaits []LicenseWait   // likewise
+	Preemptions  []Preemption    // of all policies
 	RoundUp      bool            // see cluster.Classes
 	Splits       bool            // jobs may take unequal shares of their nodes
 
 	// Sharing, if set, limits the scope to the jobs that may share CPUs, and offers them those in use.
 	Sharing inventory.Sharing
+}
+
+// preemptors returns the jobs of Preemptions, or nil.
+func (s *Scope) preemptors() map[core.JobID]bool {
+	if len(s.Preemptions) == 0 {
+		return nil
+	}
+	jobs := map[core.JobID]bool{}
+	for i := range s.Preemptions {
+		jobs[s.Preemptions[i].Job] = true
+	}
+	return jobs
 }
 
 func (s *Scope) hasPartition(name string) bool {

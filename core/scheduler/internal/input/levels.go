@@ -37,7 +37,7 @@ func (t *levelTable) write(c *abi.LevelColumns, rules *cluster.Rules) {
 	for i, level := range t.all {
 		c.Tier, c.Preempt = append(c.Tier, level.Tier), append(c.Preempt, preemptModes[level.Preempt])
 		for j, other := range t.all {
-			if rules.MakesWay(other, level) {
+			if rules.Preempts(level, other) {
 				c.Over[i*words+j/64] |= 1 << (j % 64)
 			}
 		}

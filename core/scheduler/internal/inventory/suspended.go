@@ -3,17 +3,17 @@ package inventory
 import "github.com/rowelhq/rowel/core"
 
 // A suspended job that is waiting to resume claims the free CPUs of its nodes, up to its own count. A policy sees them
-// as held by that job, so only a job that may preempt it can take them.
+// as held by that job, so only a job that may preempt it can take them. It claims none while its preemptor has yet to start.
 
 // suspendedJobs lists the jobs that wait to resume on each node, by ID. It is nil if there are none.
 type suspendedJobs map[string][]*core.Job
 
-func findSuspended(source Source) (suspended suspendedJobs) {
+func findSuspended(source Source, preemptors map[core.JobID]bool) (suspended suspendedJobs) {
 	if view, ok := source.(interface{ HasSuspendedJobs() bool }); ok && !view.HasSuspendedJobs() {
 		return nil // without a pass over all running jobs
 	}
 	for job := range source.Allocated() {
-		if job.State != core.JobSuspended || job.Held != core.NotHeld {
+		if job.State != core.JobSuspended || job.Held != core.NotHeld || preemptors[job.Paused().PreemptedBy] {
 			continue
 		}
 		if suspended == nil {

@@ -36,10 +36,13 @@ type Table struct {
 }
 
 // Update reads the nodes, with the hidden ones as down. It rebuilds the table if the nodes can now hold other jobs than
-// before, or if asked to, which a change of the rules requires. It reports whether it did.
-func (t *Table) Update(source Source, hidden map[string]bool, sharing Sharing, rebuild bool) (rebuilt bool) {
+// before, or if asked to, which a change of the rules requires. It reports whether it did. preemptors are the jobs
+// that wait for their victims to exit.
+func (t *Table) Update(
+	source Source, hidden map[string]bool, preemptors map[core.JobID]bool, sharing Sharing, rebuild bool,
+) (rebuilt bool) {
 	t.source, t.releases, t.Owners = source, nil, findOwners(source)
-	suspended, row := findSuspended(source), 0
+	suspended, row := findSuspended(source, preemptors), 0
 	t.Changed = false
 	clear(t.claimed)
 	clear(t.hidden)

@@ -114,7 +114,7 @@ func (v *vacancy) freeAfterPreemption(by cluster.Level) []core.Resources {
 	free := slices.Clone(nodes.Free)
 	for job := range v.queue.Source.Allocated() {
 		level, _ := limits.RunningLevel(job)
-		if !limits.Rules.MakesWay(level, by) && (!v.peers || limits.VictimGroup(job) == 0) {
+		if !limits.Rules.Preempts(by, level) && (!v.peers || limits.VictimGroup(job) == 0) {
 			continue
 		}
 		for _, placement := range job.Placements {

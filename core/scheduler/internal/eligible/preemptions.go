@@ -1,0 +1,141 @@
+package eligible
+
+import (
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+)
+
+// Preemption is a start that waits for its victims to exit. Until it happens, no other job gets the nodes and licenses
+// that they free.
+type Preemption struct {
+	core.Start
+	Spec *core.JobSpec // the variant that starts
+	Rank Rank
+}
+
+// freed holds the preemptions of one cycle, and the node sets that they leave.
+type freed struct {
+	list []freedNodes // by rank
+	jobs map[core.JobID]bool
+	sets map[freedKey]uint32
+}
+
+type freedNodes struct {
+	*Preemption
+	rows []int
+}
+
+// freedKey is all that decides which nodes a candidate keeps.
+type freedKey struct {
+	set    uint32
+	qos    string     // its QOS, if that preempts others
+	behind int        // how many preemptions rank ahead of it
+	own    core.JobID // its ID, if it has a preemption
+}
+
+func (q *Queue) newFreed() (f freed) {
+	if len(q.Preemptions) == 0 {
+		return f
+	}
+	f.jobs, f.sets = q.preemptors(), map[freedKey]uint32{}
+	for i := range q.Preemptions {
+		p := freedNodes{Preemption: &q.Preemptions[i]}
+		for _, name := range p.Nodes {
+			if row, known := q.Nodes.Rows[name]; known {
+				p.rows = append(p.rows, int(row))
+			}
+		}
+		f.list = append(f.list, p)
+	}
+	slices.SortStableFunc(f.list, func(a, b freedNodes) int { return a.Rank.compare(b.Rank) })
+	return f
+}
+
+// avoidFreed removes from a candidate's set the nodes of the preemptions that a policy may serve after it. On the nodes
+// of the others it may reserve or preempt what is left.
+func (q *Queue) avoidFreed(c *Candidate) {
+	key := freedKey{set: c.Set}
+	key.behind, _ = slices.BinarySearchFunc(q.freed.list, c.Rank(), func(p freedNodes, r Rank) int { return p.Rank.compare(r) })
+	if q.Limits.Rules.PreemptsByQOS(c.Spec.QOS) {
+		key.qos = c.Spec.QOS
+	}
+	if q.freed.jobs[c.ID] {
+		key.own = c.ID
+	}
+	set, known := q.freed.sets[key]
+	if !known {
+		set = q.without(c.Set, q.closedNodes(key))
+		q.freed.sets[key] = set
+	}
+	c.Set = set
+}
+
+func (q *Queue) closedNodes(key freedKey) inventory.Set {
+	taken, own, closed := q.Nodes.NewSet(), q.Nodes.NewSet(), q.Nodes.NewSet()
+	for i, p := range q.freed.list {
+		servedFirst := i < key.behind && q.hasPartition(p.Spec.Partition) && (key.qos == "" || key.qos == p.Spec.QOS)
+		for _, row := range p.rows {
+			if p.Job == key.own {
+				own.Insert(row)
+			} else if !servedFirst {
+				taken.Insert(row)
+			}
+		}
+	}
+	closed.AddExcept(taken, own)
+	return closed
+}
+
+// keepFreedLicenses removes the entries that would take licenses which a preemption needs.
+func (q *Queue) keepFreedLicenses() {
+	needed := balance{}
+	for _, p := range q.freed.list {
+		needed.add(q.Limits.class(p.Spec).LicenseTakes(p.Spec), 1)
+	}
+	if len(needed) == 0 {
+		return
+	}
+	var licensed []Entry
+	for _, record := range q.licensed {
+		if e := q.Entries[record]; e.Kind != 0 && !q.freed.jobs[q.ID(&e)] {
+			licensed = append(licensed, e)
+		}
+	}
+	slices.SortFunc(licensed, q.ByPriority)
+	for _, e := range licensed {
+		r := &q.records.list[e.Record]
+		starts := int64(min(r.starts, r.cohort.request.Count))
+		takes := slices.DeleteFunc(slices.Clone(r.cohort.request.Takes), func(t cluster.Take) bool { return needed[t.Number] == 0 })
+		exceeds := func(t cluster.Take) bool {
+			return needed[t.Number]+starts*int64(t.Amount) > int64(q.Limits.Usage.Left(t.Limit))
+		}
+		if slices.ContainsFunc(takes, exceeds) {
+			q.Remove(e.Record)
+		} else {
+			needed.add(takes, starts)
+		}
+	}
+}
+
+// Allows reports whether a job is eligible, and may have a start that an earlier cycle chose for it.
+func (q *Queue) Allows(start core.Start) bool {
+	record, found := q.Find(start.Job)
+	if !found || q.Entries[record].Kind == 0 {
+		return false
+	}
+	r := &q.records.list[record]
+	request, possible := q.onReservedNodes(r.job.Spec, q.variantsOf(r.cohort.submitted), reservationOf(start))
+	return possible && request.Missing == nil
+}
+
+// Covers is Allows for a candidate whose set a gate may have narrowed.
+func (q *Queue) Covers(c *Candidate, start core.Start) bool {
+	return c.Missing == nil && q.covers(c, reservationOf(start))
+}
+
+func reservationOf(start core.Start) *core.ExpectedStart {
+	return &core.ExpectedStart{Job: start.Job, Nodes: start.Nodes, Shares: start.Shares, Partition: start.Partition}
+}
