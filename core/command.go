@@ -149,7 +149,7 @@ type NodeMark struct {
 }
 
 // Forget purges finished jobs that ended before EndedBefore and were last changed at or below HistoryIndex,
-// and idempotency keys first seen before EndedBefore. Result: Forgotten.
+// and idempotency keys first seen before EndedBefore, from feature level 6 only after IdempotencyKeyLife. Result: Forgotten.
 type Forget struct {
 	EndedBefore  time.Time
 	HistoryIndex uint64 // the log index up to which the leader's job history is on disk

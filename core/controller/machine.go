@@ -39,9 +39,17 @@ func (m machine) encode(command core.Command, level uint32) ([]byte, error) {
 
 // restores reports whether a command replaces the state, whoever is on record for it.
 func restores(command core.Command) bool {
+	command = withoutKey(command)
 	if audited, ok := command.(core.Audited); ok {
 		command = audited.Command
 	}
 	_, restores := command.(core.RestoreState)
 	return restores
+}
+
+func withoutKey(command core.Command) core.Command {
+	if keyed, ok := command.(core.Keyed); ok {
+		return keyed.Command
+	}
+	return command
 }

@@ -108,7 +108,7 @@ func (d door) ProposeEach(ctx context.Context, commands []core.Command) []core.R
 		}
 		err, _ := result.(error)
 		d.timings.proposal.Observe(took)
-		d.timings.proposals.WithLabelValues(reflect.TypeOf(commands[i]).Name(), outcomeOf(err)).Inc()
+		d.timings.proposals.WithLabelValues(reflect.TypeOf(withoutKey(commands[i])).Name(), outcomeOf(err)).Inc()
 	}
 	return results
 }

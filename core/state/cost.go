@@ -21,6 +21,8 @@ const (
 // CheckCost returns an Exhausted error for a command that would take too long to apply.
 func (v *View) CheckCost(command core.Command) error {
 	switch c := command.(type) {
+	case core.Keyed:
+		return v.CheckCost(c.Command)
 	case core.Audited:
 		return v.CheckCost(c.Command)
 	case core.EditSpec:

@@ -26,7 +26,12 @@ func (e *entry) forget(c core.Forget) core.Forgotten {
 	}
 	e.forgetAttempts(c.EndedBefore, c.HistoryIndex)
 	e.forgetSteps(c.EndedBefore, c.HistoryIndex)
-	for _, request := range e.tables.requests.before(c.EndedBefore) {
+	e.expireReceipts()
+	keysBefore := c.EndedBefore
+	if oldest := e.at.Add(-core.IdempotencyKeyLife); e.level >= ReceiptsLevel && oldest.Before(keysBefore) {
+		keysBefore = oldest
+	}
+	for _, request := range e.tables.requests.before(keysBefore) {
 		e.tables.requests.remove(request)
 		e.wrote(request, nil)
 		forgotten.Requests++

@@ -13,6 +13,7 @@ func TestForgetDropsOldJobsAndRequests(t *testing.T) {
 	over := r.submit(job())[0]
 	r.cancel(whole(over))
 	waiting := r.submit(job())[0]
+	r.now = r.now.Add(core.IdempotencyKeyLife)
 	got := one[core.Forgotten](r, core.Forget{EndedBefore: r.now.Add(time.Hour), HistoryIndex: math.MaxUint64})
 	want(t, "forgotten", got, core.Forgotten{Jobs: 1, Requests: 2})
 	if r.View().Job(over) != nil {

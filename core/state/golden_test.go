@@ -87,5 +87,7 @@ func busyAtLevel5(t *testing.T) *replica {
 }
 
 func busyAtLevel6(t *testing.T) *replica {
-	return busyAtLevel5(t)
+	r := busyAtLevel5(t)
+	r.addReceipts()
+	return r
 }

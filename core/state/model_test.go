@@ -362,7 +362,7 @@ func (m *model) forget(c core.Forget) any {
 	m.order = slices.DeleteFunc(m.order, func(name elementName) bool { return m.elements[name] == nil })
 	forgotten.Jobs = len(records)
 	for key, request := range m.keys {
-		if request.at.Before(c.EndedBefore) {
+		if request.at.Before(c.EndedBefore) && m.at.Sub(request.at) > core.IdempotencyKeyLife {
 			delete(m.keys, key)
 			forgotten.Requests++
 		}

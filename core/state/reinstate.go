@@ -90,7 +90,7 @@ func (e *entry) reinstate(now *entry, foreign bool) {
 	_, err := e.txn.DeleteAll(tablePromises, indexID+"_prefix", []byte(nil)) // they were made for other jobs that run
 	must(err)
 	e.restartAutomations()
-	e.keep(now, tableMembers, tableTokens, tableAudit) // a token that was revoked must not come back
+	e.keep(now, tableMembers, tableTokens, tableAudit, tableReceipts) // a token that was revoked must not come back
 	if !foreign {
 		e.endWhatEnded(now)
 	}

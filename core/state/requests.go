@@ -61,3 +61,11 @@ func (t requestTable) before(at time.Time) []*storedRequest {
 	}
 	return earlier
 }
+
+// SubmittedWith returns the jobs of the submission with an idempotency key, or nil if the state has no such key.
+func (v *View) SubmittedWith(key string) []core.JobID {
+	if request := v.tables.requests.keys.get(key); request != nil {
+		return request.jobs()
+	}
+	return nil
+}

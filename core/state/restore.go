@@ -107,6 +107,7 @@ const (
 	callRecord
 	allowanceRecord
 	outageRecord
+	receiptRecord
 	endRecord
 )
 
@@ -162,6 +163,8 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 			return err
 		}
 		return b.insert(outageRecord, tableOutages, string(numberKey(outage.Number)), &outage)
+	case *wire.SnapshotRecord_Receipt:
+		return b.insert(receiptRecord, tableReceipts, string(numberKey(k.Receipt.GetNumber())), wire.ToReceipt(k.Receipt))
 	case *wire.SnapshotRecord_Edit:
 		return b.addEdit(k.Edit)
 	case *wire.SnapshotRecord_Bill:

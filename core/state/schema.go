@@ -23,6 +23,8 @@ const (
 	tableAudit   = "audit"
 	tableOutages = "outages"
 
+	tableReceipts = "receipts"
+
 	tablePromises = "promises" // to jobs that wait
 
 	tableFeeds   = "feeds"
@@ -77,6 +79,9 @@ func schema() *memdb.DBSchema {
 			unique(indexID, func(o *core.Outage) []byte { return numberKey(o.Number) })),
 		tableAudit: table(tableAudit,
 			unique(indexID, func(a *core.AuditEvent) []byte { return auditKey(a, a.Number) })),
+		tableReceipts: table(tableReceipts,
+			unique(indexID, func(r *core.Receipt) []byte { return numberKey(r.Number) }),
+			unique(indexKey, func(r *core.Receipt) []byte { return []byte(r.Key) })),
 		tablePromises: table(tablePromises,
 			unique(indexID, func(p *core.Promise) []byte { return numberKey(uint64(p.Job)) })),
 		tableFeeds: table(tableFeeds,

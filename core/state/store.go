@@ -141,6 +141,8 @@ func (e *entry) apply(command core.Command) core.Result {
 		return nil
 	case core.EditSpec:
 		return result(e.editSpec(c))
+	case core.Keyed:
+		return e.applyKeyed(c)
 	case core.Audited:
 		return e.applyAudited(c)
 	}

@@ -28,6 +28,15 @@ func encode(command core.Command, message *Command) ([]byte, error) {
 
 func fromCommand(command core.Command) (*Command, error) {
 	switch c := command.(type) {
+	case core.Keyed:
+		m, err := fromCommand(c.Command)
+		if err == nil && c.Key == "" {
+			err = errNoReceiptKey
+		}
+		if err == nil {
+			m.Receipt = &ReceiptRequest{Key: c.Key, Sealed: c.Sealed}
+		}
+		return m, err
 	case core.Audited:
 		m, err := fromCommand(c.Command)
 		if err == nil {
@@ -103,14 +112,23 @@ func DecodeCommand(data []byte) (core.Command, error) {
 		return nil, err
 	}
 	command, err := toCommand(&message)
-	if err != nil || message.GetEvent() == nil {
+	if err != nil {
 		return command, err
 	}
-	event, err := ToAuditEvent(message.GetEvent())
-	if err != nil {
-		return nil, err
+	if message.GetEvent() != nil {
+		event, err := ToAuditEvent(message.GetEvent())
+		if err != nil {
+			return nil, err
+		}
+		command = core.Audited{Command: command, Event: event}
 	}
-	return core.Audited{Command: command, Event: event}, nil
+	if receipt := message.GetReceipt(); receipt != nil {
+		if receipt.GetKey() == "" {
+			return nil, errNoReceiptKey
+		}
+		command = core.Keyed{Command: command, Key: receipt.GetKey(), Sealed: receipt.GetSealed()}
+	}
+	return command, nil
 }
 
 func toCommand(message *Command) (core.Command, error) {

@@ -1,0 +1,124 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/hashicorp/go-memdb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// ReceiptsLevel is the feature level from which writes leave receipts, and the idempotency keys of submissions last
+// at least core.IdempotencyKeyLife.
+const ReceiptsLevel = 6
+
+const (
+	maxExpiredAtOnce     = 1024    // receipts that one command removes
+	maxReceiptErrorBytes = 4 << 10 // of the errors about single jobs
+)
+
+// OmittedError replaces the errors about single jobs for which a receipt has no room.
+const OmittedError = "?"
+
+// applyKeyed applies a command and stores its receipt. A command that changed nothing needs none: to apply its repeat
+// is the same as to apply it for the first time.
+func (e *entry) applyKeyed(c core.Keyed) core.Result {
+	if first[core.Receipt](e.txn, tableReceipts, indexKey, []byte(c.Key)) != nil {
+		return core.Errorf(core.Unknown, "an earlier attempt of this request was applied")
+	}
+	result := e.apply(c.Command)
+	if _, refused := result.(error); refused {
+		return result
+	}
+	if controlled, ok := result.(core.Controlled); ok && controlled.Changed == 0 {
+		return result
+	}
+	receipt := &core.Receipt{Number: 1, Key: c.Key, At: e.at, Sealed: c.Sealed}
+	if last := lastReceipt(e.txn); last != nil {
+		receipt.Number = last.Number + 1
+	}
+	if reply := e.replyTo(c.Command, result); reply != nil {
+		var err error
+		receipt.Result, err = proto.MarshalOptions{Deterministic: true}.Marshal(reply)
+		must(err)
+	}
+	must(e.txn.Insert(tableReceipts, receipt))
+	e.expireReceipts()
+	return result
+}
+
+// replyTo returns the part of the API's reply that depends on a command's result, or nil.
+func (e *entry) replyTo(command core.Command, result core.Result) proto.Message {
+	if audited, ok := command.(core.Audited); ok {
+		command = audited.Command
+	}
+	switch c := command.(type) {
+	case core.ReplaceSpec:
+		replaced := result.(core.SpecReplaced)
+		return &wire.ReplaceSpecResponse{Index: replaced.Index, Unchanged: replaced.Unchanged}
+	case core.InstallPlugin:
+		return &wire.InstallPluginResponse{Plugin: wire.FromPlugin(e.plugin(c.Plugin.Ref())), Duplicate: result.(core.Installed).Duplicate}
+	case core.ActivatePlugin:
+		activated := result.(core.Activated)
+		return &wire.ActivatePluginResponse{Activation: wire.FromActivation(&activated.Activation), Unchanged: activated.Unchanged}
+	case core.RollbackPlugin:
+		if now := result.(core.Activated).Activation; now.Name != "" {
+			return &wire.RollbackPluginResponse{Activation: wire.FromActivation(&now)}
+		}
+	case core.PutFeed:
+		return &wire.PutFeedResponse{Feed: wire.FromFeed(new(result.(core.Feed)))}
+	case core.RestoreState:
+		return wire.FromRestored(result.(core.Restored))
+	}
+	if controlled, ok := result.(core.Controlled); ok {
+		return controlReply(controlled)
+	}
+	return nil
+}
+
+// controlReply has no outcomes if no job was refused.
+func controlReply(c core.Controlled) *wire.ControlResponse {
+	reply := &wire.ControlResponse{Changed: c.Changed}
+	if !slices.ContainsFunc(c.Errors, func(err error) bool { return err != nil }) {
+		return reply
+	}
+	room := maxReceiptErrorBytes
+	for _, refused := range c.Errors {
+		outcome := &wire.CancelOutcome{}
+		if refused != nil {
+			outcome.Error = wire.ValidText(refused.Error())
+			room -= len(outcome.Error)
+			if room < 0 {
+				outcome.Error = OmittedError
+			}
+		}
+		reply.Outcomes = append(reply.Outcomes, outcome)
+	}
+	return reply
+}
+
+func lastReceipt(txn *memdb.Txn) *core.Receipt {
+	record, err := txn.Last(tableReceipts, indexID)
+	must(err)
+	last, _ := record.(*core.Receipt)
+	return last
+}
+
+// expireReceipts removes the oldest receipts, while they are too old or too many.
+func (e *entry) expireReceipts() {
+	last := lastReceipt(e.txn)
+	for range maxExpiredAtOnce {
+		oldest := first[core.Receipt](e.txn, tableReceipts, indexID+"_prefix", nil)
+		if oldest == nil || e.at.Sub(oldest.At) <= core.IdempotencyKeyLife && last.Number-oldest.Number < core.MaxReceipts {
+			return
+		}
+		must(e.txn.Delete(tableReceipts, oldest))
+	}
+}
+
+// Receipt returns the receipt with a key, or nil.
+func (v *View) Receipt(key string) *core.Receipt {
+	return first[core.Receipt](v.read(), tableReceipts, indexKey, []byte(key))
+}
