@@ -17,6 +17,7 @@ type guardedTransport struct {
 	raft.Transport
 	progress *progress
 	contacts *contacts
+	fresh    *freshness
 	life     *mortality
 	release  func(rpc raft.RPC, heard time.Time) raft.RPC
 	await    func(id raft.ServerID, term uint64) // see Member.awaitReachable
@@ -31,7 +32,7 @@ type guardedTransport struct {
 func guardTransport(inner raft.Transport, m *Member) *guardedTransport {
 	t := &guardedTransport{
 		Transport: inner, progress: m.progress, contacts: m.contacts, life: m.life, release: m.release, await: m.awaitReachable,
-		rpcs: make(chan raft.RPC), closed: make(chan struct{}), receiving: new(atomic.Bool),
+		rpcs: make(chan raft.RPC), closed: make(chan struct{}), receiving: new(atomic.Bool), fresh: &m.freshness,
 	}
 	if m.stream != nil {
 		t.receiving = &m.stream.ReceivingSnapshot
@@ -145,6 +146,7 @@ func (t *guardedTransport) listen(rpc raft.RPC) raft.RPC {
 	switch request := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
 		t.heard = time.Now()
+		t.fresh.note(request, t.heard)
 		if request.LeaderCommitIndex > 0 {
 			t.progress.heard(request.LeaderCommitIndex)
 		}

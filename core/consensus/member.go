@@ -36,6 +36,7 @@ type Member struct {
 	removal  *removal
 	level    *level
 
+	freshness freshness
 	neighbors *neighbors
 	fenced    atomic.Pointer[error] // see Fenced
 

@@ -92,6 +92,7 @@ func (mon *monitor) look() {
 	if r != nil && m.Fenced() == nil {
 		m.lookForRemoval(r)
 		m.commits.check(r)
+		m.SyncedAt() // a leader's contacts count only while it leads
 	}
 	l := m.look(r)
 	if mon.board.publish(l) {
