@@ -59,10 +59,12 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 		made = rpc.NewToken(pki.Fingerprint(s.server.config.Credentials.Root()))
 	}
 	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), s.server.config.TokenClock.Now().Add(life).UTC().Truncate(time.Second)
+	answer := &wire.CreateTokenResponse{Token: toldToken(&token), Secret: made.String()}
+	writeOf(ctx).setReply(answer)
 	if _, err := s.server.config.Replica.Propose(ctx, core.CreateToken{Token: token}); err != nil {
 		return nil, err
 	}
-	return &wire.CreateTokenResponse{Token: toldToken(&token), Secret: made.String()}, nil
+	return answer, nil
 }
 
 // mayCreate returns why somebody may not have such a token made, or nil.

@@ -23,6 +23,9 @@ type attempt struct {
 	everyday bool        // told of if it is denied, and only then
 	aside    bool        // no command tells of it
 	told     atomic.Bool // with a command, or by the controller that it was passed on to
+
+	key   string // its idempotency key; empty: none
+	write *write // set on the leader if it has a key
 }
 
 // newAttempt returns a call that is everyday if it is what everybody does: to look, and to submit
@@ -51,20 +54,27 @@ func (a *attempt) event(by identity) core.AuditEvent {
 // together are submissions, which tell of themselves.
 type witnessed struct{ Replica }
 
-// Propose replicates a command, and the event that it is.
+// Propose replicates a command with its audit event and its receipt, where the call has them.
 func (w witnessed) Propose(ctx context.Context, command core.Command) (core.Result, error) {
 	id := callerOf(ctx)
-	if id.attempt == nil || id.attempt.everyday {
+	if id.attempt == nil || id.attempt.everyday && id.attempt.write == nil {
 		return w.Replica.Propose(ctx, command)
 	}
 	target, telling := targetOf(command)
 	if !telling {
 		return w.Replica.Propose(ctx, command)
 	}
-	id.attempt.told.Store(true)
-	event := id.attempt.event(id)
-	event.Target = target
-	return w.Replica.Propose(ctx, core.Audited{Command: command, Event: event})
+	wrapped := command
+	if !id.attempt.everyday {
+		id.attempt.told.Store(true)
+		event := id.attempt.event(id)
+		event.Target = target
+		wrapped = core.Audited{Command: command, Event: event}
+	}
+	if id.attempt.write != nil {
+		return id.attempt.write.propose(ctx, command, wrapped)
+	}
+	return w.Replica.Propose(ctx, wrapped)
 }
 
 // targetOf says in words what a command is about; false for one that is a mere part of

@@ -50,20 +50,24 @@ func (s certificateService) revoke(
 		// Renewals made with "rowel tls renew" are unknown here, and only the CA's expiry bounds theirs.
 		r.Reason, r.By, r.ExpiresAt = q.GetReason(), id.User, s.server.config.Credentials.Trust().LastExpiry()
 	}
+	writeOf(ctx).setReply(s.server.revokedReply(revocations, time.Now()))
 	if _, err := s.server.config.Replica.Propose(ctx, core.RevokeCertificates{Revocations: revocations}); err != nil {
 		return nil, err
 	}
 	now := time.Now()
-	for i := range revocations {
-		revocations[i].RevokedAt = now
-	}
 	s.server.log.Info("certificates revoked", "certificates", revokedText(revocations), "by", id.User)
 	if len(q.GetNames()) > 0 { // certificates count whole seconds, and one issued after this answer must be valid
 		retry.Sleep(ctx, time.Until(now.Truncate(time.Second).Add(time.Second)))
 	}
-	return &wire.RevokeCertificatesResponse{
-		Revocations: wire.FromRevocations(revocations), Notes: s.server.remainingAccess(revocations),
-	}, nil
+	return s.server.revokedReply(revocations, now), nil
+}
+
+func (s *Server) revokedReply(revocations []core.Revocation, at time.Time) *wire.RevokeCertificatesResponse {
+	revocations = slices.Clone(revocations)
+	for i := range revocations {
+		revocations[i].RevokedAt = at
+	}
+	return &wire.RevokeCertificatesResponse{Revocations: wire.FromRevocations(revocations), Notes: s.remainingAccess(revocations)}
 }
 
 // revocationsOf resolves the certificates, serial numbers and names of a request.

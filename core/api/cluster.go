@@ -42,6 +42,9 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	}
 	status.Certificates = s.server.certificateSummary()
 	status.Warnings = append(status.Warnings, s.server.CertificateWarnings()...)
+	if _, stale := s.server.staleness(); stale != nil {
+		status.Warnings = append(status.Warnings, "this controller's state is not up to date: its counts may be wrong, and it accepts no token or certificate")
+	}
 	if s.server.config.Insecure {
 		status.Warnings = append(status.Warnings, "insecure = true: clients, agents and controllers on TCP are not authenticated and nothing is encrypted")
 	}

@@ -79,19 +79,14 @@ func (s dataService) PutFeed(ctx context.Context, stream *connect.ClientStream[w
 	if got := digest(content); got != header.GetSha256() {
 		return nil, core.Errorf(core.Invalid, "checksum mismatch: the upload has the SHA-256 %s, not %.80q; nothing was replaced", got, header.GetSha256())
 	}
-	leader, err := leaderConn(s.server, stream.RequestHeader())
-	if err != nil {
-		return nil, err
-	}
-	if leader != nil {
-		return forwardUpload(ctx, s.server, rpc.FeedUpload, leader.Data().PutFeed, header, content)
-	}
-	result, err := s.storeFeed(ctx, core.PutFeed{Name: header.GetName(), SHA256: header.GetSha256(), By: id.User}, content)
-	if err != nil {
-		return nil, err
-	}
-	feed := result.(core.Feed)
-	return connect.NewResponse(&wire.PutFeedResponse{Feed: wire.FromFeed(&feed)}), nil
+	return uploadOnLeader(ctx, s.server, stream, rpc.FeedUpload, header, content, wireconnect.DataServiceClient.PutFeed,
+		func(ctx context.Context) (*wire.PutFeedResponse, error) {
+			result, err := s.storeFeed(ctx, core.PutFeed{Name: header.GetName(), SHA256: header.GetSha256(), By: id.User}, content)
+			if err != nil {
+				return nil, err
+			}
+			return &wire.PutFeedResponse{Feed: wire.FromFeed(new(result.(core.Feed)))}, nil
+		})
 }
 
 // storeFeed replicates a feed in log entries of at most core.MaxPieceBytes. Only the last one replaces it.

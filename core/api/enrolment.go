@@ -82,6 +82,11 @@ func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequ
 		return nil, err
 	}
 	cert := describePEM(signed)
+	answer := &wire.EnrolResponse{
+		Role: cert.Role, Name: cert.Name, Cluster: holder.Cluster, Certificate: signed,
+		Authorities: s.server.config.Credentials.Authorities(),
+	}
+	writeOf(ctx).setReply(answer)
 	if err := s.server.useJoinToken(ctx, token, cert); err != nil {
 		if core.KindOf(err) == core.Denied && s.server.refusals.first(cert.Name) {
 			s.server.log.Warn("enrolment refused", "node", cert.Name, "token", token.ID, "addr", id.From, "error", err)
@@ -89,10 +94,7 @@ func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequ
 		return nil, err
 	}
 	s.server.log.Info("machine enrolled", "role", cert.Role, "name", cert.Name, "token", token.ID, "addr", id.From)
-	return &wire.EnrolResponse{
-		Role: cert.Role, Name: cert.Name, Cluster: holder.Cluster, Certificate: signed,
-		Authorities: s.server.config.Credentials.Authorities(),
-	}, nil
+	return answer, nil
 }
 
 // enrollee returns the holder that a request asks for. The token need not cover it.

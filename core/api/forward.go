@@ -90,7 +90,7 @@ func onLeaderWithin[C, Q, A any](
 		return nil, err
 	}
 	if leader == nil {
-		answer, err := here(ctx, id, request.Msg)
+		answer, err := once(ctx, s, request.Msg, nil, func(ctx context.Context) (*A, error) { return here(ctx, id, request.Msg) })
 		if err != nil {
 			return nil, err
 		}
@@ -98,7 +98,7 @@ func onLeaderWithin[C, Q, A any](
 	}
 	outgoing := connect.NewRequest(request.Msg)
 	s.carry(id, outgoing.Header())
-	passed, release := bound(ctx)
+	passed, release := bound(withCallersKey(ctx))
 	defer release()
 	response, err := remote(clientOf[C](leader), passed, outgoing)
 	if err != nil {
@@ -158,14 +158,25 @@ func forwardStream[C, Q, A any](
 	return false, nil
 }
 
-// forwardUpload sends an upload that was received in full to the leader.
-func forwardUpload[H, Q, A any](
-	ctx context.Context, s *Server, upload rpc.Upload[H, Q, A],
-	open func(context.Context) *connect.ClientStreamForClient[Q, A], header *H, data []byte,
+// uploadOnLeader is onLeader for an upload that was received in full.
+func uploadOnLeader[C, H, Q, A any](
+	ctx context.Context, s *Server, from *connect.ClientStream[Q], upload rpc.Upload[H, Q, A], header *H, data []byte,
+	open func(C, context.Context) *connect.ClientStreamForClient[Q, A], here func(context.Context) (*A, error),
 ) (*connect.Response[A], error) {
-	ctx, release := s.whileLeading(ctx)
+	leader, err := leaderConn(s, from.RequestHeader())
+	if err != nil {
+		return nil, err
+	}
+	if leader == nil {
+		answer, err := once(ctx, s, header, data, here)
+		if err != nil {
+			return nil, err
+		}
+		return connect.NewResponse(answer), nil
+	}
+	ctx, release := s.whileLeading(withCallersKey(ctx))
 	defer release()
-	stream := open(ctx)
+	stream := open(clientOf[C](leader), ctx)
 	s.carry(callerOf(ctx), stream.RequestHeader())
 	response, err := upload.Send(stream, header, data, nil)
 	if err != nil {
@@ -182,6 +193,12 @@ func fromLeader(ctx context.Context, err error) error {
 	}
 	if rpc.IsDialError(err) {
 		return core.Errorf(core.Unavailable, "the leader is unreachable: %w", err)
+	}
+	if rpc.IsKeyUnsupported(ctx, err) {
+		return connect.NewError(connect.CodeUnimplemented, errKeysUnsupported)
+	}
+	if rpc.IsUnread(err) {
+		return rpc.Unread(rpc.FromStatus(err))
 	}
 	return rpc.FromStatus(err)
 }

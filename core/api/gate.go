@@ -11,7 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // gate stands before everything that reads a request: who may not make a call is refused by
@@ -28,11 +27,16 @@ func (s *Server) gate(next http.Handler) http.Handler {
 			w.Header().Set(rpc.NodeSupportHeader, "true")
 		}
 		call, delegated := strings.CutPrefix(call, rpc.DelegatedPrefix)
-		if fromNode || delegated {
+		key, call := rpc.CutKey(call)
+		if fromNode || delegated || key != "" {
 			r = r.Clone(r.Context())
 			r.URL.Path, r.URL.RawPath = call, ""
 		}
 		if _, known := rights[call]; !known || delegated && r.Header.Get(rpc.DelegatedHeader) == "" { // an older agent drops it
+			http.NotFound(w, r)
+			return
+		}
+		if key != "" && writes[call] == notWrite {
 			http.NotFound(w, r)
 			return
 		}
@@ -41,6 +45,9 @@ func (s *Server) gate(next http.Handler) http.Handler {
 		}
 		ctx, request, err := s.admit(r.Context(), call, r.Header)
 		defer request.End()
+		if err == nil {
+			callerOf(ctx).attempt.key, err = keyOf(call, key, r.Header)
+		}
 		if err != nil {
 			if conn, _ := r.Context().Value(connectionKey{}).(*connection); conn.expired() || conn.wasRefused() {
 				w.Header().Set("Connection", "close") // the next one may show the next certificate
@@ -48,7 +55,7 @@ func (s *Server) gate(next http.Handler) http.Handler {
 			if s.redirectNode(w, r.Header, err) {
 				return
 			}
-			err = rpc.ToStatus(err)
+			err = rpc.Unread(err)
 			(&guard{s}).answered(call, time.Time{}, &err)
 			_ = refusals.Write(w, r, err) // whoever is gone need not know
 			return
@@ -57,16 +64,12 @@ func (s *Server) gate(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r.WithContext(ctx))
 			return
 		}
-		if limit := s.config.InFlightBytes; limit != nil && isSubmission(call) {
+		if limit := s.config.InFlightBytes; limit != nil && writes[call] == submission {
 			defer request.ChargeShare(r, limit())()
 			defer s.submissions.Charge(r, limit())()
 		}
 		request.Serve(next, w, r.WithContext(ctx))
 	})
-}
-
-func isSubmission(call string) bool {
-	return call == wireconnect.JobServiceSubmitProcedure || call == wireconnect.JobServiceSubmitEachProcedure
 }
 
 // admit finds out who makes a call and refuses who may not, or who asks too much. Handlers
@@ -76,13 +79,17 @@ func (s *Server) admit(ctx context.Context, call string, header http.Header) (co
 		return ctx, nil, err
 	}
 	conn, _ := ctx.Value(connectionKey{}).(*connection)
-	id, err := s.identify(ctx, header)
+	arrived := time.Now()
+	id, err := s.judge(ctx, call, header)
 	request, tooMuch := s.limit(id, conn)
 	if tooMuch != nil {
 		return ctx, request, tooMuch
 	}
-	if err = s.requireLeader(call, id, header, err); err == nil {
-		err = s.authorizeOnNode(call, id, s.authorize(call, id))
+	if err != nil {
+		if id, err = s.settle(ctx, call, header, arrived, id, err); err == nil { // the caller may have other limits now
+			request.End()
+			request, err = s.limit(id, conn)
+		}
 	}
 	if err != nil && core.KindOf(err) != core.Denied {
 		return ctx, request, err

@@ -72,6 +72,9 @@ func (s *Server) reauthorize(ctx context.Context, call string, header http.Heade
 	if callerOf(ctx).agent != "" && conn.expired() && core.KindOf(err) != core.Denied {
 		return nil // the certificates of all nodes may expire at once, and the jobs there with them
 	}
+	if _, stale := s.staleness(); stale != nil && err == nil && id.agent == "" && (id.revocable() || id.RoleFromSpec && id.Role > core.RoleUser) {
+		return stale // an agent's stream ends with the leadership
+	}
 	if err == nil {
 		err = s.authorize(call, id)
 	}

@@ -34,6 +34,11 @@ type identity struct {
 	NodeRoot  bool              `json:"node_root,omitempty"` // root on that node, unless it is an admin node
 	NodeTrust cluster.NodeTrust `json:"node_trust,omitempty"`
 
+	// What the state can withdraw. The leader checks it again.
+	TokenID      string           `json:"token_id,omitempty"`
+	Certificate  core.Certificate `json:"certificate,omitzero"`     // of the user, or of the node's agent
+	RoleFromSpec bool             `json:"role_from_spec,omitempty"` // the specification gave the role, or a higher one
+
 	agent      string // the node whose agent it is; empty: a person, or a controller
 	controller bool   // that speaks for itself
 	local      bool   // the kernel of this machine vouches for it
@@ -83,7 +88,7 @@ func (s *Server) sender(ctx context.Context, header http.Header) (identity, erro
 		if conn != nil && id.From == "" {
 			id.From = conn.from()
 		}
-		return id, nil
+		return s.recheck(id)
 	}
 	// Without TLS a controller listens to its own machine alone, whose users may look.
 	id := stranger
@@ -103,10 +108,13 @@ func (s *Server) remoteIdentity(ctx context.Context, conn *connection, header ht
 		return id, err
 	}
 	if holder.Role == pki.Controller && header.Get(rpc.ForwardedHeader) != "" {
-		return carried(header), nil
+		return s.recheck(carried(header))
 	}
 	id, err := s.shown(ctx, holder, header)
 	id.From = conn.from()
+	if holder.Role != "" {
+		id.Certificate = conn.judged.Load().cert
+	}
 	return id, err
 }
 
@@ -139,7 +147,7 @@ func (s *Server) tokenHolder(ctx context.Context, token string) (identity, error
 // person returns somebody who is known by name alone, with the account of that name on this
 // machine, if it has one.
 func (s *Server) person(name string) identity {
-	id := identity{User: name, UID: noID, GID: noID, Role: s.config.View().Rules().RoleOf(name)}
+	id := identity{User: name, UID: noID, GID: noID, Role: s.config.View().Rules().RoleOf(name), RoleFromSpec: true}
 	id.UID, id.GID = s.accounts.find(name)
 	return id
 }
@@ -147,8 +155,9 @@ func (s *Server) person(name string) identity {
 // localIdentity returns who is at the other end of a Unix socket.
 func (s *Server) localIdentity(conn *connection) identity {
 	id := identity{User: conn.user, UID: conn.credentials.Uid, GID: conn.credentials.Gid, From: "socket", local: true}
-	if id.Role = s.config.View().Rules().RoleOf(id.User); id.UID == 0 || id.UID == s.self {
-		id.Role = core.RoleAdmin
+	id.Role, id.RoleFromSpec = s.config.View().Rules().RoleOf(id.User), true
+	if id.UID == 0 || id.UID == s.self {
+		id.Role, id.RoleFromSpec = core.RoleAdmin, false
 	}
 	id.Anybody = id.UID == 0
 	return id
@@ -164,9 +173,9 @@ func (s *Server) bearer(text string) (identity, error) {
 		return stranger, core.Errorf(core.Denied, "invalid token: this is a join token for %s %s; use it with rowel join", token.Role, token.Name)
 	}
 	id := s.person(token.Name)
-	id.ByToken = true
+	id.ByToken, id.TokenID = true, token.ID
 	if shown.Pin == rpc.NoPin && (id.UID == 0 || id.UID == s.self) { // as on the socket, so that "rowel dev" needs no rights
-		id.Role = core.RoleAdmin
+		id.Role, id.RoleFromSpec = core.RoleAdmin, false
 	}
 	if most, err := core.ParseRole(token.Most); err == nil {
 		id.Role = min(id.Role, most)

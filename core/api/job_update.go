@@ -32,6 +32,9 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
+	if done, found, err := writeOf(ctx).repeated(asked); found { // the jobs may have started since
+		return s.controlResponse(ctx, done), err
+	}
 	view := s.config.View()
 	if asked.Changes.AdminComment != nil && id.Role < core.RoleOperator {
 		return nil, errAdminComment
@@ -78,6 +81,12 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 // proposeUpdates applies batches, and adds their results and notes to done.
 func (s *Server) proposeUpdates(ctx context.Context, batches []updateBatch, notes [][]string, done *core.Controlled) error {
 	for _, batch := range batches {
+		said := &wire.ControlResponse{}
+		for _, i := range batch.positions {
+			said.Notes = append(said.Notes, notes[i]...)
+		}
+		said.Notes = slices.Compact(slices.Sorted(slices.Values(said.Notes)))
+		writeOf(ctx).setReply(said)
 		// A client that disconnects must not let the next update be judged before this one is applied.
 		controlled, err := s.proposeInParts(context.WithoutCancel(ctx), batch.command.JobSelection, func(part core.JobSelection) core.Command {
 			batch.command.JobSelection = part

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -22,6 +23,7 @@ type jobService struct{ server *Server }
 // Submit queues jobs.
 func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
 	var response *wire.SubmitResponse
+	request.Msg.RequestKey = cmp.Or(request.Msg.GetRequestKey(), submissionKey(callerOf(ctx), 0))
 	leader, err := leaderConn(s.server, request.Header())
 	if leader != nil {
 		response, err = s.server.forwardSubmission(ctx, request.Msg)
@@ -36,6 +38,9 @@ func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.Su
 
 // SubmitEach queues the jobs of several requests.
 func (s jobService) SubmitEach(ctx context.Context, request *connect.Request[wire.SubmitEachRequest]) (*connect.Response[wire.SubmitEachResponse], error) {
+	for i, one := range request.Msg.GetRequests() {
+		one.RequestKey = cmp.Or(one.GetRequestKey(), submissionKey(callerOf(ctx), i))
+	}
 	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.SubmitEach, s.submitEach)
 }
 
@@ -56,7 +61,7 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 		if s.server.denied(id, err); errors.Is(err, activation.ErrLoading) {
 			loading = err
 		}
-		if err == nil && !one.GetTestOnly() && len(command.State) == 0 {
+		if err == nil && !one.GetTestOnly() && !response.GetDuplicate() && len(command.State) == 0 {
 			commands, drafted = append(commands, command), append(drafted, i)
 		}
 	}
@@ -98,7 +103,7 @@ func (s jobService) submit(ctx context.Context, id identity, q *wire.SubmitReque
 	ctx, transaction := activation.Begin(ctx)
 	defer transaction.End()
 	command, response, err := s.draft(ctx, id, q)
-	if err != nil || q.GetTestOnly() {
+	if err != nil || q.GetTestOnly() || response.GetDuplicate() {
 		return response, err
 	}
 	if command.State = transaction.Changes(); len(command.State) == 0 {
@@ -123,8 +128,11 @@ func accept(response *wire.SubmitResponse, submitted core.Submitted) {
 }
 
 // draft returns the command that a request comes to, and the answer but for what becomes of the
-// jobs. A request that is only a test has its whole answer, and is not to be proposed.
+// jobs. A request that is only a test, or a repeat, has its whole answer, and is not to be proposed.
 func (s jobService) draft(ctx context.Context, id identity, q *wire.SubmitRequest) (command core.SubmitJobs, _ *wire.SubmitResponse, err error) {
+	if jobs := s.server.config.View().SubmittedWith(q.GetRequestKey()); jobs != nil && !q.GetTestOnly() {
+		return command, &wire.SubmitResponse{Ids: rpc.FromJobIDs(jobs), Duplicate: true}, nil // a check below may fail by now
+	}
 	if err := s.server.config.Admit(); err != nil {
 		return command, nil, err
 	}

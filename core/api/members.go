@@ -42,10 +42,11 @@ func withinMemberLimit(ctx context.Context) (context.Context, context.CancelFunc
 	return context.WithTimeout(ctx, memberLimit)
 }
 
-// changeMembers has the leader change the membership.
+// changeMembers has the leader change the membership. done returns the reply if the change is in effect, or nil. It is
+// given the member that the request names, if there is one, and the leader that got the first attempt.
 func changeMembers[C, Q, A any](
 	ctx context.Context, s *Server, request *connect.Request[Q], remote method[C, Q, A],
-	change func(context.Context, *Q) (*A, error),
+	done func(member *wire.MemberStatus, firstLeader string) *A, change func(context.Context, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	return onLeaderWithin(ctx, s, withinMemberLimit, request, remote, func(ctx context.Context, id identity, q *Q) (*A, error) {
 		ctx, cancel := withinMemberLimit(ctx)
@@ -54,12 +55,42 @@ func changeMembers[C, Q, A any](
 		if id.attempt != nil && server != "" {
 			id.attempt.target = "controller " + server
 		}
+		// The change is no command, so it cannot carry a receipt. One from before it tells a repeat from a mistake.
+		const begun = "begun"
+		w, first := writeOf(ctx), &wire.TransferLeadershipResponse{Leader: s.config.Name}
+		repeated := w != nil && w.receipt(begun) != nil && w.decode(w.receipt(begun), first) == nil
+		inEffect := func() *A { return done(s.member(server), first.GetLeader()) }
+		if answer := inEffect(); answer != nil && repeated {
+			return answer, nil
+		} else if answer == nil && !repeated && w != nil {
+			w.tryRecord(ctx, begun, first)
+		}
 		answer, err := change(ctx, q)
 		if err == nil {
 			s.log.Info("membership changed", "call", request.Spec().Procedure, "member", server, "user", id.User)
+		} else if meanwhile := inEffect(); meanwhile != nil && repeated {
+			return meanwhile, nil
 		}
 		return answer, err
 	})
+}
+
+// member returns the member with a name, an ID or a Raft address, or nil.
+func (s *Server) member(server string) *wire.MemberStatus {
+	for _, m := range s.config.Members.Members() {
+		if server != "" && (m.GetName() == server || m.GetServerId() == server || m.GetRaftAddress() == server) {
+			return m
+		}
+	}
+	return nil
+}
+
+// replyIf returns an empty reply, or nil.
+func replyIf[A any](done bool) *A {
+	if done {
+		return new(A)
+	}
+	return nil
 }
 
 // serverOf returns which controller a request is about, "" if it leaves that open.
@@ -91,6 +122,12 @@ func (s memberService) List(ctx context.Context, request *connect.Request[wire.L
 // Add takes in the controller that waits at an address.
 func (s memberService) Add(ctx context.Context, request *connect.Request[wire.AddMemberRequest]) (*connect.Response[wire.AddMemberResponse], error) {
 	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Add,
+		func(m *wire.MemberStatus, _ string) *wire.AddMemberResponse {
+			if m == nil {
+				return nil
+			}
+			return &wire.AddMemberResponse{Member: m}
+		},
 		func(ctx context.Context, q *wire.AddMemberRequest) (*wire.AddMemberResponse, error) {
 			if host, port, err := net.SplitHostPort(q.GetRaftAddress()); err != nil || host == "" || port == "" {
 				return nil, core.Errorf(core.Invalid, "invalid Raft address %.80q: use host:port", q.GetRaftAddress())
@@ -103,6 +140,9 @@ func (s memberService) Add(ctx context.Context, request *connect.Request[wire.Ad
 // Promote gives a member a vote.
 func (s memberService) Promote(ctx context.Context, request *connect.Request[wire.PromoteMemberRequest]) (*connect.Response[wire.PromoteMemberResponse], error) {
 	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Promote,
+		func(m *wire.MemberStatus, _ string) *wire.PromoteMemberResponse {
+			return replyIf[wire.PromoteMemberResponse](m.GetVoter())
+		},
 		func(ctx context.Context, q *wire.PromoteMemberRequest) (*wire.PromoteMemberResponse, error) {
 			return &wire.PromoteMemberResponse{}, s.server.config.Members.Promote(ctx, q.GetServer())
 		})
@@ -111,6 +151,9 @@ func (s memberService) Promote(ctx context.Context, request *connect.Request[wir
 // Demote takes a member's vote.
 func (s memberService) Demote(ctx context.Context, request *connect.Request[wire.DemoteMemberRequest]) (*connect.Response[wire.DemoteMemberResponse], error) {
 	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Demote,
+		func(m *wire.MemberStatus, _ string) *wire.DemoteMemberResponse {
+			return replyIf[wire.DemoteMemberResponse](m.GetRole() == "standby")
+		},
 		func(ctx context.Context, q *wire.DemoteMemberRequest) (*wire.DemoteMemberResponse, error) {
 			return &wire.DemoteMemberResponse{}, s.server.config.Members.Demote(ctx, q.GetServer())
 		})
@@ -119,6 +162,9 @@ func (s memberService) Demote(ctx context.Context, request *connect.Request[wire
 // Remove takes a member out of the cluster.
 func (s memberService) Remove(ctx context.Context, request *connect.Request[wire.RemoveMemberRequest]) (*connect.Response[wire.RemoveMemberResponse], error) {
 	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Remove,
+		func(m *wire.MemberStatus, _ string) *wire.RemoveMemberResponse {
+			return replyIf[wire.RemoveMemberResponse](m == nil)
+		},
 		func(ctx context.Context, q *wire.RemoveMemberRequest) (*wire.RemoveMemberResponse, error) {
 			return &wire.RemoveMemberResponse{}, s.server.config.Members.Remove(ctx, q.GetServer())
 		})
@@ -127,6 +173,12 @@ func (s memberService) Remove(ctx context.Context, request *connect.Request[wire
 // Transfer hands leadership to another voter.
 func (s memberService) Transfer(ctx context.Context, request *connect.Request[wire.TransferLeadershipRequest]) (*connect.Response[wire.TransferLeadershipResponse], error) {
 	return changeMembers(ctx, s.server, request, wireconnect.MemberServiceClient.Transfer,
+		func(m *wire.MemberStatus, firstLeader string) *wire.TransferLeadershipResponse {
+			if self := s.server.config.Name; self != firstLeader && (m == nil || m.GetName() == self) {
+				return &wire.TransferLeadershipResponse{Leader: self}
+			}
+			return nil
+		},
 		func(ctx context.Context, q *wire.TransferLeadershipRequest) (*wire.TransferLeadershipResponse, error) {
 			leader, err := s.server.config.Members.Transfer(ctx, q.GetServer())
 			return &wire.TransferLeadershipResponse{Leader: leader}, err

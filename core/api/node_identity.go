@@ -42,6 +42,7 @@ func (s *Server) nodeUser(sender identity, header string) (identity, error) {
 		id.Role = min(id.Role, core.RoleUser)
 	}
 	id.Node, id.From, id.NodeTrust = claim.Node, "node "+claim.Node, trust
+	id.Certificate = sender.Certificate
 	if claim.Web {
 		id.From, id.ByToken = webOrigin+id.From, true
 	}
@@ -54,7 +55,7 @@ func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (ide
 	switch {
 	case privileged && trust == cluster.AdminNode:
 		id := s.person(rpc.UserName(claim.UID))
-		id.UID, id.Role, id.Anybody = claim.UID, core.RoleAdmin, claim.UID == 0
+		id.UID, id.Role, id.Anybody, id.RoleFromSpec = claim.UID, core.RoleAdmin, claim.UID == 0, false
 		return id, nil
 	case privileged: // with neither root's name nor its UID, it owns none of root's jobs and tokens
 		name := rpc.UserName(claim.UID) + "@" + claim.Node
@@ -90,7 +91,7 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 		}
 		// A job is named after its UID if that has no account on the controller.
 		if spec.User == claim.User || spec.User == strconv.FormatUint(uint64(spec.UID), 10) {
-			return identity{User: spec.User, UID: spec.UID, GID: spec.GID, Role: view.Rules().RoleOf(spec.User)}, nil
+			return identity{User: spec.User, UID: spec.UID, GID: spec.GID, Role: view.Rules().RoleOf(spec.User), RoleFromSpec: true}, nil
 		}
 		renamed = true
 	}

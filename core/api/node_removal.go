@@ -51,11 +51,13 @@ func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.Remov
 		return nil, core.Errorf(core.Conflict,
 			"agents are connected on %s: stop them, or add --force", shortHostList(command.Connected))
 	}
+	answer := &wire.RemoveNodesResponse{Notes: referencesTo(view.Rules().Spec(), command.Names)}
+	writeOf(ctx).setReply(answer)
 	if _, err := s.server.config.Replica.Propose(ctx, command); err != nil {
 		return nil, err
 	}
 	s.server.log.Info("nodes removed", "nodes", shortHostList(command.Names), "by", id.User)
-	return &wire.RemoveNodesResponse{Notes: referencesTo(view.Rules().Spec(), command.Names)}, nil
+	return answer, nil
 }
 
 // referencesTo says which partitions and reservations list any of the nodes by name.

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Install takes a module in. A controller that does not lead takes all of it before it
@@ -25,24 +26,20 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 	case s.server.installs <- struct{}{}:
 		defer func() { <-s.server.installs }()
 	default:
-		return nil, core.Errorf(core.Exhausted, "too many plugin installations (%d) in progress on controller %s: try again later", cap(s.server.installs), s.server.config.Name)
+		return nil, rpc.Unread(core.Errorf(core.Exhausted, "too many plugin installations (%d) in progress on controller %s: try again later", cap(s.server.installs), s.server.config.Name))
 	}
 	header, module, err := receiveModule(stream)
 	if err != nil {
 		return nil, err
 	}
-	leader, err := leaderConn(s.server, stream.RequestHeader())
-	if err != nil {
-		return nil, err
-	}
-	if leader == nil {
-		plugin, duplicate, err := s.server.install(ctx, id.User, "", module, header.GetSignature())
-		if err != nil {
-			return nil, err
-		}
-		return connect.NewResponse(&wire.InstallPluginResponse{Plugin: wire.FromPlugin(plugin), Duplicate: duplicate}), nil
-	}
-	return forwardUpload(ctx, s.server, rpc.ModuleUpload, leader.Plugins().Install, header, module)
+	return uploadOnLeader(ctx, s.server, stream, rpc.ModuleUpload, header, module, wireconnect.PluginServiceClient.Install,
+		func(ctx context.Context) (*wire.InstallPluginResponse, error) {
+			plugin, duplicate, err := s.server.install(ctx, id.User, "", module, header.GetSignature())
+			if err != nil {
+				return nil, err
+			}
+			return &wire.InstallPluginResponse{Plugin: wire.FromPlugin(plugin), Duplicate: duplicate}, nil
+		})
 }
 
 // receiveModule reads a header and the module behind it, and checks what the header

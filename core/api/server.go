@@ -93,6 +93,9 @@ type Config struct {
 	Snapshots Snapshots
 	Cycles    Cycles
 	Forecast  Forecast
+	// SyncedAt returns a time such that View has every write that was acknowledged before it, or zero if the replica has
+	// not caught up since its start; nil: View is always current.
+	SyncedAt func() time.Time
 	// AgentPaths is told of redirected and connected agents; it may be nil.
 	AgentPaths *reach.Agents
 	// OpenStepLinks answers StepLinkService.Open for the user with the given ID; nil: steps use only the relay.
@@ -148,6 +151,9 @@ type Server struct {
 	trail  trail
 	log    hclog.Logger
 
+	replica Replica // without the audit log and the receipts of config.Replica
+	writing keyLocks
+
 	forwarders  forwarders
 	checkIns    checkIns
 	refusals    refusalLog
@@ -167,7 +173,11 @@ type Server struct {
 
 // NewServer returns a server; Serve runs it.
 func NewServer(config Config) *Server {
-	config.Replica = witnessed{config.Replica}
+	replica := config.Replica
+	config.Replica = witnessed{replica}
+	if config.SyncedAt == nil {
+		config.SyncedAt = time.Now
+	}
 	if config.AgentPaths == nil {
 		config.AgentPaths = new(reach.Agents)
 	}
@@ -175,7 +185,8 @@ func NewServer(config Config) *Server {
 		config.Steps = &StepConfig{noSteps{}, noSteps{}, noSteps{}, noSteps{}.ended}
 	}
 	return &Server{
-		config: config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
+		replica: replica,
+		config:  config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
 		trail: trail{ready: make(chan struct{}, 1)}, strangers: maxStrangers, userLimits: authenticatedLimits,
 		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Restore replaces the cluster's state. A controller that does not lead takes all of the
@@ -20,24 +21,16 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 	case s.server.restores <- struct{}{}:
 		defer func() { <-s.server.restores }()
 	default:
-		return nil, core.Errorf(core.Exhausted, "a restore is already in progress on controller %s: wait until it finishes", s.server.config.Name)
+		return nil, rpc.Unread(core.Errorf(core.Exhausted, "a restore is already in progress on controller %s: wait until it finishes", s.server.config.Name))
 	}
 	header, snapshot, err := rpc.SnapshotUpload.Receive(stream)
 	if err != nil {
 		return nil, err
 	}
-	leader, err := leaderConn(s.server, stream.RequestHeader())
-	if err != nil {
-		return nil, err
-	}
-	if leader == nil {
-		answer, err := s.server.restore(ctx, id, header, snapshot)
-		if err != nil {
-			return nil, err
-		}
-		return connect.NewResponse(answer), nil
-	}
-	return forwardUpload(ctx, s.server, rpc.SnapshotUpload, leader.Snapshots().Restore, header, snapshot)
+	return uploadOnLeader(ctx, s.server, stream, rpc.SnapshotUpload, header, snapshot, wireconnect.SnapshotServiceClient.Restore,
+		func(ctx context.Context) (*wire.RestoreSnapshotResponse, error) {
+			return s.server.restore(ctx, id, header, snapshot)
+		})
 }
 
 // restore checks a snapshot, sends its state through the log and has it applied. Until
@@ -72,9 +65,7 @@ func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreS
 	}
 	restored := result.(core.Restored)
 	s.log.Warn("state restored from a snapshot", "user", id.User, "jobs", restored.Jobs, "stopped", restored.Stopped, "next_job", restored.NextJob)
-	return &wire.RestoreSnapshotResponse{
-		Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped, TokensDropped: restored.TokensDropped,
-	}, nil
+	return wire.FromRestored(restored), nil
 }
 
 // nothingRestored makes sure of what an upload that came to nothing means: the state is

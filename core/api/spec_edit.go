@@ -79,15 +79,16 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 	if err := cmp.Or(view.CheckCost(command), checkUnused(view, &before, &after)); err != nil {
 		return nil, err
 	}
-	_, err = s.server.config.Replica.Propose(ctx, command)
-	if _, now := s.server.config.View().Spec(); core.KindOf(err) == core.Conflict && now != index {
-		return &wire.EditSpecResponse{Outdated: true}, nil
-	}
 	switch users := len(current.Users); {
 	case users == 0 && len(after.Users) > 0:
 		answer.Notes = []string{"the cluster now has users, so only they can submit jobs"}
 	case users > 0 && len(before.Users) == users && len(after.Users) == 0:
 		answer.Notes = []string{"the cluster has no users now, so anyone can submit jobs"}
+	}
+	writeOf(ctx).setReply(answer)
+	_, err = s.server.config.Replica.Propose(ctx, command)
+	if _, now := s.server.config.View().Spec(); core.KindOf(err) == core.Conflict && now != index {
+		return &wire.EditSpecResponse{Outdated: true}, nil
 	}
 	return answer, err
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
+var errUnknownToken = core.Errorf(core.Denied, "invalid token: it was revoked, used, or created by another cluster")
+
 // tokenOf returns the token that a secret is of, if it counts.
 func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
 	shown, err := rpc.ParseToken(text)
@@ -16,7 +18,7 @@ func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
 	}
 	token := s.config.View().Token(shown.ID)
 	if token == nil || subtle.ConstantTimeCompare([]byte(token.Hash), []byte(shown.Hash())) != 1 {
-		return nil, shown, core.Errorf(core.Denied, "invalid token: it was revoked, used, or created by another cluster")
+		return nil, shown, errUnknownToken
 	}
 	if shown.Pin == rpc.NoPin && s.config.Credentials != nil { // anyone may have created or overheard it
 		return nil, shown, core.Errorf(core.Denied, "invalid token: it was created before the cluster used TLS; create another")

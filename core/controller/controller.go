@@ -249,6 +249,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Replica:        queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning),
 		View:           view,
 		Leader:         c.leader,
+		SyncedAt:       c.member.SyncedAt,
 		Agents:         c.dispatch,
 		AgentPaths:     &c.network.agents,
 		OpenStepLinks:  c.dispatch.OpenStepLinks,

@@ -25,7 +25,7 @@ type TokenRequest struct {
 func (c *Client) CreateToken(ctx context.Context, t TokenRequest) (token core.Token, secret string, err error) {
 	request := &wire.CreateTokenRequest{Role: t.Role, Name: t.Name, Most: t.Most, Comment: t.Comment, LifeSeconds: uint64(max(t.Life, 0) / time.Second)}
 	request.Reusable = t.Reusable
-	err = call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Access().CreateToken(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err
@@ -43,7 +43,7 @@ func (c *Client) CreateToken(ctx context.Context, t TokenRequest) (token core.To
 // Tokens lists the caller's tokens, or all tokens if the caller is an admin.
 func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
 	var tokens []core.Token
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Access().ListTokens(ctx, connect.NewRequest(&wire.ListTokensRequest{})))
 		if err != nil {
 			return err
@@ -63,7 +63,7 @@ func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
 
 // RevokeToken revokes the token with the given ID.
 func (c *Client) RevokeToken(ctx context.Context, id string) error {
-	return call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Access().RevokeToken(ctx, connect.NewRequest(&wire.RevokeTokenRequest{Id: id}))
 		return err
 	})
@@ -78,7 +78,7 @@ func (c *Client) Enrol(ctx context.Context, secret string, request []byte) (*wir
 // EnrolAs is Enrol with a name, which a join token for a host list requires.
 func (c *Client) EnrolAs(ctx context.Context, request *wire.EnrolRequest) (*wire.EnrolResponse, error) {
 	var enrolled *wire.EnrolResponse
-	err := call(ctx, c, false, func(ctx context.Context, e *endpoint) (err error) {
+	err := write(ctx, c, false, func(ctx context.Context, e *endpoint) (err error) {
 		enrolled, err = message(e.Access().Enrol(ctx, connect.NewRequest(request)))
 		return err
 	})
@@ -97,7 +97,7 @@ type AuditFilter struct {
 func (c *Client) Audit(ctx context.Context, f AuditFilter) ([]core.AuditEvent, error) {
 	request := &wire.ListEventsRequest{Users: f.Users, Since: timestamp(f.Since), Denied: f.Denied, Limit: uint32(max(f.Limit, 0))}
 	var events []core.AuditEvent
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Access().ListEvents(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err

@@ -26,7 +26,7 @@ func (c *Client) Attend(ctx context.Context, job core.JobID, outage func(), noti
 	a := &attendance{client: c, request: &wire.AttendRequest{Job: uint64(job)}, outage: outage, notice: notice}
 	defer a.setAttending(false)
 	for {
-		err := call(ctx, c, true, a.follow)
+		err := call(ctx, c, a.follow)
 		if err == nil || core.KindOf(err) == core.Invalid { // Invalid: an older controller
 			return
 		}

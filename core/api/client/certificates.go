@@ -23,7 +23,7 @@ func (c *Client) RevokeCertificates(ctx context.Context, r RevokeRequest) (added
 	request := &wire.RevokeCertificatesRequest{
 		Certificates: r.Certificates, Serials: r.Serials, Role: r.Role, Names: r.Names, Reason: r.Reason,
 	}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Certificates().Revoke(ctx, connect.NewRequest(request)))
 		added, notes = wire.ToRevocations(response.GetRevocations()), response.GetNotes()
 		return err
@@ -33,7 +33,7 @@ func (c *Client) RevokeCertificates(ctx context.Context, r RevokeRequest) (added
 
 // Revocations returns the revocation list, sorted by role and name.
 func (c *Client) Revocations(ctx context.Context) (list []core.Revocation, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Certificates().ListRevoked(ctx, connect.NewRequest(&wire.ListRevokedRequest{})))
 		list = wire.ToRevocations(response.GetRevocations())
 		return err
@@ -45,7 +45,7 @@ func (c *Client) Revocations(ctx context.Context) (list []core.Revocation, err e
 // is false.
 func (c *Client) RenewCertificate(ctx context.Context, reportOnly bool) (response *wire.RenewCertificateResponse, err error) {
 	request := &wire.RenewCertificateRequest{ReportOnly: reportOnly}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.Certificates().Renew(ctx, connect.NewRequest(request)))
 		return err
 	})

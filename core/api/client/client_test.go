@@ -128,3 +128,23 @@ func TestRequestsThatCannotBeRepeatedOutlastAPause(t *testing.T) {
 		t.Errorf("the controller served %d requests, want %d", got, callers*each)
 	}
 }
+
+func TestReadIsRetriedUntilItsTimeout(t *testing.T) {
+	const timeout = time.Second
+	client, err := New([]string{"unix:" + t.TempDir() + "/none"}, WithRetryTimeout(timeout))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	began, attempts := time.Now(), 0
+	err = call(t.Context(), client, func(ctx context.Context, e *endpoint) error {
+		if attempts++; attempts == 1 {
+			return rpc.ToStatus(core.Errorf(core.Unknown, "connection lost"))
+		}
+		_, err := e.Members().List(ctx, connect.NewRequest(&wire.ListMembersRequest{}))
+		return err
+	})
+	if took := time.Since(began); core.KindOf(err) != core.Unavailable || took < timeout-maxRetryDelay {
+		t.Errorf("after %v: %v", took, err)
+	}
+}

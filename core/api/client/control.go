@@ -52,8 +52,7 @@ func (c *Client) Release(ctx context.Context, jobs core.JobSelection) (core.Cont
 	})
 }
 
-// Requeue ends running jobs and queues them again, optionally held. It is not retried after an unknown outcome,
-// because that could end the next attempt too.
+// Requeue ends running jobs and queues them again, optionally held.
 func (c *Client) Requeue(ctx context.Context, jobs core.JobSelection, hold bool) (core.Controlled, error) {
 	selection, err := wire.FromJobSelection(&jobs)
 	if err != nil {
@@ -89,7 +88,7 @@ func (c *Client) ResumeJobs(ctx context.Context, jobs core.JobSelection) (core.C
 	})
 }
 
-// Signal sends a signal to the processes of running jobs. It is not retried after an unknown outcome.
+// Signal sends a signal to the processes of running jobs.
 func (c *Client) Signal(ctx context.Context, jobs core.JobSelection, signal int32, scope wire.SignalScope) (core.Controlled, error) {
 	selection, err := wire.FromJobSelection(&jobs)
 	if err != nil {
@@ -117,9 +116,9 @@ func (c *Client) Update(ctx context.Context, jobs core.JobSelection, changes cor
 }
 
 // control sends a request about a selection of jobs and decodes the outcome for each.
-func control(ctx context.Context, c *Client, idempotent bool, send func(context.Context, *endpoint) (*wire.ControlResponse, error)) (core.Controlled, error) {
+func control(ctx context.Context, c *Client, repeatable bool, send func(context.Context, *endpoint) (*wire.ControlResponse, error)) (core.Controlled, error) {
 	var controlled core.Controlled
-	err := call(ctx, c, idempotent, func(ctx context.Context, e *endpoint) error {
+	err := write(ctx, c, repeatable, func(ctx context.Context, e *endpoint) error {
 		response, err := send(ctx, e)
 		if err != nil {
 			return err

@@ -16,7 +16,7 @@ import (
 // PutFeed creates or atomically replaces a data feed, and returns it without its content.
 func (c *Client) PutFeed(ctx context.Context, name string, content []byte) (feed *core.Feed, err error) {
 	header := &wire.PutFeedHeader{Name: name, Sha256: fmt.Sprintf("%x", sha256.Sum256(content))}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := rpc.FeedUpload.Send(e.Data().PutFeed(ctx), header, content, nil)
 		if err == nil {
 			feed = wire.ToFeed(response.GetFeed())
@@ -28,7 +28,7 @@ func (c *Client) PutFeed(ctx context.Context, name string, content []byte) (feed
 
 // Feed downloads a data feed and verifies its checksum. With stale, a follower may answer.
 func (c *Client) Feed(ctx context.Context, name string, stale bool) (feed *core.Feed, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		stream, err := e.Data().GetFeed(ctx, connect.NewRequest(&wire.GetFeedRequest{Name: name, Stale: stale}))
 		if err != nil {
 			return err
@@ -55,7 +55,7 @@ func (c *Client) Feed(ctx context.Context, name string, stale bool) (feed *core.
 
 // Feeds lists the data feeds by name, without their content. With stale, a follower may answer.
 func (c *Client) Feeds(ctx context.Context, stale bool) (feeds []*core.Feed, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Data().ListFeeds(ctx, connect.NewRequest(&wire.ListFeedsRequest{Stale: stale}))
 		if err != nil {
 			return err
@@ -70,7 +70,7 @@ func (c *Client) Feeds(ctx context.Context, stale bool) (feeds []*core.Feed, err
 
 // RemoveFeed deletes a data feed.
 func (c *Client) RemoveFeed(ctx context.Context, name string) error {
-	return call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Data().RemoveFeed(ctx, connect.NewRequest(&wire.RemoveFeedRequest{Name: name}))
 		return err
 	})
@@ -78,7 +78,7 @@ func (c *Client) RemoveFeed(ctx context.Context, name string) error {
 
 // PluginState returns the state of the plugin with this name, sorted by key.
 func (c *Client) PluginState(ctx context.Context, plugin string) (info core.StateInfo, entries []core.StateEntry, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Data().GetState(ctx, connect.NewRequest(&wire.GetStateRequest{Plugin: plugin}))
 		if err == nil {
 			info, entries = wire.ToPluginState(response.Msg.GetState()), wire.ToStateEntries(response.Msg.GetEntries())
@@ -90,7 +90,7 @@ func (c *Client) PluginState(ctx context.Context, plugin string) (info core.Stat
 
 // ClearPluginState deletes all keys of the plugin with this name.
 func (c *Client) ClearPluginState(ctx context.Context, plugin string) error {
-	return call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Data().ClearState(ctx, connect.NewRequest(&wire.ClearStateRequest{Plugin: plugin}))
 		return err
 	})

@@ -45,7 +45,7 @@ type Identity struct {
 // Identity verifies the client's credential. It needs no leader, and its cost does not grow with the cluster.
 func (c *Client) Identity(ctx context.Context) (id Identity, err error) {
 	var m *wire.StatusResponse
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
 		m, err = message(e.Cluster().Status(ctx, connect.NewRequest(&wire.StatusRequest{CallerOnly: true})))
 		if connect.CodeOf(err) == connect.CodeUnimplemented {
 			return nil

@@ -9,7 +9,10 @@
 // # Failover and errors
 //
 // Give [New] the addresses of all controllers. Any of them forwards a request to the leader, and the client retries
-// through an election. [core.KindOf] classifies errors. Two kinds remain when retries do not help:
+// through an election. Every write carries an idempotency key, so a retry after a lost reply returns the first result.
+// Below feature level 6, only submissions and writes that can be repeated are retried in that case.
+//
+// [core.KindOf] classifies errors. Two kinds remain when retries do not help:
 //
 //   - [core.Unavailable]: the request was not applied and can be sent again.
 //   - [core.Unknown]: the request may have been applied. Check before repeating it, unless it is idempotent.
@@ -17,5 +20,6 @@
 // # Stale reads
 //
 // Reads go to the leader and see every acknowledged write. With a stale argument or a Stale field set, the connected
-// controller answers from its own replica instead, which may lag but needs no quorum.
+// controller answers from its own replica instead, which may lag. It needs no quorum, but must have caught up since
+// its start. A controller that is cut off accepts tokens and certificates for 20 seconds.
 package client

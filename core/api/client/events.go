@@ -15,7 +15,7 @@ func (c *Client) Events(ctx context.Context, after time.Time, follow bool, each 
 	var callbackErr error // never retried
 	for {
 		received := false // in this round
-		err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 			stream, err := e.Cluster().Events(ctx, connect.NewRequest(&wire.EventsRequest{After: timestamp(after), Follow: follow}))
 			if err != nil {
 				return err

@@ -18,7 +18,7 @@ func (c *Client) Wait(ctx context.Context, ref core.JobRef) ([]*core.Job, error)
 	request := &wire.WaitRequest{Ref: wire.FromJobRef(ref), TimeoutSeconds: 30}
 	for watch := (jobWatch{client: c, ref: ref}); ; {
 		var response *connect.Response[wire.WaitResponse]
-		err := call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
+		err := call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
 			response, err = e.Jobs().Wait(ctx, connect.NewRequest(request))
 			return err
 		})
@@ -43,7 +43,7 @@ func (c *Client) logs(ctx context.Context, request *wire.LogsRequest, each func(
 	var callbackErr error // never retried
 	for watch := (jobWatch{client: c, ref: ref}); ; {
 		progressed := false
-		err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 			stream, err := e.Jobs().Logs(ctx, connect.NewRequest(request))
 			if err != nil {
 				return err

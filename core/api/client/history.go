@@ -39,7 +39,7 @@ func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job
 		Accounts: f.Accounts, Partitions: f.Partitions, Names: f.Names, Qos: f.QOS, Nodes: f.Nodes,
 		Attempts: f.Attempts, Archive: f.Archive,
 	}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Jobs().History(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job
 // Report returns the resource usage of jobs over a period.
 func (c *Client) Report(ctx context.Context, request *wire.ReportRequest) (*wire.ReportResponse, error) {
 	var report *wire.ReportResponse
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Jobs().Report(ctx, connect.NewRequest(request))
 		if err == nil {
 			report = response.Msg
@@ -67,7 +67,7 @@ func (c *Client) Report(ctx context.Context, request *wire.ReportRequest) (*wire
 // Ended returns up to limit finished jobs after a cursor, in the order in which they ended, and the cursor of the
 // last one. It reads the connected controller's own history. Controllers use it to fill gaps in theirs.
 func (c *Client) Ended(ctx context.Context, after core.HistoryCursor, limit int) (jobs []*core.Job, last core.HistoryCursor, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Jobs().Ended(ctx, connect.NewRequest(&wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}))
 		if err != nil {
 			return err

@@ -37,7 +37,7 @@ func (c *Client) Submit(ctx context.Context, key string, jobs []core.Submission)
 		request.Jobs = append(request.Jobs, wire.FromSubmission(&jobs[i]))
 	}
 	var result Submitted
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := send(ctx, c, policy{write: true, repeatable: true}, func(ctx context.Context, e *endpoint) error {
 		response, err := e.batcher.Submit(ctx, request)
 		if err != nil {
 			return err
@@ -89,7 +89,7 @@ func (c *Client) listJobs(ctx context.Context, f JobFilter, summary bool) ([]*co
 		Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: states(f.States), Summary: summary,
 	}
 	var jobs []*core.Job
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Jobs().List(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
@@ -111,7 +111,7 @@ func (c *Client) Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.
 		payload *core.Payload
 	)
 	request := &wire.GetJobRequest{Ref: wire.FromJobRef(ref), Stale: stale}
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Jobs().Get(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err

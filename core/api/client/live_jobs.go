@@ -30,7 +30,7 @@ func (c *Client) SetStepTimeLimit(ctx context.Context, job core.JobRef, step cor
 	request := &wire.SetStepTimeLimitRequest{
 		Ref: wire.FromJobRef(job), Limit: &wire.StepTimeLimit{Step: uint32(step), Seconds: uint32(seconds)},
 	}
-	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		_, err := e.LiveJobs().SetStepTimeLimit(ctx, connect.NewRequest(request))
 		return err
 	})

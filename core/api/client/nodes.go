@@ -19,7 +19,7 @@ func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
 // NodesByName returns those of the named nodes that exist.
 func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*core.Node, error) {
 	var nodes []*core.Node
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Names: names}))
 		if err == nil {
 			nodes, err = toNodes(response.Msg.GetNodes())
@@ -41,7 +41,7 @@ func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*c
 
 // MostCPUs returns the CPUs of each partition's largest node. It is empty if the controller is older than the client.
 func (c *Client) MostCPUs(ctx context.Context) (most map[string]uint32, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		request := &wire.ListNodesRequest{MostCpus: true, WithoutCertificates: true, Stale: true}
 		response, err := message(e.Nodes().List(ctx, connect.NewRequest(request)))
 		most = response.GetMostCpus()
@@ -61,7 +61,7 @@ func (c *Client) NodesAndCertificates(
 func (c *Client) listNodes(
 	ctx context.Context, request *wire.ListNodesRequest,
 ) (nodes []*core.Node, certificates []core.CertificateStatus, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().List(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
@@ -88,7 +88,7 @@ type NodeDetail struct {
 // Node returns one node.
 func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail, error) {
 	var detail *NodeDetail
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().Get(ctx, connect.NewRequest(&wire.GetNodeRequest{Name: name, Stale: stale}))
 		if err != nil {
 			return err
@@ -116,7 +116,7 @@ func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail
 
 // SetDown is Drain, but the nodes' jobs fail or are requeued as after a node failure. It requires feature level 5.
 func (c *Client) SetDown(ctx context.Context, names []string, reason string) error {
-	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Nodes().Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason, Down: true}))
 		return err
 	})
@@ -124,7 +124,7 @@ func (c *Client) SetDown(ctx context.Context, names []string, reason string) err
 
 // Drain stops new jobs from starting on the named nodes. Running jobs continue.
 func (c *Client) Drain(ctx context.Context, names []string, reason string) error {
-	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Nodes().Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason}))
 		return err
 	})
@@ -132,7 +132,7 @@ func (c *Client) Drain(ctx context.Context, names []string, reason string) error
 
 // Resume returns drained nodes to service. The notes are messages for the operator.
 func (c *Client) Resume(ctx context.Context, names []string) (notes []string, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().Resume(ctx, connect.NewRequest(&wire.ResumeRequest{Names: names}))
 		if err == nil {
 			notes = response.Msg.GetNotes()
@@ -145,7 +145,7 @@ func (c *Client) Resume(ctx context.Context, names []string) (notes []string, er
 // RemoveNodes deletes nodes, all or none. Without force, a node with jobs or a connected agent is a Conflict error.
 // The notes are messages for the operator.
 func (c *Client) RemoveNodes(ctx context.Context, names []string, force bool) (notes []string, err error) {
-	err = call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.NodeAdmin().Remove(ctx, connect.NewRequest(&wire.RemoveNodesRequest{Names: names, Force: force})))
 		notes = response.GetNotes()
 		return err
@@ -155,7 +155,7 @@ func (c *Client) RemoveNodes(ctx context.Context, names []string, force bool) (n
 
 // RebootNodes requests a reboot of nodes once they are idle, or cancels that. The command's Reboot.By is ignored.
 func (c *Client) RebootNodes(ctx context.Context, command core.RebootNodes) error {
-	return call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		_, err := e.NodePower().Reboot(ctx, connect.NewRequest(&wire.RebootNodesRequest{
 			Names: command.Names, Reason: command.Reboot.Reason, Asap: command.Reboot.ASAP, Next: command.Reboot.Next,
 			Cancel: command.Cancel,
@@ -166,7 +166,7 @@ func (c *Client) RebootNodes(ctx context.Context, command core.RebootNodes) erro
 
 // Outages returns the periods in which nodes were down or drained: the last [core.MaxOutages], then those that last.
 func (c *Client) Outages(ctx context.Context) (outages []core.Outage, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Outages: true}))
 		if err != nil {
 			return err

@@ -30,7 +30,8 @@ func TokenPin(token string) (string, error) {
 // WithTLS encrypts TCP connections with config, usually from [LoadTLS].
 func WithTLS(config *tls.Config) Option { return func(o *rpc.Options) { o.TLS = config } }
 
-// WithRetryTimeout sets how long a call retries while no controller can serve it. Zero means [DefaultRetryTimeout].
+// WithRetryTimeout sets how long a call retries while no controller can serve it. Zero means [DefaultRetryTimeout],
+// or three seconds if no address accepts a connection.
 // It does not limit a call that a controller is serving: use the call's context for that.
 func WithRetryTimeout(timeout time.Duration) Option {
 	return func(o *rpc.Options) { o.RetryTimeout = timeout }

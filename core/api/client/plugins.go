@@ -20,7 +20,7 @@ import (
 // receives the number of bytes sent, starting again on a retry.
 func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signature string, progress func(int)) (plugin *core.Plugin, duplicate bool, err error) {
 	header := &wire.InstallPluginHeader{Sha256: sha256, Signature: signature}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := rpc.ModuleUpload.Send(e.Plugins().Install(ctx), header, module, progress)
 		if err != nil {
 			return err
@@ -34,7 +34,7 @@ func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signa
 
 // RemovePlugin uninstalls a plugin that is not active.
 func (c *Client) RemovePlugin(ctx context.Context, ref core.PluginRef) error {
-	return call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Plugins().Remove(ctx, connect.NewRequest(&wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)}))
 		return err
 	})
@@ -49,7 +49,7 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 		Grants: command.Grants, Position: command.Position, Routine: wire.FromRoutine(command.Routine),
 		OnFailure: command.OnFailure,
 	}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Plugins().Activate(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
@@ -66,7 +66,7 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 
 // DeactivatePlugin removes a plugin from its slot. The partition applies to policies only.
 func (c *Client) DeactivatePlugin(ctx context.Context, name, partition string) error {
-	return call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Plugins().Deactivate(ctx, connect.NewRequest(&wire.DeactivatePluginRequest{Name: name, Partition: partition}))
 		return err
 	})
@@ -75,7 +75,7 @@ func (c *Client) DeactivatePlugin(ctx context.Context, name, partition string) e
 // RollbackPlugin undoes the last activation or deactivation in a plugin's slot. It returns the activation now in
 // effect, or nil if the slot is empty.
 func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (activation *core.Activation, err error) {
-	err = call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Plugins().Rollback(ctx, connect.NewRequest(&wire.RollbackPluginRequest{Name: name, Partition: partition}))
 		if err != nil || response.Msg.GetActivation() == nil {
 			return err
@@ -88,7 +88,7 @@ func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (ac
 
 // ResetPlugin closes a plugin's circuit breaker wherever the plugin runs.
 func (c *Client) ResetPlugin(ctx context.Context, name string) error {
-	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Plugins().Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
 		return err
 	})
@@ -97,7 +97,7 @@ func (c *Client) ResetPlugin(ctx context.Context, name string) error {
 // ShadowFindings says what each shadow plugin other than a policy would have done. The examples in Last require the
 // operator role.
 func (c *Client) ShadowFindings(ctx context.Context) (findings []core.ShadowFindings, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Plugins().ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
 		if err != nil {
 			return err
@@ -121,7 +121,7 @@ func toActivation(message *wire.Activation) (*core.Activation, error) {
 // Plugins lists the installed and active plugins.
 func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
 	var list *PluginList
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Plugins().List(ctx, connect.NewRequest(&wire.ListPluginsRequest{}))
 		if err != nil {
 			return err
@@ -135,7 +135,7 @@ func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
 // Plugin returns the installed versions of a plugin, or only the given version, and its current and former slots.
 func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList, error) {
 	var list *PluginList
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Plugins().Show(ctx, connect.NewRequest(&wire.ShowPluginRequest{Name: name, Version: version}))
 		if err != nil {
 			return err
@@ -150,7 +150,7 @@ func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList,
 // means 100.
 func (c *Client) PluginEvents(ctx context.Context, name string, limit int) ([]*core.PluginEvent, error) {
 	var events []*core.PluginEvent
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Plugins().History(ctx, connect.NewRequest(&wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))}))
 		if err != nil {
 			return err
@@ -209,7 +209,7 @@ func toPluginList(response pluginListResponse) (*PluginList, error) {
 // FetchPlugin downloads the module of an installed plugin and verifies its SHA-256 digest.
 func (c *Client) FetchPlugin(ctx context.Context, plugin *core.Plugin) ([]byte, error) {
 	var packed bytes.Buffer
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		packed.Reset()
 		stream, err := e.Plugins().Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
 		if err != nil {

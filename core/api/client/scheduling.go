@@ -16,7 +16,7 @@ import (
 // Explain returns the reason why a job is pending. For an array it explains the first pending record.
 func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation, error) {
 	var explanation core.Explanation
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Jobs().Explain(ctx, connect.NewRequest(&wire.ExplainRequest{Ref: wire.FromJobRef(ref)})))
 		if err == nil {
 			explanation, err = wire.ToExplanation(response)
@@ -29,7 +29,7 @@ func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation
 // TestSubmission returns when a job could start, and the messages of admission plugins. It queues nothing.
 func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (forecast core.Explanation, notes []string, err error) {
 	request := &wire.SubmitRequest{TestOnly: true, Options: givenOptions(*job), Jobs: []*wire.Submission{wire.FromSubmission(job)}}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Jobs().Submit(ctx, connect.NewRequest(request)))
 		if err == nil {
 			notes = response.GetNotes()
@@ -43,7 +43,7 @@ func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (fore
 // Expected returns the expected start times and nodes of the first few pending jobs.
 func (c *Client) Expected(ctx context.Context) ([]core.ExpectedStart, error) {
 	var starts []core.ExpectedStart
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Jobs().Expected(ctx, connect.NewRequest(&wire.ExpectedRequest{})))
 		if err != nil {
 			return err
@@ -81,7 +81,7 @@ func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []
 	for _, id := range filter.IDs {
 		request.Ids = append(request.Ids, uint64(id))
 	}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Jobs().Priorities(ctx, connect.NewRequest(request)))
 		if err != nil {
 			return err
@@ -102,7 +102,7 @@ func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []
 // Shares returns the fair-share tree, each account before its sub-accounts and users.
 func (c *Client) Shares(ctx context.Context, stale bool) ([]cluster.FairShare, error) {
 	var shares []cluster.FairShare
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Spec().Shares(ctx, connect.NewRequest(&wire.SharesRequest{Stale: stale})))
 		if err != nil {
 			return err
@@ -144,7 +144,7 @@ func (c *Client) record(ctx context.Context, automation string, started func() e
 	var callbackErr error // never retried
 	for {
 		received := false
-		err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 			stream, err := e.Cycles().Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{Automation: automation}))
 			if err != nil {
 				return err
@@ -182,7 +182,7 @@ func (c *Client) record(ctx context.Context, automation string, started func() e
 // policy.
 func (c *Client) ShadowReport(ctx context.Context) (core.ShadowReport, error) {
 	var report core.ShadowReport
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Plugins().ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
 		if err != nil {
 			return err

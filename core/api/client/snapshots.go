@@ -14,7 +14,7 @@ import (
 // SaveSnapshot downloads a snapshot of the cluster's state. It calls begin with the size in bytes and writes to the
 // writer that begin returns. A retry calls begin again and starts at the first byte.
 func (c *Client) SaveSnapshot(ctx context.Context, stale bool, begin func(size int64) (io.Writer, error)) error {
-	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	return call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		from, err := e.Snapshots().Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
@@ -61,11 +61,11 @@ type RestoreOptions struct {
 }
 
 // RestoreSnapshot replaces the cluster's state with a snapshot. If progress is not nil, it receives the number of
-// bytes sent, starting again on a retry. The call is retried only if nothing was restored.
+// bytes sent, starting again on a retry.
 func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o RestoreOptions, progress func(int)) (core.Restored, error) {
 	var restored core.Restored
 	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
-	err := call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+	err := write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		response, err := rpc.SnapshotUpload.Send(e.Snapshots().Restore(ctx), header, snapshot, progress)
 		if err != nil {
 			return err

@@ -25,7 +25,7 @@ func (c *Client) SlurmSettings(ctx context.Context) (core.SlurmSettings, error) 
 }
 
 func (c *Client) spec(ctx context.Context, q *wire.GetSpecRequest) (spec *core.ClusterSpec, index uint64, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Spec().Get(ctx, connect.NewRequest(q))
 		if err != nil {
 			return err
@@ -48,7 +48,7 @@ func (c *Client) ReplaceSpec(ctx context.Context, spec *core.ClusterSpec, seen u
 		return core.SpecReplaced{}, err
 	}
 	var replaced core.SpecReplaced
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Spec().Replace(ctx, connect.NewRequest(&wire.ReplaceSpecRequest{
 			Spec: text, Seen: seen, DryRun: dryRun, FeatureLevel: wire.FeatureLevel,
 		}))
@@ -69,7 +69,7 @@ type LimitUsage struct {
 // Limits returns every limit on the combined usage of jobs.
 func (c *Client) Limits(ctx context.Context, stale bool) ([]LimitUsage, error) {
 	var limits []LimitUsage
-	err := call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Spec().Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale}))
 		if err != nil {
 			return err
@@ -88,7 +88,7 @@ func (c *Client) Limits(ctx context.Context, stale bool) ([]LimitUsage, error) {
 
 // Allowances returns what is left of the accounts' budgets, by account and resource.
 func (c *Client) Allowances(ctx context.Context, stale bool) (all []core.Allowance, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Spec().Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale, Allowances: true})))
 		for _, m := range response.GetAllowances() {
 			all = append(all, wire.ToAllowance(m))

@@ -32,7 +32,7 @@ func (c *Client) PartOfSpec(ctx context.Context, f SpecFilter) (spec *core.Clust
 
 // EditedBlocks lists the blocks that [Client.EditSpec] has changed since a whole specification last did.
 func (c *Client) EditedBlocks(ctx context.Context) (blocks []core.EditedBlock, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Spec().Get(ctx, connect.NewRequest(&wire.GetSpecRequest{OnlySlurm: true, WithEdited: true}))
 		if err == nil {
 			for _, m := range response.Msg.GetEdited() {
@@ -60,7 +60,7 @@ func (c *Client) EditSpec(ctx context.Context, f SpecFilter, change func(*core.C
 			return nil, err
 		}
 		outdated := false
-		err = call(ctx, c, false, func(ctx context.Context, e *endpoint) error {
+		err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 			response, err := e.SpecEdit().Edit(ctx, connect.NewRequest(&wire.EditSpecRequest{Edit: edit, Seen: seen}))
 			if err == nil {
 				outdated, notes = response.Msg.GetOutdated(), response.Msg.GetNotes()
@@ -94,7 +94,7 @@ func editOf(before *core.ClusterSpec, change func(*core.ClusterSpec) error) (*wi
 
 // Reload has the leader read its configuration file again, and returns warnings. It requires the admin role.
 func (c *Client) Reload(ctx context.Context) (notes []string, err error) {
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := e.SpecEdit().Reload(ctx, connect.NewRequest(&wire.ReloadRequest{}))
 		if err == nil {
 			notes = response.Msg.GetNotes()
@@ -106,7 +106,7 @@ func (c *Client) Reload(ctx context.Context) (notes []string, err error) {
 
 // ResetUsage clears fair-share usage. It requires the operator role.
 func (c *Client) ResetUsage(ctx context.Context, of core.ResetUsage) error {
-	return call(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		_, err := e.SpecEdit().ResetUsage(ctx, connect.NewRequest(&wire.ResetUsageRequest{Account: of.Account, User: of.User}))
 		return err
 	})

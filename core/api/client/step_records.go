@@ -38,7 +38,7 @@ func (c *Client) Steps(ctx context.Context, f StepFilter) (list StepList, err er
 		}
 		for more := true; more; more = request.From != nil {
 			var page *wire.ListStepsResponse
-			err := call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
+			err := call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
 				page, err = message(e.Steps().List(ctx, connect.NewRequest(request)))
 				return unlessUnimplemented(err)
 			})
@@ -70,7 +70,7 @@ func (c *Client) SignalStep(
 	request := &wire.SignalStepRequest{Jobs: selection, Step: uint32(step), Signal: signal}
 	return control(ctx, c, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
 		response, err := message(e.Steps().Signal(ctx, connect.NewRequest(request)))
-		if connect.CodeOf(err) == connect.CodeUnimplemented {
+		if connect.CodeOf(err) == connect.CodeUnimplemented && !rpc.IsKeyUnsupported(ctx, err) {
 			return nil, core.Errorf(core.Conflict, "job steps are not supported by this controller: upgrade it")
 		}
 		return response, err
@@ -83,7 +83,7 @@ func (c *Client) EndedSteps(
 ) (batches []core.StepBatch, last core.HistoryCursor, err error) {
 	request := &wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}
 	var response *wire.EndedStepsResponse
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.Steps().Ended(ctx, connect.NewRequest(request)))
 		return unlessUnimplemented(err)
 	})

@@ -27,7 +27,7 @@ func (c *Client) OpenStepLinks(
 	ctx context.Context, job core.JobID, attempt uint32, key []byte,
 ) (links *wire.OpenStepLinksResponse, err error) {
 	request := &wire.OpenStepLinksRequest{Job: uint64(job), Attempt: attempt, Key: key}
-	err = call(ctx, c, true, func(ctx context.Context, e *endpoint) (err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
 		links, err = message(e.StepLinks().Open(ctx, connect.NewRequest(request)))
 		return err
 	})
@@ -63,7 +63,7 @@ func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), e
 	// Sending waits for the stream, which would otherwise miss the first answers.
 	startSending := sync.OnceFunc(func() { go w.send(ctx) })
 	for {
-		err := call(ctx, w.client, true, func(ctx context.Context, e *endpoint) error {
+		err := call(ctx, w.client, func(ctx context.Context, e *endpoint) error {
 			stream, err := e.Jobs().FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
 			if err != nil {
 				return err
@@ -107,7 +107,7 @@ func (w *StepWay) send(ctx context.Context) {
 			request.Messages, size = append(request.Messages, m), size+proto.Size(m)
 		}
 		bounded, cancel := context.WithTimeout(ctx, postTimeout)
-		_ = call(bounded, w.client, true, func(ctx context.Context, e *endpoint) error { // senders retransmit
+		_ = call(bounded, w.client, func(ctx context.Context, e *endpoint) error { // senders retransmit
 			_, err := e.Jobs().PostSteps(ctx, connect.NewRequest(request))
 			return err
 		})

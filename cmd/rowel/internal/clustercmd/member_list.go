@@ -59,9 +59,9 @@ func memberListCommand() *cli.Command {
 		Description: command.Manual(`CONTACT is the time since a controller last replied to the leader, MATCH the last
 log entry known to be on its disk, and LAG the number of entries that it lacks. A voter counts for the quorum. A
 non-voter is promoted automatically once it has caught up and is stable; a standby was demoted and is not.
-Without a leader, use --stale.`,
+Without a leader, use --stale on a controller's machine.`,
 			`rowel member list
-			rowel member list --stale --address ctl-2.example.org:6817`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			rowel member list --stale`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.NoHeaderFlag(), remote.StaleFlag(), command.JSONFlag()),
 		Before: command.Args(0, 0),
 		Action: remote.Action(func(c *cli.Context, client *api.Client) error {

@@ -26,7 +26,7 @@ func PatienceFlag() cli.Flag {
 		Aliases: []string{"retry-timeout"},
 		Value:   api.DefaultRetryTimeout,
 		Usage: "`TIME` how long to retry while no controller can serve the request " +
-			"(default: 15s); also --retry-timeout",
+			"(default: 15s, or 3s if none accepts a connection); also --retry-timeout",
 	}
 }
 
@@ -80,7 +80,9 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 			return nil, err
 		}
 	}
-	options = append(options, api.WithRetryTimeout(patience))
+	if c.IsSet("patience") {
+		options = append(options, api.WithRetryTimeout(patience))
+	}
 	if c.IsSet("address") {
 		client, err := api.New(command.SplitList(c.String("address")), options...)
 		if core.KindOf(err) == core.Invalid {

@@ -114,7 +114,7 @@ func (p *Proxy) limited(next http.Handler) http.Handler {
 			if peerOf(r).excess {
 				w.Header().Set("Connection", "close")
 			}
-			refuse(w, r, err)
+			refuse(w, r, rpc.Unread(err))
 			return
 		}
 		request.Serve(next, w, r)
@@ -177,7 +177,7 @@ func protocolHeaders(from http.Header) http.Header {
 	header := http.Header{}
 	for name, values := range from {
 		switch {
-		case name == "Content-Type", name == "Content-Encoding", name == "Accept-Encoding", name == "Te",
+		case name == "Content-Type", name == "Content-Encoding", name == "Accept-Encoding", name == "Te", name == rpc.IdempotencyHeader,
 			name == rpc.DelegatedHeader, // a credential, which the controller verifies
 			strings.HasPrefix(name, "Connect-"), strings.HasPrefix(name, "Grpc-"):
 			header[name] = values

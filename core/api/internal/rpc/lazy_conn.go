@@ -93,5 +93,5 @@ func (e *endpoint) options() connect.ClientOption {
 func lazily[C any](
 	create func(connect.HTTPClient, string, ...connect.ClientOption) C, e *endpoint, options ...connect.ClientOption,
 ) func() C {
-	return sync.OnceValue(func() C { return create(e.client, e.baseURL, options...) })
+	return sync.OnceValue(func() C { return create(keyedClient{e.client}, e.baseURL, options...) })
 }

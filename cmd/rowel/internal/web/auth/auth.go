@@ -22,8 +22,6 @@ const (
 	maxTokenBytes = 12 << 10
 	maxClients    = 1024 // with open connections
 	maxUnverified = 32   // new credentials that are being verified at once
-
-	replicationDelay = 250 * time.Millisecond // until a follower knows a token that was just created
 )
 
 // Config says how to reach the cluster.
@@ -114,10 +112,6 @@ func (a *Authenticator) connect(ctx context.Context, key string, options ...clie
 		}
 	}
 	caller.Identity, err = caller.Client.Identity(ctx)
-	if _, notAPI := client.TokenPin(key); isNew && notAPI == nil && core.KindOf(err) == core.Denied {
-		time.Sleep(replicationDelay)
-		caller.Identity, err = caller.Client.Identity(ctx)
-	}
 	if err != nil {
 		caller.Client.Close()
 		return nil, err

@@ -1,0 +1,178 @@
+package api
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"net/http"
+	"strings"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// writeKind says how a write is kept from being applied twice. See docs/decisions/0026-receipts.md.
+type writeKind uint8
+
+const (
+	notWrite writeKind = iota
+
+	// submission has a key of its own in the request, which the state remembers with the jobs.
+	submission
+	// replicated takes effect through commands, which leave their receipts in the same log entries.
+	replicated
+	// delivered takes effect on nodes, and must not be sent twice. It has a receipt before and one after.
+	delivered
+	// repeatable takes effect outside the state, and recognizes its own effect or can be done twice. It has a receipt
+	// afterwards if the log accepts one: it may be the repair of a cluster that commits nothing.
+	repeatable
+)
+
+// writes lists every call that changes anything for a user.
+var writes = map[string]writeKind{
+	wireconnect.JobServiceSubmitProcedure:     submission,
+	wireconnect.JobServiceSubmitEachProcedure: submission,
+
+	wireconnect.JobServiceCancelProcedure:          replicated,
+	wireconnect.JobServiceHoldProcedure:            replicated,
+	wireconnect.JobServiceReleaseProcedure:         replicated,
+	wireconnect.JobServiceRequeueProcedure:         replicated,
+	wireconnect.JobServiceUpdateProcedure:          replicated,
+	wireconnect.JobServiceSuspendProcedure:         replicated,
+	wireconnect.JobServiceResumeProcedure:          replicated,
+	wireconnect.NodeServiceDrainProcedure:          replicated,
+	wireconnect.NodeServiceResumeProcedure:         replicated,
+	wireconnect.NodePowerServiceRebootProcedure:    replicated,
+	wireconnect.NodeAdminServiceRemoveProcedure:    replicated,
+	wireconnect.CertificateServiceRevokeProcedure:  replicated,
+	wireconnect.SpecServiceReplaceProcedure:        replicated,
+	wireconnect.SpecEditServiceEditProcedure:       replicated,
+	wireconnect.SpecEditServiceResetUsageProcedure: replicated,
+	wireconnect.AccessServiceCreateTokenProcedure:  replicated,
+	wireconnect.AccessServiceRevokeTokenProcedure:  replicated,
+	wireconnect.AccessServiceEnrolProcedure:        replicated,
+	wireconnect.SnapshotServiceRestoreProcedure:    replicated,
+	wireconnect.PluginServiceInstallProcedure:      replicated,
+	wireconnect.PluginServiceActivateProcedure:     replicated,
+	wireconnect.PluginServiceDeactivateProcedure:   replicated,
+	wireconnect.PluginServiceRollbackProcedure:     replicated,
+	wireconnect.PluginServiceRemoveProcedure:       replicated,
+	wireconnect.PluginServiceResetProcedure:        replicated,
+	wireconnect.DataServicePutFeedProcedure:        replicated,
+	wireconnect.DataServiceRemoveFeedProcedure:     replicated,
+	wireconnect.DataServiceClearStateProcedure:     replicated,
+
+	wireconnect.JobServiceSignalProcedure:     delivered,
+	wireconnect.StepServiceSignalProcedure:    delivered,
+	wireconnect.LiveJobServiceNotifyProcedure: delivered,
+
+	wireconnect.LiveJobServiceSetStepTimeLimitProcedure: repeatable,
+	wireconnect.StatisticsServiceResetProcedure:         repeatable,
+	wireconnect.SpecEditServiceReloadProcedure:          repeatable,
+	wireconnect.MemberServiceAddProcedure:               repeatable,
+	wireconnect.MemberServicePromoteProcedure:           repeatable,
+	wireconnect.MemberServiceDemoteProcedure:            repeatable,
+	wireconnect.MemberServiceRemoveProcedure:            repeatable,
+	wireconnect.MemberServiceTransferProcedure:          repeatable,
+}
+
+// A key also encrypts its reply, so a short one is refused.
+const minKeyBytes, maxKeyBytes = 16, 255
+
+// keyOf returns the idempotency key of a write, from its URL or else its header, in a form that fits into a URL.
+func keyOf(call, inURL string, header http.Header) (string, error) {
+	key := inURL
+	if key == "" {
+		key = strings.Trim(header.Get(rpc.IdempotencyHeader), `"`)
+	}
+	switch {
+	case key == "" || writes[call] == notWrite:
+		return "", nil
+	case len(key) < minKeyBytes || len(key) > maxKeyBytes:
+		return "", core.Errorf(core.Invalid, "invalid %s: it has %d bytes, and must have %d to %d; use a random UUID",
+			rpc.IdempotencyHeader, len(key), minKeyBytes, maxKeyBytes)
+	case inURL != "" && !strings.ContainsFunc(key, func(r rune) bool { return (r < '0' || r > '9') && (r|0x20 < 'a' || r|0x20 > 'z') }):
+		return key, nil
+	}
+	return digest([]byte(key)), nil
+}
+
+// withCallersKey returns the context for forwarding a call to the leader.
+func withCallersKey(ctx context.Context) context.Context {
+	if attempt := callerOf(ctx).attempt; attempt != nil && writes[attempt.call] != submission {
+		return rpc.WithKey(ctx, attempt.key)
+	}
+	return ctx
+}
+
+// submissionKey returns the key for a submission that has none in its message.
+func submissionKey(id identity, position int) string {
+	if id.attempt == nil || id.attempt.key == "" {
+		return ""
+	}
+	sum := hashParts([]byte(id.User), []byte(id.attempt.key), []byte{byte(position >> 8), byte(position)})
+	return hex.EncodeToString(sum[:sha256.Size/2])
+}
+
+var errKeysUnsupported = errors.New("not all controllers support idempotency keys yet: upgrade all of them first")
+
+// once answers a request on the leader. If it repeats a write that was applied, once returns the first reply instead
+// of calling do. upload is the data that followed the request, if any.
+func once[A any](ctx context.Context, s *Server, request any, upload []byte, do func(context.Context) (*A, error)) (*A, error) {
+	if attempt := callerOf(ctx).attempt; attempt == nil || attempt.key == "" || writes[attempt.call] == submission {
+		return do(ctx)
+	}
+	answer, err := s.writeOnce(ctx, request.(proto.Message), upload, any(new(A)).(proto.Message), func(ctx context.Context) (proto.Message, error) {
+		answer, err := do(ctx)
+		return any(answer).(proto.Message), err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return any(answer).(*A), nil
+}
+
+// writeOnce is the part of once that is not generic. It decodes a stored reply into empty.
+func (s *Server) writeOnce(
+	ctx context.Context, request proto.Message, upload []byte, empty proto.Message, do func(context.Context) (proto.Message, error),
+) (proto.Message, error) {
+	attempt := callerOf(ctx).attempt
+	w, err := newWrite(s, callerOf(ctx), request, upload)
+	if err != nil {
+		return nil, err
+	}
+	// With the lock and the barrier, the view has the receipts of all earlier attempts, and no more can follow.
+	unlock, err := s.writing.lock(ctx, w.key(""))
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if err := s.config.Replica.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	if s.config.View().Level() < state.ReceiptsLevel {
+		return nil, connect.NewError(connect.CodeUnimplemented, errKeysUnsupported)
+	}
+	if receipt := w.receipt(""); receipt != nil {
+		attempt.told.Store(true) // the first attempt is in the audit log
+		return empty, w.decode(receipt, empty)
+	}
+	attempt.write = w
+	switch writes[attempt.call] {
+	case delivered:
+		return w.deliver(ctx, do)
+	case repeatable:
+		answer, err := do(ctx)
+		if err == nil {
+			w.tryRecord(ctx, "", answer)
+		}
+		return answer, err
+	}
+	return do(ctx)
+}
