@@ -38,7 +38,7 @@ func TestUsersReachNoFileOfTheAgentsProcesses(t *testing.T) {
 	}
 	id := 0
 	for _, path := range []string{
-		"maps", "dir/maps", "twice", "/proc/1/maps", "/proc/sys/../self/maps", "/dev/stderr", fmt.Sprint("/dev/fd/", log.Fd()),
+		"maps", "dir/maps", "twice", "/proc/1/maps", "/proc/sys/../self/maps", fmt.Sprint("/dev/fd/", log.Fd(), "/x"),
 		fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), log.Fd()), fmt.Sprintf("/proc/%d/root/etc/passwd", os.Getpid()),
 	} {
 		id++
@@ -76,5 +76,53 @@ func TestUsersReachNoFileOfTheAgentsProcesses(t *testing.T) {
 	}), script("grep Linux"))
 	if report := s.report(); report.State != core.JobCompleted {
 		t.Errorf("report %+v, want that a public file of /proc can be read", report)
+	}
+}
+
+func TestStandardStreamNamesMeanTheJobsOwn(t *testing.T) {
+	t.Parallel()
+	_, s := connected(t)
+	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	job, agents := testJob(t, 1), fmt.Sprint("/dev/fd/", log.Fd())
+	if err := os.Symlink("/dev/stdout", filepath.Join(job.Spec.WorkDir, "link")); err != nil {
+		t.Fatal(err)
+	}
+	const both, notStored = "out\nerr\n", ""
+	for i, test := range []struct{ input, output, errors, want string }{
+		{"", "file", "/dev/stdout", both},
+		{"", "file", "/dev/stderr", both},
+		{"", "file", "/proc/self/fd/1", both},
+		{"", "file", agents, "out\n"},
+		{"", "file", "link", "out\n"},
+		{"", "/dev/stderr", "file", both},
+		{"", "/dev/stdout", "file", "out\n"},
+		{"", "/dev/stdout", "", both},
+		{"", "/dev/stderr", "/dev/stdout", both},
+		{"", "", "/dev/stdout", both},
+		{"", "", "/dev/stderr", "out\n"},
+		{"/dev/stdin", "/dev/fd/1", "", both},
+		{agents, agents, "", notStored},
+		{"link", "link", "", notStored},
+	} {
+		id := i + 1
+		changed := changedJob(job, id, func(s *core.JobSpec) {
+			s.Terms, s.Output, s.Error = &core.Terms{Input: test.input}, test.output, test.errors
+		})
+		s.launch(changed, script("cat && echo out && echo err >&2"))
+		if report := s.report(); report.State != core.JobCompleted {
+			t.Fatalf("%+v: report %+v", test, report)
+		}
+		s.read(&wire.ReadOutput{Request: uint64(id)}, changed)
+		got, problem := s.rest(uint64(id), 0)
+		if got != test.want || strings.Contains(problem, wire.OutputNotStored) != (test.want == notStored) {
+			t.Errorf("%+v: the output is %q, error %q", test, got, problem)
+		}
+	}
+	if got := readFile(t, log.Name()); got != "" {
+		t.Errorf("the agent's file holds %q", got)
 	}
 }

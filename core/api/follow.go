@@ -175,7 +175,7 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 	wanted := []wire.OutputStream{q.GetStream()}
 	if q.GetStream() == wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED {
 		wanted = []wire.OutputStream{wire.OutputStream_OUTPUT_STREAM_STDOUT}
-		if sharesOutput := job.Spec.Output != "" && (job.Spec.Error == "" || job.Spec.Error == job.Spec.Output); !sharesOutput {
+		if !job.Spec.SharesOutput() {
 			wanted = append(wanted, wire.OutputStream_OUTPUT_STREAM_STDERR)
 		}
 	}

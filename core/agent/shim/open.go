@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 const (
@@ -18,8 +20,10 @@ const (
 )
 
 var (
-	errProcessPath = errors.New("permission denied: the path leads to a process's directory in /proc, " +
-		"as /dev/stdout and /dev/fd do; name an ordinary file")
+	errProcessPath = errors.New("permission denied: the path leads to a process's directory in /proc; name an ordinary file")
+	// errOwnDescriptor is for a path that leads to /proc/self/fd/N. It would be the agent's descriptor, not the job's.
+	errOwnDescriptor = errors.New("permission denied: the path leads to /proc/self/fd; name an ordinary file")
+
 	errProcFile = errors.New("permission denied: a file in /proc cannot hold a job's output; name an ordinary file")
 )
 
@@ -70,6 +74,9 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 			name = "/"
 		}
 		if name, rest = cmp.Or(name, "."), strings.TrimLeft(rest, "/"); isProcess(dir, name) {
+			if _, own := core.OwnDescriptor("/proc/" + name + "/" + rest); own {
+				return -1, errOwnDescriptor
+			}
 			if a.credential != nil || isOwnProcess(dir, name) {
 				return -1, errProcessPath
 			}

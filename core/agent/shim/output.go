@@ -23,25 +23,37 @@ type outputFile struct {
 // files are found long after the job is over.
 func outputFiles(s *spool.Spool, job *core.Job, node string) (stdout, stderr outputFile) {
 	attempt := spool.Attempt{Job: job.ID, Number: job.Attempt}
-	place := func(name string) outputFile { return outputFile{path: pattern.JobFile(name, job, node)} }
-	stdout = outputFile{path: s.OutputPath(attempt, spool.Stdout), spool: true}
-	stderr = outputFile{path: s.OutputPath(attempt, spool.Stderr), spool: true}
-	if job.Spec.Output != "" {
-		stdout = place(job.Spec.Output)
-		stderr = stdout
+	place := func(name string, spooled outputFile) outputFile {
+		switch fd, own := core.OwnDescriptor(name); {
+		case name == "", own && (fd == core.Stdout || fd == core.Stderr):
+			return spooled
+		case own: // the job starts with no other descriptor
+			return outputFile{path: os.DevNull}
+		}
+		return outputFile{path: pattern.JobFile(name, job, node)}
 	}
-	if job.Spec.Error != "" {
-		stderr = place(job.Spec.Error)
+	stdout = place(job.Spec.Output, outputFile{path: s.OutputPath(attempt, spool.Stdout), spool: true})
+	stderr = place(job.Spec.Error, outputFile{path: s.OutputPath(attempt, spool.Stderr), spool: true})
+	switch {
+	case !job.Spec.SharesOutput():
+		return stdout, stderr
+	case stdout.spool && !stderr.spool: // -o /dev/stderr
+		return stderr, stderr
 	}
-	return stdout, stderr
+	return stdout, stdout
 }
 
 // openInput opens what a job reads, with the rights of its account: nothing unless it names a file.
 func openInput(job *core.Job, node string, acc account) (*os.File, error) {
-	if name := job.Spec.On().Input; name != "" {
-		return openAs(acc, pattern.JobFile(name, job, node), unix.O_RDONLY, 0)
+	name := job.Spec.On().Input
+	if _, own := core.OwnDescriptor(name); own || name == "" {
+		return os.Open(os.DevNull)
 	}
-	return os.Open(os.DevNull)
+	file, err := openAs(acc, pattern.JobFile(name, job, node), unix.O_RDONLY, 0)
+	if errors.Is(err, errOwnDescriptor) {
+		return os.Open(os.DevNull)
+	}
+	return file, err
 }
 
 // Output is what a job wrote on this node, or will have written.
@@ -95,12 +107,16 @@ func (j *job) createOutput(f outputFile, acc account) (*os.File, error) {
 	if !j.info.Spec.On().Append {
 		flags |= unix.O_TRUNC
 	}
-	mask, submitted := umaskOf(j.payload.Environment)
-	if !submitted {
-		return openOutputAs(acc, f.path, flags, 0o644)
+	mode := uint32(0o644)
+	if mask, submitted := umaskOf(j.payload.Environment); submitted {
+		defer unix.Umask(unix.Umask(mask))
+		mode = 0o666
 	}
-	defer unix.Umask(unix.Umask(mask))
-	return openOutputAs(acc, f.path, flags, 0o666)
+	file, err := openOutputAs(acc, f.path, flags, mode)
+	if errors.Is(err, errOwnDescriptor) { // by a symbolic link, so no reader could find the stream
+		return os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	}
+	return file, err
 }
 
 // open returns the file for reading, with the rights it was made with.
@@ -109,6 +125,9 @@ func (f outputFile) open(acc account) (*os.File, error) {
 		acc = account{}
 	}
 	file, err := openOutputAs(acc, f.path, unix.O_RDONLY, 0)
+	if errors.Is(err, errOwnDescriptor) {
+		return nil, fmt.Errorf("%s %s", f.path, wire.OutputNotStored)
+	}
 	if err != nil {
 		return nil, err
 	}
