@@ -36,6 +36,11 @@ type AutomationEvent struct {
 	Nodes    string // host list
 	ExitCode int32
 	Output   string
+
+	// Split marks the end of an attempt as NODE_FAIL, and the second end that a late result gives it. RunSeconds is
+	// then the part of its run time that this event adds. They are set from feature level 6.
+	Split      bool
+	RunSeconds uint64
 }
 
 // The kinds of AutomationEvent. Package sdk/abi repeats and describes those that plugins see.
@@ -54,7 +59,8 @@ const (
 	EventHealthy   = "healthy"
 	EventResult    = "result"
 	EventRefused   = "refused"
-	EventLost      = "lost" // stands for those that a restore has discarded
+	EventLost      = "lost"     // stands for those that a restore has discarded
+	EventRestored  = "restored" // the state was replaced, and no event was lost
 )
 
 // EventBatch holds consecutive events of one log entry.

@@ -59,7 +59,7 @@ type Planned struct {
 }
 
 // ReportJobs records agents' reports of job exits. Reports about an older attempt or a finished job are
-// ignored. Result: Reported.
+// ignored, except that from feature level 6 a script's own result replaces a presumed NODE_FAIL. Result: Reported.
 type ReportJobs struct{ Reports []JobReport }
 
 // JobReport is the end of one attempt of a job.
@@ -94,6 +94,17 @@ type JobReport struct {
 	Completing bool
 }
 
+// KilledAsByShutdown reports whether the job failed by one of the signals that a shutdown sends, or with a shell's
+// exit code for it.
+func (r JobReport) KilledAsByShutdown() bool {
+	const hangup, kill, terminate, shellOffset = 1, 9, 15, 128
+	signal := r.Signal
+	if signal == 0 {
+		signal = r.ExitCode - shellOffset
+	}
+	return r.State == JobFailed && (signal == hangup || signal == kill || signal == terminate)
+}
+
 // Reported is the result of ReportJobs.
 type Reported struct {
 	Ended []JobID // the jobs that these reports ended
@@ -114,8 +125,8 @@ type NodeUsage struct {
 }
 
 // RegisterNode registers an agent for a node. If it replaces an earlier registration, the node's attributes
-// are replaced and its jobs are kept, unless the machine has rebooted: then they end as NODE_FAIL. Result:
-// nil.
+// are replaced and its jobs are kept, unless the machine has rebooted: then those that are not in Spooled end
+// as NODE_FAIL. Result: nil.
 type RegisterNode struct {
 	Name     string
 	Address  string
@@ -125,6 +136,16 @@ type RegisterNode struct {
 	BootID   string // empty: not known
 	Version  string
 	OS       string
+
+	// Spooled lists the attempts that the agent found in its spool after a reboot, and whose results it will
+	// report. The leader sets it. Feature level 6.
+	Spooled []JobAttempt
+}
+
+// JobAttempt names one start of a job.
+type JobAttempt struct {
+	Job     JobID
+	Attempt uint32
 }
 
 // DrainNode drains a node, so that no new jobs start on it, or resumes it. Result: nil.

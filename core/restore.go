@@ -24,6 +24,10 @@ type Restored struct {
 	Stopped uint64 // running jobs that the restore ended
 
 	TokensDropped uint64 // unexpired tokens of the snapshot that this cluster does not have
+
+	// DroppedWork lists the commands and events of automations that the restore dropped, one on each line. It is set
+	// from feature level 6.
+	DroppedWork string
 }
 
 func (RestoreState) command() {}

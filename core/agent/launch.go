@@ -155,7 +155,7 @@ func (a *Agent) settle(j *job) {
 	a.clearLost(map[spool.Attempt]spool.Record{j.attempt: r})
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.stopped != nil {
+	if j.stopped != nil && r.Exit == nil {
 		a.finishLost(j.attempt, *j.stopped)
 		return
 	}

@@ -96,8 +96,11 @@ func (a *Agent) clearLost(lost map[spool.Attempt]spool.Record) {
 	}
 }
 
-// lostWith says what happened to a job of which nobody knows how it ended.
+// lostWith returns the end of a job whose shim has not recorded one.
 func (a *Agent) lostWith(r spool.Record) core.JobReport {
+	if r.Exit != nil { // only its cleanup or epilog was cut short
+		return *r.Exit
+	}
 	why := fmt.Sprintf("the job's shim process on %s was killed", a.cfg.NodeName)
 	if r.Process != nil && r.Process.Boot != a.boot {
 		why = fmt.Sprintf("%s rebooted while the job ran", a.cfg.NodeName)
@@ -107,7 +110,11 @@ func (a *Agent) lostWith(r spool.Record) core.JobReport {
 
 // finishLost makes an end known that no shim wrote down.
 func (a *Agent) finishLost(attempt spool.Attempt, report core.JobReport) {
-	a.logger.Warn("job lost", "job", attempt.Job, "attempt", attempt.Number, "reason", report.Message)
+	if report.Ran > 0 {
+		a.logger.Warn("job's cleanup or epilog was interrupted", "job", attempt.Job, "attempt", attempt.Number)
+	} else {
+		a.logger.Warn("job lost", "job", attempt.Job, "attempt", attempt.Number, "reason", report.Message)
+	}
 	report.Job, report.Attempt = attempt.Job, attempt.Number
 	if !a.unreadable[attempt] {
 		if err := a.spool.Ended(report); err != nil {

@@ -255,3 +255,24 @@ func TestFilesThatAreNoRecordsAreLeftAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestResultSurvivesARebootDuringTheEpilog(t *testing.T) {
+	t.Parallel()
+	pid := filepath.Join(t.TempDir(), "pid")
+	epilog := hook(t, "echo $$ > "+pid+"; exec sleep 300")
+	n, s := connected(t, func(a *Agent) { a.cfg.Hooks = Hooks{Epilog: epilog, Timeout: patience} })
+	s.launch(testJob(t, 5), script("true"))
+	running := pidIn(t, pid)
+	n.stop()
+	for _, pid := range []int{shimOf(t, running), running} {
+		if err := unix.Kill(pid, unix.SIGKILL); err != nil {
+			t.Fatal(err)
+		}
+		within(t, "the process is gone", func() bool { return !processAlive(pid) })
+	}
+	s = startNode(t, n.cfg.SpoolDir).accept()
+	s.welcome()
+	if report := s.report(); report.State != core.JobCompleted || report.Ran == 0 {
+		t.Errorf("report %+v, want COMPLETED with its run time", report)
+	}
+}

@@ -138,14 +138,15 @@ func (d *Dispatch) Sessions() int {
 	return t.count()
 }
 
-// Connected reports whether the agent that registered the node has a session. It does not block.
+// Connected reports whether the agent that registered the node has a session, and has reported the results of
+// requeued jobs that it may have. It does not block.
 func (d *Dispatch) Connected(node *core.Node) bool {
 	t := d.current()
 	if t == nil {
 		return false
 	}
 	s := t.session(node.Name)
-	return s != nil && s.agent == node.Agent && !s.over()
+	return s != nil && s.agent == node.Agent && !s.over() && !s.spool.mayEndPendingJob(d.view)
 }
 
 // TakeUnequalShares reports whether all connected agents can tell a job that its nodes have unequal numbers of tasks.

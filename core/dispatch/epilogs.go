@@ -26,6 +26,7 @@ func (s *session) takeExits(messages []*wire.JobReport) {
 	view := s.tenure.view()
 	for _, message := range messages {
 		if report, err := wire.ToReport(message); err == nil && report.State.Terminal() {
+			report.EndedAt = s.clock.convert(report.EndedAt)
 			s.fileExit(view, report)
 		}
 	}
@@ -34,7 +35,8 @@ func (s *session) takeExits(messages []*wire.JobReport) {
 // fileExit makes a job COMPLETING. The final report does as much, so this one may be lost.
 func (s *session) fileExit(view *state.View, report core.JobReport) {
 	job := view.Job(report.Job)
-	if view.Level() >= state.CompletingLevel && !s.isLate(job, report) && job.State != core.JobCompleting {
+	current := view.Level() >= state.CompletingLevel && !s.isLate(job, report) && job.State != core.JobCompleting
+	if current || s.hasLateResult(view, report) {
 		report.Completing = true
 		s.tenure.reports.add(filed{report: report})
 	}

@@ -51,6 +51,10 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	if err := s.tenure.checkTakeover(hello.GetNode()); err != nil {
 		return err
 	}
+	for _, run := range hello.GetRunning() {
+		s.spool.list(attempt{core.JobID(run.GetJob()), run.GetAttempt()})
+	}
+	registration.Spooled = s.noteReboot(hello)
 	if err := s.tenure.admit(s); err != nil {
 		return err
 	}
@@ -61,7 +65,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	}()
 	register, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
-	if err := s.tenure.endJobsLostInOutage(register, registration); err != nil {
+	if err := s.endJobsLostInOutage(register, registration); err != nil {
 		return core.Errorf(core.KindOf(err), "end the lost jobs of node %s: %w", s.node, err)
 	}
 	if hello.GetSteps() != nil { // a Kubernetes node has none, and its capacity follows its other pods
@@ -81,6 +85,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	s.setsTimeLimits = hello.GetTimeLimits() != nil
 	s.tenure.timeLimits.Store(s.node, hello.GetTimeLimits())
 	s.heard.Store(int64(time.Since(s.began))) // nobody listened meanwhile
+	s.spool.awaitReports()
 	s.checks = checksFor(s.tenure.view(), s.node)
 	s.outbox.begin(welcome(s.tenure.config, s.tenure.binding(), s.checks), &s.welcomed)
 	join := joining{session: s, stepJobs: hello.GetSteps().GetJobs()}

@@ -56,6 +56,7 @@ const (
 	tasksUsage                     // what its tasks used on a node where its script did not run
 	nodesDrain                     // no job, only that the session's node must take no more of them
 	otherNodesFault                // the session's node has failed a job whose script runs elsewhere; filed as jobsEnd
+	lateResult                     // a job that was presumed lost has a result
 )
 
 func newReports(proposer Proposer, running func() int, logger hclog.Logger) *reports {
@@ -224,7 +225,7 @@ func ack(jobs []*wire.RunningJob) *wire.ControllerMessage {
 
 // takeReports files what an agent reports. What is about an attempt that the state knows
 // to be over, or whose script runs elsewhere, is acknowledged at once and has no effect, but for what
-// its tasks used here, and unless the node must take no more jobs after it.
+// its tasks used here, a result that replaces a presumed loss, and unless the node must take no more jobs after it.
 func (s *session) takeReports(messages []*wire.JobReport) error {
 	view := s.tenure.view()
 	var void []*wire.RunningJob
@@ -266,6 +267,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 // interpret puts a report in the leader's terms: its clock, and whose fault a failed launch is.
 func (s *session) interpret(view *state.View, report core.JobReport) core.JobReport {
 	report.EndedAt = s.clock.convert(report.EndedAt)
+	report = s.blameReboot(report)
 	if report.FaultyNode != "" {
 		report.FaultyNode = s.node // an agent speaks for no other node
 	}
@@ -294,11 +296,16 @@ func (s *session) isLate(job *core.Job, report core.JobReport) bool {
 // subjectsOf says what a report has to be filed for; none: it has no effect.
 func (s *session) subjectsOf(view *state.View, report core.JobReport) (subjects []subject) {
 	job, node := view.Job(report.Job), view.Node(s.node)
+	if s.hasLateResult(view, report) {
+		subjects = append(subjects, lateResult)
+	} else {
+		s.spool.dismiss(attempt{report.Job, report.Attempt})
+	}
 	if !s.isLate(job, report) {
 		s.ledger.markReported(attempt{report.Job, report.Attempt})
 		return []subject{jobsEnd}
 	}
-	told := job == nil || job.Attempt == report.Attempt && firstNode(job) == s.node // how the script ended, or nobody can be told
+	told := len(subjects) > 0 || job == nil || job.Attempt == report.Attempt && firstNode(job) == s.node // how the script ended, or nobody can be told
 	if !told && report.Usage != (core.Usage{}) {
 		subjects = append(subjects, tasksUsage)
 	}

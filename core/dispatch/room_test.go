@@ -41,6 +41,7 @@ type room struct {
 
 	timeLimits  *wire.TimeLimitSupport // announced by the agents that connect
 	stepQueries bool                   // likewise
+	bootID      string                 // likewise
 }
 
 // inRoom runs a test in a bubble of virtual time with a leader's room in it.
@@ -281,6 +282,7 @@ func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agen
 		close(a.ended)
 	}()
 	hello := registration(node, incarnation)
+	hello.BootID = r.bootID
 	hello.Capacity = hello.Capacity.Plus(core.Resources{Gres: r.gres}).Divided()
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{
 		Node: wire.FromRegisterNode(hello), Running: running, TimeLimits: r.timeLimits,

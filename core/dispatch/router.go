@@ -231,7 +231,7 @@ func why(job *core.Job) string {
 	if other := job.Paused().PreemptedBy; other != 0 {
 		return fmt.Sprintf("preempted by job %d", other)
 	}
-	if job.RequeuedBy != "" && job.Reason != core.ReasonJobLaunchFailure {
+	if job.RequeuedBy != "" && job.Reason != core.ReasonJobLaunchFailure && !state.StoppedByNodeFailure(job) {
 		return "requeued by " + job.RequeuedBy
 	}
 	if job.Message != "" {
@@ -249,7 +249,7 @@ func killCause(job *core.Job) wire.KillCause {
 		return wire.KillCause_KILL_CAUSE_NODE_FAILURE
 	case job.Paused().PreemptedBy != 0:
 		return wire.KillCause_KILL_CAUSE_PREEMPTION
-	case job.RequeuedBy == "" || job.Reason == core.ReasonJobLaunchFailure:
+	case job.RequeuedBy == "" || job.Reason == core.ReasonJobLaunchFailure || state.StoppedByNodeFailure(job):
 		return wire.KillCause_KILL_CAUSE_NODE_FAILURE
 	}
 	return wire.KillCause_KILL_CAUSE_REQUEUE

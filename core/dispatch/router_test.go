@@ -173,7 +173,7 @@ func TestReconnectTerminatesWhatTheStateGaveUp(t *testing.T) {
 		if first, second := a.terminated(), a.terminated(); first != id || second != unknown {
 			t.Errorf("terminated jobs %d and %d, want %d and %d", first, second, id, unknown)
 		}
-		a.report(core.JobCompleted, id)
+		a.report(core.JobCancelled, id)
 		if got := a.acked(); len(got) != 1 || got[0] != id {
 			t.Errorf("acknowledged %v", got)
 		}

@@ -29,6 +29,7 @@ type session struct {
 
 	clock   nodeClock // only serve's goroutine
 	ledger  ledger
+	spool   spoolListing
 	outbox  *outbox
 	outputs *outputs
 	queries stepQueries

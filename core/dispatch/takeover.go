@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// A registration from another boot or spool ends the node's jobs. This file decides when it may, and as of when.
+// A registration from another boot or spool ends the jobs that the spool does not have. This file decides when it may,
+// and as of when.
 
 // checkTakeover keeps an agent with another spool from a node with jobs while the node's own agent may still
 // reconnect: just after an election, or until the node is down if the newcomer is a known duplicate.
@@ -28,8 +30,10 @@ func (t *tenure) checkTakeover(newcomer *wire.RegisterNode) error {
 }
 
 // endJobsLostInOutage ends the jobs of a node that rebooted before this leader heard from it, as of the start of
-// the controllers' outage. The registration would end them now, and bill them for the outage.
-func (t *tenure) endJobsLostInOutage(ctx context.Context, registration core.RegisterNode) error {
+// the controllers' outage. The registration would end them now, and bill them for the outage. It leaves out the jobs
+// whose result a node will report.
+func (s *session) endJobsLostInOutage(ctx context.Context, registration core.RegisterNode) error {
+	t := s.tenure
 	view := t.view()
 	node := view.Node(registration.Name)
 	if node == nil || node.BootID == "" || registration.BootID == "" || node.BootID == registration.BootID ||
@@ -38,7 +42,11 @@ func (t *tenure) endJobsLostInOutage(ctx context.Context, registration core.Regi
 	}
 	var lost core.ReportJobs
 	for job := range view.JobsOn(node.Name) {
-		if firstNode(job) == node.Name || !job.Spec.On().NoKill {
+		ends := !job.Spec.On().NoKill && !state.AwaitsScript(job, view.Level())
+		if firstNode(job) == node.Name {
+			ends = !s.spool.beforeReboot[attempt{job.ID, job.Attempt}]
+		}
+		if ends {
 			lost.Reports = append(lost.Reports, core.JobReport{
 				Job: job.ID, Attempt: job.Attempt, State: core.JobNodeFail, Reason: core.ReasonNodeDown,
 				Message: "node " + node.Name + " rebooted or lost its spool while the job ran", EndedAt: t.outage,

@@ -52,7 +52,7 @@ func (e *entry) keepAttempt(job *core.Job, end core.JobReport) {
 	ended.State, ended.EndedAt = end.State, cmp.Or(end.EndedAt, e.at)
 	ended.Reason, ended.Message = core.Reason(shorten(string(end.Reason), maxReasonBytes)), shorten(end.Message, maxMessageBytes)
 	ended.ExitCode, ended.Signal, ended.Usage = end.ExitCode, end.Signal, usageWith(end.Usage, job.Placements)
-	ended.Held, ended.RequeuedBy = core.NotHeld, cmp.Or(job.RequeuedBy, "controller")
+	ended.Held, ended.RequeuedBy = core.NotHeld, cmp.Or(job.RequeuedBy, requeuedByController)
 	e.putAttempt(ended)
 }
 
@@ -67,7 +67,9 @@ func (e *entry) forgetAttempts(at time.Time, historyIndex uint64) {
 		if ended.ModifyIndex > historyIndex || !ended.EndedAt.Before(at) {
 			break
 		}
-		old = append(old, ended)
+		if !e.awaitsResult(&ended.Job) {
+			old = append(old, ended)
+		}
 	}
 	for _, ended := range old {
 		e.tables.attempts.remove(attemptKey(&ended.Job))

@@ -35,10 +35,16 @@ func (e *entry) refund(job *core.Job, held cluster.Demand, from, until time.Time
 	if !e.billing {
 		return
 	}
+	b := e.editBill(e.rules.Payer(job.Spec))
+	b.Cost -= min(b.Cost, e.costBetween(job, held, from, until))
+}
+
+// costBetween returns what a job's run between two past times adds to its payer's bill now.
+func (e *entry) costBetween(job *core.Job, held cluster.Demand, from, until time.Time) uint64 {
 	rate := e.rules.Rate(job.Spec, &held)
 	since := func(at time.Time) uint64 { return e.rules.BillAt(cluster.Bill{At: at, Rate: rate}, e.at).Cost }
-	all, b := since(from), e.editBill(e.rules.Payer(job.Spec))
-	b.Cost -= min(b.Cost, all-min(all, since(until)))
+	all := since(from)
+	return all - min(all, since(until))
 }
 
 // endAt is end for a job that ended at a time that backdate returned.

@@ -31,12 +31,24 @@ func (e *entry) noteJob(old, job *core.Job) {
 	}
 	if old.State.Allocated() && (job.State == core.JobPending || job.Attempt != old.Attempt) {
 		note(core.EventRequeued, old.Attempt)
+		if ended := e.tables.attempts.get(triple{e.index, uint64(job.ID), uint64(old.Attempt)}); ended != nil {
+			e.splitLastEvent(&ended.Job)
+		}
 	}
 	if job.Attempt != old.Attempt {
 		note(core.EventStarted, job.Attempt)
 	}
 	if job.State.Terminal() && !old.State.Terminal() {
 		note(core.EventEnded, job.Attempt)
+		e.splitLastEvent(job)
+	}
+}
+
+// splitLastEvent fixes the run time of the event of an attempt's end, if a late result may change its record.
+func (e *entry) splitLastEvent(ended *core.Job) {
+	if e.level >= ResultsLevel && mayHaveResult(ended) {
+		event := &e.events[len(e.events)-1]
+		event.Split, event.RunSeconds = true, seconds(ended.Ran(e.at))
 	}
 }
 
@@ -130,11 +142,28 @@ func (v *View) ConsumedIndex() uint64 {
 
 // EndedAttempt returns the record of an attempt that ended in the entry with this index, or nil if it is forgotten.
 func (v *View) EndedAttempt(index uint64, id core.JobID, number uint32) *core.Job {
-	if ended := v.tables.attempts.get(triple{index, uint64(id), uint64(number)}); ended != nil {
-		return &ended.Job
+	return v.tables.recordOf(index, &core.AutomationEvent{Job: id, Attempt: number})
+}
+
+// RecordOf is EndedAttempt for an event of the entry with this index.
+func (v *View) RecordOf(index uint64, event *core.AutomationEvent) *core.Job {
+	return v.tables.recordOf(index, event)
+}
+
+func (t tables) recordOf(index uint64, event *core.AutomationEvent) *core.Job {
+	job := t.jobs.ids.get(event.Job)
+	if job != nil && (!job.State.Terminal() || job.Attempt != event.Attempt) {
+		job = nil
 	}
-	if job := v.Job(id); job != nil && job.State.Terminal() && job.Attempt == number {
+	// A job that was cancelled while it waited after a requeue has two records with one attempt number.
+	if job != nil && event.Kind == core.EventEnded && job.ModifyIndex == index {
 		return job
 	}
-	return nil
+	if ended := t.attempts.get(triple{index, uint64(event.Job), uint64(event.Attempt)}); ended != nil {
+		return &ended.Job
+	}
+	if job != nil {
+		return job
+	}
+	return t.findAttempt(event.Job, event.Attempt) // a later entry has changed it
 }

@@ -101,6 +101,7 @@ func (m *model) verb(command core.Command) (core.JobSelection, string, verb) {
 		may := func(e *modelElement) bool { return e.state.Allocated() && !e.byAsking && !e.spec.NoRequeue }
 		return c.JobSelection, c.By, verb{may, func(e *modelElement) bool {
 			e.state, e.again, e.held, e.makesWay = core.JobCompleting, true, max(e.held, c.Hold), false
+			e.onRequest = true
 			return true
 		}}
 	case core.SuspendJobs:

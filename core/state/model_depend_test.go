@@ -136,3 +136,16 @@ func (m *model) outcome(name elementName, e *modelElement, d expected) outcome {
 	}
 	return open
 }
+
+// reopen gives the unstarted jobs that depend on the results of corrected ones all their dependencies back.
+func (m *model) reopen(corrected []*modelElement) {
+	affected := func(d expected) bool {
+		isCorrected := func(on *modelElement) bool { return slices.Contains(corrected, on) }
+		return (d.kind == core.AfterOK || d.kind == core.AfterNotOK) && slices.ContainsFunc(d.on, isCorrected)
+	}
+	for _, e := range m.elements {
+		if e.state == core.JobPending && e.starts == 0 && slices.ContainsFunc(e.original, affected) {
+			e.awaits, e.never = e.original, false
+		}
+	}
+}

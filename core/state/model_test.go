@@ -53,8 +53,14 @@ type modelElement struct {
 	preemptor core.JobID
 	freed     time.Time // when a victim of it last exited
 
-	awaits []expected
-	never  bool // can they be met
+	onRequest bool // a user asked for again
+	lostNode  bool // its script is being stopped, because another of its nodes is down
+	lostAt    time.Time
+	presumed  bool // its last attempt ended as NODE_FAIL, and a late result replaces that
+
+	awaits   []expected
+	never    bool       // can they be met
+	original []expected // as submitted
 }
 
 type modelNode struct {
@@ -133,7 +139,7 @@ func (m *model) submit(c core.SubmitJobs) any {
 		}
 		for _, index := range indices {
 			name := elementName{id, index}
-			m.elements[name] = &modelElement{spec: &j.Spec, state: core.JobPending, record: id, own: j.Spec.Array == nil, awaits: awaits}
+			m.elements[name] = &modelElement{spec: &j.Spec, state: core.JobPending, record: id, own: j.Spec.Array == nil, awaits: awaits, original: awaits}
 			if j.Spec.Hold {
 				m.elements[name].held = core.HeldByUser
 			}
@@ -170,6 +176,7 @@ func (m *model) start(name elementName, nodes []string) core.JobID {
 	e := m.leave(name)
 	e.state, e.nodes, e.ran = core.JobRunning, nodes, 0
 	e.starts++
+	e.presumed = false
 	return e.record
 }
 
@@ -251,6 +258,7 @@ func (m *model) leave(name elementName) *modelElement {
 func (m *model) end(e *modelElement, state core.JobState) {
 	m.exit(e)
 	e.state, e.endedAt, e.changed, e.held, e.stopped = state, m.at, m.index, core.NotHeld, false
+	e.presumed = false
 }
 
 func (m *model) report(c core.ReportJobs) any {
@@ -260,7 +268,11 @@ func (m *model) report(c core.ReportJobs) any {
 		}
 	}
 	var reported core.Reported
+	var corrected []*modelElement
 	for _, report := range c.Reports {
+		if e := m.takeLateResult(report); e != nil {
+			corrected, reported.Ended = append(corrected, e), append(reported.Ended, report.Job)
+		}
 		for _, name := range m.find(func(_ elementName, e *modelElement) bool {
 			return e.record == report.Job && e.state.Allocated() && int(report.Attempt) == e.starts
 		}) {
@@ -269,23 +281,45 @@ func (m *model) report(c core.ReportJobs) any {
 			switch {
 			case e.byAsking:
 				state = core.JobCancelled
+			case state == core.JobCompleted && !e.onRequest:
+				e.again = false
+			case e.lostNode && !e.onRequest:
+				state = core.JobNodeFail
 			case e.makesWay && e.state == core.JobCompleting:
 				state = core.JobPreempted
 			}
+			presumed := state == core.JobNodeFail && !e.onRequest && (e.lostNode || !e.again)
 			if e.again || state == core.JobNodeFail && e.spec.Requeue {
 				m.queueAgain(e)
 			} else {
 				m.end(e, state)
 			}
+			e.presumed, e.lostAt = presumed, m.at
 			reported.Ended = append(reported.Ended, report.Job)
 		}
 	}
+	m.reopen(corrected)
 	return reported
+}
+
+// takeLateResult returns the element whose presumed NODE_FAIL a report has replaced, or nil.
+func (m *model) takeLateResult(report core.JobReport) *modelElement {
+	for _, e := range m.elements {
+		alone := []core.JobState{core.JobFailed, core.JobTimeout, core.JobOutOfMemory}
+		counts := report.State == core.JobCompleted || len(e.nodes) == 1 && slices.Contains(alone, report.State)
+		if e.record == report.Job && e.presumed && int(report.Attempt) == e.starts && counts {
+			m.end(e, report.State)
+			e.endedAt = e.lostAt
+			return e
+		}
+	}
+	return nil
 }
 
 func (m *model) queueAgain(e *modelElement) {
 	m.exit(e)
 	e.state, e.again, e.makesWay, e.stopped, e.freed = core.JobPending, false, false, false, time.Time{}
+	e.onRequest, e.lostNode = false, false
 	if e.ran >= time.Minute {
 		e.delay = 0
 	}
@@ -324,14 +358,24 @@ func (m *model) mark(c core.MarkNodes) any {
 		for _, e := range m.elements {
 			switch {
 			case !mark.Down || !e.state.Allocated() || !slices.Contains(e.nodes, mark.Name):
-			case e.again, e.spec.Requeue && !e.byAsking:
-				m.queueAgain(e)
-			default:
-				m.end(e, core.JobNodeFail)
+			case e.nodes[0] == mark.Name:
+				m.fail(e)
+			case e.state != core.JobCompleting:
+				e.state, e.lostNode, e.again, e.makesWay = core.JobCompleting, true, e.spec.Requeue, false
 			}
 		}
 	}
 	return nil
+}
+
+func (m *model) fail(e *modelElement) {
+	presumed := !e.byAsking && !e.onRequest
+	if e.again || e.spec.Requeue && !e.byAsking {
+		m.queueAgain(e)
+	} else {
+		m.end(e, core.JobNodeFail)
+	}
+	e.presumed, e.lostAt = presumed, m.at
 }
 
 func (m *model) remove(c core.RemoveNodes) any {
@@ -344,7 +388,11 @@ func (m *model) remove(c core.RemoveNodes) any {
 			return core.Conflict
 		}
 	}
-	m.mark(core.MarkNodes{Marks: []core.NodeMark{{Name: name, Down: true}}})
+	for _, e := range m.elements {
+		if e.state.Allocated() && slices.Contains(e.nodes, name) {
+			m.fail(e)
+		}
+	}
 	delete(m.nodes, name)
 	return nil
 }

@@ -34,7 +34,7 @@ func (e *entry) registerNode(c core.RegisterNode) error {
 		return err
 	}
 	if before := e.node(c.Name); before != nil && before.BootID != "" && c.BootID != "" && before.BootID != c.BootID {
-		e.failJobsOn(c.Name, e.storedText("rebooted while the job ran"))
+		e.failJobsAsOf(c.Name, e.storedText("rebooted while the job ran"), time.Time{}, c.Spooled)
 	}
 	node := e.editNode(c.Name)
 	e.wake(node, c.Agent)
@@ -133,7 +133,7 @@ func (e *entry) markNodes(c core.MarkNodes) error {
 		}
 		e.setDown(e.editNode(mark.Name), mark.Down, reason)
 		if mark.Down {
-			e.failJobsAsOf(mark.Name, "is down: "+reason, mark.HeardAt)
+			e.failJobsAsOf(mark.Name, "is down: "+reason, mark.HeardAt, nil)
 		}
 	}
 	return nil
@@ -144,39 +144,6 @@ func (e *entry) setDown(node *core.Node, down bool, reason string) {
 		node.ChangedAt = e.at
 	}
 	node.Down, node.DownReason = down, reason
-}
-
-// failJobsOn ends what held resources on a node that is gone, also on its other nodes, or
-// queues it again if that was asked for.
-func (e *entry) failJobsOn(node, fate string) { e.failJobsAsOf(node, fate, time.Time{}) }
-
-// failJobsAsOf is failJobsOn for a node that was lost at an earlier time; zero means now.
-func (e *entry) failJobsAsOf(node, fate string, lost time.Time) {
-	e.flush()
-	for _, job := range slices.Collect(e.tables.jobs.on(node)) {
-		if (job.Spec.On().NoKill || job.Result != 0) && job.Placements[0].Node != node {
-			continue
-		}
-		e.failJob(job.ID, core.JobReport{Message: "node " + node + " " + fate, EndedAt: lost})
-	}
-}
-
-// failJob ends or requeues a job that has lost a node. end gives the message and the time.
-func (e *entry) failJob(id core.JobID, end core.JobReport) {
-	job := e.editJob(id)
-	if job.Result != 0 {
-		e.endAsReported(job, end)
-		return
-	}
-	end.State, end.Reason = core.JobNodeFail, core.ReasonNodeDown
-	end.EndedAt = e.backdate(job, end)
-	if job.RequeuedBy != "" || job.Spec.Requeue && job.CancelledBy == "" {
-		e.requeue(job, end)
-		return
-	}
-	e.endAt(job, end.State, end.EndedAt)
-	job.Reason = end.Reason
-	job.Message = shorten(end.Message, maxMessageBytes)
 }
 
 // announceMember notes where a controller serves the API, in place of what was known.

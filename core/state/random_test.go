@@ -173,6 +173,9 @@ func (r *random) reportJobs(v *View) core.Command {
 			j := pick(r, allocated)
 			report.Job, report.Attempt = j.ID, j.Attempt
 		}
+		if j := v.Job(r.jobID(v)); j != nil && !j.State.Allocated() && r.IntN(3) == 0 { // a late result
+			report.Job, report.Attempt = j.ID, j.Attempt
+		}
 		c.Reports = append(c.Reports, report)
 	}
 	if r.IntN(20) == 0 {

@@ -16,10 +16,14 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 		}
 	}
 	var reported core.Reported
+	var corrected []*core.Job
 	for _, report := range c.Reports {
 		job := e.job(report.Job)
-		if job == nil || !job.State.Allocated() || job.Attempt != report.Attempt {
-			continue // late: about an older attempt, or told already
+		if job == nil || !job.State.Allocated() || job.Attempt != report.Attempt { // about an older attempt, or told already
+			if e.takeLateResult(report) {
+				corrected, reported.Ended = append(corrected, e.job(report.Job)), append(reported.Ended, report.Job)
+			}
+			continue
 		}
 		if report.Completing {
 			e.complete(job, report)
@@ -34,6 +38,7 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 		e.endAsReported(e.editJob(report.Job), report)
 		reported.Ended = append(reported.Ended, report.Job)
 	}
+	e.reopenDependencies(corrected)
 	return reported, nil
 }
 
@@ -62,7 +67,11 @@ func (e *entry) requeueAfterScript(job *core.Job, report core.JobReport) bool {
 		return true
 	}
 	if job.Spec.NoRequeue || !report.Unstarted && !job.Spec.Requeue {
-		return false
+		if report.Reason != core.ReasonNodeDown || report.Unstarted || !AwaitsScript(job, e.level) {
+			return false
+		}
+		e.stopScript(job, report.Message)
+		return true
 	}
 	job = e.editJob(job.ID)
 	e.transition(job, core.JobCompleting)
@@ -105,6 +114,7 @@ func (e *entry) startsOf(job *core.Job) uint32 {
 // endAsReported ends a job, or queues it again. A cancel or a requeue that was accepted
 // keeps its word, whatever the processes made of the signal.
 func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
+	lostNode := StoppedByNodeFailure(job)
 	if job.Result != 0 { // whatever happened during the epilog
 		report.State, report.Reason, report.Message = job.Result, job.Reason, job.Message
 		report.ExitCode, report.Signal = job.ExitCode, job.Signal
@@ -118,7 +128,13 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 		job.Placements = slices.Clone(job.Placements) // the last view has the old ones
 		job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
 	}
+	succeeded := e.level >= ResultsLevel && report.State == core.JobCompleted && !requeuedOnRequest(job)
 	switch {
+	case succeeded: // the script exited by itself before an order to stop reached it
+		job.RequeuedBy = ""
+	case e.level >= ResultsLevel && lostNode && job.CancelledBy == "" && !requeuedOnRequest(job):
+		report.State, report.Reason, report.Message = core.JobNodeFail, job.Reason, job.Message
+		report.ExitCode, report.Signal = 0, 0
 	case job.State == core.JobCompleting && job.Paused().PreemptedBy != 0:
 		report.State = core.JobPreempted
 	case job.RequeuedBy != "":
@@ -147,6 +163,10 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 		state = core.JobCancelled
 	}
 	e.endAt(job, state, report.EndedAt)
+	if pause := job.Paused(); succeeded {
+		pause.PreemptedBy = 0
+		job.SetPause(pause)
+	}
 	job.Reason = core.Reason(shorten(string(report.Reason), maxReasonBytes))
 	job.Message = shorten(report.Message, maxMessageBytes)
 	job.ExitCode = report.ExitCode

@@ -90,7 +90,7 @@ func toReboot(m *Reboot) core.Reboot {
 func fromAutomationEvent(v *core.AutomationEvent) *AutomationEvent {
 	return &AutomationEvent{
 		Kind: v.Kind, Job: uint64(v.Job), Attempt: v.Attempt, Node: v.Node, Check: v.Check, Reason: v.Reason,
-		Slot: v.Slot, Tag: v.Tag, Nodes: v.Nodes, ExitCode: v.ExitCode, Output: v.Output,
+		Slot: v.Slot, Tag: v.Tag, Nodes: v.Nodes, ExitCode: v.ExitCode, Output: v.Output, Split: v.Split, RunSeconds: v.RunSeconds,
 	}
 }
 
@@ -98,7 +98,7 @@ func toAutomationEvent(m *AutomationEvent) core.AutomationEvent {
 	return core.AutomationEvent{
 		Kind: m.GetKind(), Job: core.JobID(m.GetJob()), Attempt: m.GetAttempt(), Node: m.GetNode(),
 		Check: m.GetCheck(), Reason: m.GetReason(), Slot: m.GetSlot(), Tag: m.GetTag(), Nodes: m.GetNodes(),
-		ExitCode: m.GetExitCode(), Output: m.GetOutput(),
+		ExitCode: m.GetExitCode(), Output: m.GetOutput(), Split: m.GetSplit(), RunSeconds: m.GetRunSeconds(),
 	}
 }
 

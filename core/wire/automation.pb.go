@@ -38,6 +38,8 @@ type AutomationEvent struct {
 	Nodes         string                 `protobuf:"bytes,9,opt,name=nodes,proto3" json:"nodes,omitempty"`
 	ExitCode      int32                  `protobuf:"varint,10,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
 	Output        string                 `protobuf:"bytes,11,opt,name=output,proto3" json:"output,omitempty"`
+	Split         bool                   `protobuf:"varint,12,opt,name=split,proto3" json:"split,omitempty"`
+	RunSeconds    uint64                 `protobuf:"varint,13,opt,name=run_seconds,json=runSeconds,proto3" json:"run_seconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -147,6 +149,20 @@ func (x *AutomationEvent) GetOutput() string {
 		return x.Output
 	}
 	return ""
+}
+
+func (x *AutomationEvent) GetSplit() bool {
+	if x != nil {
+		return x.Split
+	}
+	return false
+}
+
+func (x *AutomationEvent) GetRunSeconds() uint64 {
+	if x != nil {
+		return x.RunSeconds
+	}
+	return 0
 }
 
 type EventBatch struct {
@@ -945,7 +961,7 @@ var File_core_wire_automation_proto protoreflect.FileDescriptor
 
 const file_core_wire_automation_proto_rawDesc = "" +
 	"\n" +
-	"\x1acore/wire/automation.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14core/wire/data.proto\x1a\x15core/wire/types.proto\"\x84\x02\n" +
+	"\x1acore/wire/automation.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14core/wire/data.proto\x1a\x15core/wire/types.proto\"\xbb\x02\n" +
 	"\x0fAutomationEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -958,7 +974,10 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x05nodes\x18\t \x01(\tR\x05nodes\x12\x1b\n" +
 	"\texit_code\x18\n" +
 	" \x01(\x05R\bexitCode\x12\x16\n" +
-	"\x06output\x18\v \x01(\tR\x06output\"\x97\x01\n" +
+	"\x06output\x18\v \x01(\tR\x06output\x12\x14\n" +
+	"\x05split\x18\f \x01(\bR\x05split\x12\x1f\n" +
+	"\vrun_seconds\x18\r \x01(\x04R\n" +
+	"runSeconds\"\x97\x01\n" +
 	"\n" +
 	"EventBatch\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x14\n" +

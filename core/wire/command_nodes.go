@@ -13,6 +13,9 @@ func FromRegisterNode(c core.RegisterNode) *RegisterNode {
 		Version:  c.Version,
 		Os:       c.OS,
 		BootId:   c.BootID,
+		Spooled: convertByPointer(c.Spooled, func(a *core.JobAttempt) *JobAttempt {
+			return &JobAttempt{Job: uint64(a.Job), Attempt: a.Attempt}
+		}),
 	}
 }
 
@@ -27,6 +30,9 @@ func ToRegisterNode(m *RegisterNode) core.RegisterNode {
 		Version:  m.GetVersion(),
 		OS:       m.GetOs(),
 		BootID:   m.GetBootId(),
+		Spooled: convertAll(m.GetSpooled(), func(a *JobAttempt) core.JobAttempt {
+			return core.JobAttempt{Job: core.JobID(a.GetJob()), Attempt: a.GetAttempt()}
+		}),
 	}
 }
 

@@ -72,6 +72,8 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.JobReport.ran_nanoseconds": true,
 	"rowel.v1.NodeMark.heard_at":         true,
 
+	"rowel.v1.RegisterNode.spooled": true, // a reboot ends all jobs of the node
+
 	"rowel.v1.ApplyPlan.promises": true, // each leader makes its own
 	"rowel.v1.ApplyPlan.state":    true, // the policy of plugins.policy, which needs no install, runs without state
 }

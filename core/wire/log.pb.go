@@ -2898,6 +2898,7 @@ type RegisterNode struct {
 	Version       string                 `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`
 	Os            string                 `protobuf:"bytes,7,opt,name=os,proto3" json:"os,omitempty"`
 	BootId        string                 `protobuf:"bytes,8,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
+	Spooled       []*JobAttempt          `protobuf:"bytes,9,rep,name=spooled,proto3" json:"spooled,omitempty"` // attempts whose result the agent will report, so a new boot ID does not end them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2988,6 +2989,65 @@ func (x *RegisterNode) GetBootId() string {
 	return ""
 }
 
+func (x *RegisterNode) GetSpooled() []*JobAttempt {
+	if x != nil {
+		return x.Spooled
+	}
+	return nil
+}
+
+type JobAttempt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobAttempt) Reset() {
+	*x = JobAttempt{}
+	mi := &file_core_wire_log_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobAttempt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobAttempt) ProtoMessage() {}
+
+func (x *JobAttempt) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
+func (*JobAttempt) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *JobAttempt) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *JobAttempt) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
 type DrainNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -3001,7 +3061,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3013,7 +3073,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3026,7 +3086,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DrainNode) GetName() string {
@@ -3073,7 +3133,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3085,7 +3145,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3098,7 +3158,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -3120,7 +3180,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3132,7 +3192,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3145,7 +3205,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *NodeMark) GetName() string {
@@ -3185,7 +3245,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3197,7 +3257,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3210,7 +3270,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -3233,7 +3293,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3245,7 +3305,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3258,7 +3318,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Judgement) GetNode() string {
@@ -3306,7 +3366,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3378,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3391,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -3358,7 +3418,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3430,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3443,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -3409,7 +3469,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3421,7 +3481,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3434,7 +3494,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -3456,7 +3516,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3468,7 +3528,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3481,7 +3541,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -3524,7 +3584,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3596,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3609,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -3596,7 +3656,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3608,7 +3668,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3621,7 +3681,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -3718,7 +3778,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3730,7 +3790,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3743,7 +3803,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -4252,7 +4312,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4264,7 +4324,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4277,7 +4337,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -4343,7 +4403,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4415,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4428,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -4420,7 +4480,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4432,7 +4492,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4445,7 +4505,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -4494,7 +4554,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4506,7 +4566,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4519,7 +4579,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -4548,7 +4608,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4560,7 +4620,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4573,7 +4633,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -4610,7 +4670,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4622,7 +4682,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4635,7 +4695,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -4680,7 +4740,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4692,7 +4752,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4705,7 +4765,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -4755,7 +4815,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4767,7 +4827,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4780,7 +4840,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -4815,7 +4875,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4827,7 +4887,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4840,7 +4900,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -4875,7 +4935,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4887,7 +4947,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4900,7 +4960,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -4921,7 +4981,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4933,7 +4993,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4946,7 +5006,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -4983,7 +5043,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4995,7 +5055,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5008,7 +5068,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -5049,7 +5109,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5061,7 +5121,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5074,7 +5134,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -5325,7 +5385,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12%\n" +
-	"\x05usage\x18\x04 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"\xbd\x02\n" +
+	"\x05usage\x18\x04 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"\xed\x02\n" +
 	"\fRegisterNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12:\n" +
@@ -5334,10 +5394,15 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05agent\x18\x05 \x01(\tR\x05agent\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12\x0e\n" +
 	"\x02os\x18\a \x01(\tR\x02os\x12\x17\n" +
-	"\aboot_id\x18\b \x01(\tR\x06bootId\x1a9\n" +
+	"\aboot_id\x18\b \x01(\tR\x06bootId\x12.\n" +
+	"\aspooled\x18\t \x03(\v2\x14.rowel.v1.JobAttemptR\aspooled\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"q\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"8\n" +
+	"\n" +
+	"JobAttempt\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"q\n" +
 	"\tDrainNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05drain\x18\x02 \x01(\bR\x05drain\x12\x16\n" +
@@ -5509,7 +5574,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -5544,85 +5609,86 @@ var (
 		(*ReportUsage)(nil),           // 30: rowel.v1.ReportUsage
 		(*NodeUsage)(nil),             // 31: rowel.v1.NodeUsage
 		(*RegisterNode)(nil),          // 32: rowel.v1.RegisterNode
-		(*DrainNode)(nil),             // 33: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 34: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 35: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 36: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 37: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 38: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 39: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 40: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 41: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 42: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 43: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 44: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 45: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 46: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 47: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 48: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 49: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 50: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 51: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 52: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 53: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 54: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 55: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 56: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 57: rowel.v1.ResetUsage
-		nil,                           // 58: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 59: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 60: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 61: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 62: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 63: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 64: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 65: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 66: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 67: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 68: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 69: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 70: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 71: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 72: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 73: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 74: rowel.v1.WantNodes
-		(*AuditEvent)(nil),            // 75: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 76: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 77: rowel.v1.Token
-		(*Certificate)(nil),           // 78: rowel.v1.Certificate
-		(*Revocation)(nil),            // 79: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 80: rowel.v1.JobSpec
-		(*Payload)(nil),               // 81: rowel.v1.Payload
-		(*StateChange)(nil),           // 82: rowel.v1.StateChange
-		(*JobRef)(nil),                // 83: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 84: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 85: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 86: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 87: google.protobuf.Timestamp
-		JobState(0),                   // 88: rowel.v1.JobState
-		(*Usage)(nil),                 // 89: rowel.v1.Usage
-		(*StepRecord)(nil),            // 90: rowel.v1.StepRecord
-		(*Resources)(nil),             // 91: rowel.v1.Resources
-		(*Member)(nil),                // 92: rowel.v1.Member
-		(*Node)(nil),                  // 93: rowel.v1.Node
-		(*Job)(nil),                   // 94: rowel.v1.Job
-		(*Plugin)(nil),                // 95: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 96: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 97: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 98: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 99: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 100: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 101: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 102: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 103: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 104: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 105: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 106: rowel.v1.Allowance
-		(*Outage)(nil),                // 107: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 108: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 109: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 110: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 111: rowel.v1.EditedBlock
+		(*JobAttempt)(nil),            // 33: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 34: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 35: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 36: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 37: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 38: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 39: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 40: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 41: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 42: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 43: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 44: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 45: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 46: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 47: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 48: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 49: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 50: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 51: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 52: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 53: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 54: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 55: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 56: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 57: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 58: rowel.v1.ResetUsage
+		nil,                           // 59: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 60: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 61: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 62: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 63: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 64: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 65: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 66: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 67: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 68: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 69: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 70: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 71: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 72: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 73: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 74: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 75: rowel.v1.WantNodes
+		(*AuditEvent)(nil),            // 76: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 77: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 78: rowel.v1.Token
+		(*Certificate)(nil),           // 79: rowel.v1.Certificate
+		(*Revocation)(nil),            // 80: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 81: rowel.v1.JobSpec
+		(*Payload)(nil),               // 82: rowel.v1.Payload
+		(*StateChange)(nil),           // 83: rowel.v1.StateChange
+		(*JobRef)(nil),                // 84: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 85: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 86: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 87: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 88: google.protobuf.Timestamp
+		JobState(0),                   // 89: rowel.v1.JobState
+		(*Usage)(nil),                 // 90: rowel.v1.Usage
+		(*StepRecord)(nil),            // 91: rowel.v1.StepRecord
+		(*Resources)(nil),             // 92: rowel.v1.Resources
+		(*Member)(nil),                // 93: rowel.v1.Member
+		(*Node)(nil),                  // 94: rowel.v1.Node
+		(*Job)(nil),                   // 95: rowel.v1.Job
+		(*Plugin)(nil),                // 96: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 97: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 98: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 99: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 100: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 101: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 102: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 103: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 104: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 105: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 106: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 107: rowel.v1.Allowance
+		(*Outage)(nil),                // 108: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 109: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 110: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 111: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 112: rowel.v1.EditedBlock
 	}
 )
 
@@ -5632,32 +5698,32 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	21,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
 	27,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
 	32,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	33,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	34,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	39,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	40,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	34,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	35,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	40,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	41,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	14,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	15,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	16,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	19,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	59,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	60,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	61,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	62,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	63,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	64,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	65,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	66,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	67,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	68,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	69,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	70,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	41,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	42,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	60,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	61,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	62,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	63,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	64,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	65,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	66,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	67,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	68,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	69,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	70,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	71,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	42,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	43,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	17,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	18,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	36,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	38,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	37,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	39,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	2,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	3,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	4,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
@@ -5668,102 +5734,103 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	71,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	72,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	73,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	74,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	55,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	57,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	75,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	76,  // 48: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	77,  // 49: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	78,  // 50: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	78,  // 51: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	78,  // 52: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	79,  // 53: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	75,  // 54: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	80,  // 55: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	81,  // 56: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	72,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	73,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	74,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	75,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	56,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	58,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	76,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	77,  // 48: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	78,  // 49: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	79,  // 50: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	79,  // 51: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	79,  // 52: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	80,  // 53: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	76,  // 54: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	81,  // 55: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	82,  // 56: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	10,  // 57: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
 	12,  // 58: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	82,  // 59: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	83,  // 60: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	84,  // 61: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	85,  // 62: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	85,  // 63: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	85,  // 64: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	85,  // 65: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	85,  // 66: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	82,  // 67: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	85,  // 68: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	86,  // 69: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	83,  // 59: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	84,  // 60: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	85,  // 61: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	86,  // 62: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	86,  // 63: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	86,  // 64: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	86,  // 65: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	86,  // 66: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	83,  // 67: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	86,  // 68: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	87,  // 69: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
 	20,  // 70: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
 	24,  // 71: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
 	26,  // 72: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
 	23,  // 73: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
 	22,  // 74: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	82,  // 75: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	87,  // 76: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	83,  // 75: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	88,  // 76: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
 	25,  // 77: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
 	24,  // 78: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
 	25,  // 79: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
 	28,  // 80: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	88,  // 81: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	87,  // 82: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	89,  // 83: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	90,  // 84: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	89,  // 81: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	88,  // 82: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	90,  // 83: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	91,  // 84: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
 	31,  // 85: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	89,  // 86: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	58,  // 87: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	91,  // 88: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	35,  // 89: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	87,  // 90: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	37,  // 91: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	87,  // 92: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	92,  // 93: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	45,  // 94: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	92,  // 95: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	46,  // 96: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	50,  // 97: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	93,  // 98: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	94,  // 99: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	94,  // 100: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	51,  // 101: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	53,  // 102: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	95,  // 103: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	96,  // 104: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	97,  // 105: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	98,  // 106: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	99,  // 107: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	77,  // 108: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	75,  // 109: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	22,  // 110: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	100, // 111: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	101, // 112: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	102, // 113: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	49,  // 114: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	47,  // 115: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	79,  // 116: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	48,  // 117: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	103, // 118: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	104, // 119: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	105, // 120: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	106, // 121: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	56,  // 122: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	107, // 123: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	108, // 124: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	54,  // 125: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	78,  // 126: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	109, // 127: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	81,  // 128: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	52,  // 129: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	110, // 130: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	111, // 131: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	132, // [132:132] is the sub-list for method output_type
-	132, // [132:132] is the sub-list for method input_type
-	132, // [132:132] is the sub-list for extension type_name
-	132, // [132:132] is the sub-list for extension extendee
-	0,   // [0:132] is the sub-list for field type_name
+	90,  // 86: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	59,  // 87: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	92,  // 88: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	33,  // 89: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	36,  // 90: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	88,  // 91: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	38,  // 92: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	88,  // 93: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	93,  // 94: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	46,  // 95: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	93,  // 96: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	47,  // 97: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	51,  // 98: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	94,  // 99: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	95,  // 100: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	95,  // 101: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	52,  // 102: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	54,  // 103: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	96,  // 104: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	97,  // 105: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	98,  // 106: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	99,  // 107: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	100, // 108: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	78,  // 109: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	76,  // 110: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	22,  // 111: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	101, // 112: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	102, // 113: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	103, // 114: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	50,  // 115: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	48,  // 116: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	80,  // 117: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	49,  // 118: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	104, // 119: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	105, // 120: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	106, // 121: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	107, // 122: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	57,  // 123: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	108, // 124: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	109, // 125: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	55,  // 126: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	79,  // 127: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	110, // 128: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	82,  // 129: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	53,  // 130: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	111, // 131: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	112, // 132: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	133, // [133:133] is the sub-list for method output_type
+	133, // [133:133] is the sub-list for method input_type
+	133, // [133:133] is the sub-list for extension type_name
+	133, // [133:133] is the sub-list for extension extendee
+	0,   // [0:133] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5830,7 +5897,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_ResetUsage)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[13].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[44].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[45].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -5870,7 +5937,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   59,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

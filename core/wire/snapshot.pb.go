@@ -290,6 +290,7 @@ type RestoreSnapshotResponse struct {
 	NextJob       uint64                 `protobuf:"varint,2,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
 	Stopped       uint64                 `protobuf:"varint,3,opt,name=stopped,proto3" json:"stopped,omitempty"`                                  // running jobs that the restore ended
 	TokensDropped uint64                 `protobuf:"varint,4,opt,name=tokens_dropped,json=tokensDropped,proto3" json:"tokens_dropped,omitempty"` // unexpired tokens of the snapshot that this cluster does not have
+	DroppedWork   string                 `protobuf:"bytes,5,opt,name=dropped_work,json=droppedWork,proto3" json:"dropped_work,omitempty"`        // commands and events of automations that the restore dropped, one on each line
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -352,6 +353,13 @@ func (x *RestoreSnapshotResponse) GetTokensDropped() uint64 {
 	return 0
 }
 
+func (x *RestoreSnapshotResponse) GetDroppedWork() string {
+	if x != nil {
+		return x.DroppedWork
+	}
+	return ""
+}
+
 var File_core_wire_snapshot_proto protoreflect.FileDescriptor
 
 const file_core_wire_snapshot_proto_rawDesc = "" +
@@ -369,12 +377,13 @@ const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\x04part\"L\n" +
 	"\x15RestoreSnapshotHeader\x12\x18\n" +
 	"\aforeign\x18\x01 \x01(\bR\aforeign\x12\x19\n" +
-	"\bnext_job\x18\x02 \x01(\x04R\anextJob\"\x89\x01\n" +
+	"\bnext_job\x18\x02 \x01(\x04R\anextJob\"\xac\x01\n" +
 	"\x17RestoreSnapshotResponse\x12\x12\n" +
 	"\x04jobs\x18\x01 \x01(\x04R\x04jobs\x12\x19\n" +
 	"\bnext_job\x18\x02 \x01(\x04R\anextJob\x12\x18\n" +
 	"\astopped\x18\x03 \x01(\x04R\astopped\x12%\n" +
-	"\x0etokens_dropped\x18\x04 \x01(\x04R\rtokensDropped2\xac\x01\n" +
+	"\x0etokens_dropped\x18\x04 \x01(\x04R\rtokensDropped\x12!\n" +
+	"\fdropped_work\x18\x05 \x01(\tR\vdroppedWork2\xac\x01\n" +
 	"\x0fSnapshotService\x12G\n" +
 	"\x04Save\x12\x1d.rowel.v1.SaveSnapshotRequest\x1a\x1e.rowel.v1.SaveSnapshotResponse0\x01\x12P\n" +
 	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"

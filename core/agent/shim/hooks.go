@@ -98,7 +98,7 @@ func (j *job) runEpilog(report *core.JobReport) {
 		return
 	}
 	if j.exited != nil {
-		j.exited(j.name(*report))
+		j.exited(j.stamp(*report))
 	}
 	var end []string
 	if nodeIndex(j.info, j.node) == 0 { // elsewhere nobody knows how the job ends

@@ -33,6 +33,8 @@ type job struct {
 	order    *wire.RunJob
 	spool    *spool.Spool
 	record   *spool.Writing
+	syncer   *recordSyncer
+	began    time.Time
 	backlog  *backlog
 	spoolers []*spooler // only run's goroutine uses it
 	family   *family
@@ -75,7 +77,7 @@ func newJob(order *wire.RunJob) (*job, error) {
 
 // run carries the attempt to its end and leaves that in the spool.
 func (j *job) run() core.JobReport {
-	began := time.Now()
+	j.began = time.Now()
 	j.spool.Reserve(spool.SmallOutput) // the job may fit even if the reserve does not
 	record, err := j.spool.Begin(j.attempt)
 	if errors.Is(err, fs.ErrExist) { // it may have run, so it must not be requeued
@@ -86,9 +88,9 @@ func (j *job) run() core.JobReport {
 	}
 	defer record.Close()
 	j.record = record
-	report := j.name(j.live())
+	report := j.live()
 	j.steps.close()
-	report.EndedAt, report.Ran = time.Now(), time.Since(began)
+	report = j.stamp(report)
 	if err := record.Ended(report); err != nil {
 		j.backlog.keepResult(report, err)
 	}
@@ -98,6 +100,12 @@ func (j *job) run() core.JobReport {
 func (j *job) name(report core.JobReport) core.JobReport {
 	report.Job, report.Attempt = j.attempt.Job, j.attempt.Number
 	return report
+}
+
+// stamp completes the report of an attempt that ends now.
+func (j *job) stamp(report core.JobReport) core.JobReport {
+	report.EndedAt, report.Ran = time.Now(), time.Since(j.began)
+	return j.name(report)
 }
 
 // live runs the job between the operator's prolog and epilog.
@@ -181,6 +189,10 @@ func (j *job) work(acc account) core.JobReport {
 	if stuck > 0 {
 		report.Drain = fmt.Sprintf("%d processes of job %s survived SIGKILL", stuck, j.info.DisplayID())
 	}
+	// The cleanup and the hooks may take long, or reboot the node. If this write fails, that of the end is retried.
+	if j.record.Exited(j.stamp(report)) == nil {
+		j.syncer.schedule(j.attempt)
+	}
 	if path := j.order.GetHooks().GetTaskEpilog(); path != "" && !j.order.GetHost() {
 		if _, err := j.runHook(hook.TaskEpilog, path, c); err != nil {
 			j.logger.Warn("task epilog failed", "job", j.attempt, "error", err) // the job is over as it was
@@ -263,7 +275,8 @@ func (j *job) stop(report core.JobReport) { j.stopFor(report, wire.KillCause_KIL
 func (j *job) stopFor(report core.JobReport, cause wire.KillCause) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.stopped != nil {
+	exited := j.finished || j.process != nil && j.process.hasExited()
+	if j.stopped != nil || exited && report.State == core.JobCancelled { // an order that comes too late keeps the result
 		return
 	}
 	j.stopped, j.cause = &report, cmp.Or(cause, causeOf(report))

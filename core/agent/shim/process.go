@@ -2,6 +2,7 @@ package shim
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -22,6 +23,8 @@ type process struct {
 	start  uint64 // see procfs.Stat
 	ended  <-chan unix.WaitStatus
 
+	reaped atomic.Bool // await has taken its status
+
 	telling   sync.Once
 	told      chan struct{} // closed once it was told to end
 	graceOver chan struct{} // closed when it has had its time for that
@@ -38,6 +41,9 @@ func startProcess(f *family, c command) (*process, error) {
 	}
 	return p, nil
 }
+
+// hasExited reports whether the first process is gone. Its descendants may be left.
+func (p *process) hasExited() bool { return len(p.ended) > 0 || p.reaped.Load() }
 
 // terminate sends SIGTERM to all that are not spared and, after the grace, SIGKILL to all. It returns before they
 // are gone; a second call does nothing.
@@ -61,6 +67,7 @@ func (p *process) terminate(grace time.Duration, spare spared) {
 func (p *process) await(unkillable time.Duration) (status unix.WaitStatus, stuck int) {
 	select {
 	case status = <-p.ended:
+		p.reaped.Store(true)
 		if closed(p.told) {
 			select {
 			case <-p.family.gone():

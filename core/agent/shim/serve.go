@@ -33,6 +33,7 @@ type server struct {
 	name      string
 	spool     *spool.Spool
 	family    *family
+	syncer    *recordSyncer
 	groups    *cgroup.Host // nil: no job has needed one yet; only the job at hand uses it
 	listener  *net.UnixListener
 	logger    hclog.Logger
@@ -54,6 +55,8 @@ func Serve(words []string) error {
 		return fmt.Errorf("a shim needs a spool and a name: only an agent starts one")
 	}
 	s := &server{name: words[1], spool: spool.At(words[0]), logger: hclog.New(&hclog.LoggerOptions{Name: "shim", Output: os.Stderr})}
+	s.syncer = newRecordSyncer(s.syncRecord)
+	defer s.syncer.close()
 	defer s.leave()
 	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0) // for top; nothing depends on it
 	inherited := os.NewFile(listenerFD, "listener")
@@ -91,6 +94,12 @@ func Serve(words []string) error {
 		if !s.converse(conn) {
 			return nil
 		}
+	}
+}
+
+func (s *server) syncRecord(attempt spool.Attempt) {
+	if err := s.spool.Sync(attempt); err != nil {
+		s.logger.Error("job result may not survive a power failure", "error", err)
 	}
 }
 
@@ -188,7 +197,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 		}
 		j.spool, j.family, j.logger, j.group = s.spool, s.family, s.logger, s.group
 		j.backlog = &backlog{spool: s.spool, attempt: j.attempt, wake: s.unwritten}
-		j.exited = s.tellExit
+		j.exited, j.syncer = s.tellExit, s.syncer
 		s.noteBusy()
 		j.steps, s.job = newSteps(j, s.news), j
 		go func() { s.finish(j.run()) }()
@@ -266,6 +275,7 @@ func (s *server) finish(report core.JobReport) {
 		s.mu.Lock()
 	}
 	s.tellBacklog(false)
+	s.syncer.schedule(s.job.attempt)
 	s.job, s.exit = nil, nil
 	s.noteBusy()
 	if s.conn == nil {

@@ -2,6 +2,7 @@ package spool
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -14,6 +15,7 @@ import (
 // died at, the lines before it hold.
 type Record struct {
 	Process *Process        // the job's first process; nil: not known to have been started
+	Exit    *core.JobReport // the result, known before the cleanup and the epilog; nil: its processes have not exited
 	End     *core.JobReport // nil: not over
 }
 
@@ -29,6 +31,7 @@ type Process struct {
 type recordLine struct {
 	Begun   *recordBegun `json:"begun,omitempty"`
 	Process *Process     `json:"process,omitempty"`
+	Exit    *recordEnd   `json:"exit,omitempty"`
 	End     *recordEnd   `json:"end,omitempty"`
 }
 
@@ -78,15 +81,16 @@ func decodeRecord(attempt Attempt, data []byte) (Record, error) {
 		if err := json.Unmarshal(text, &line); err != nil {
 			return Record{}, fmt.Errorf("line %d: %w", number, err)
 		}
-		switch {
+		switch end := cmp.Or(line.Exit, line.End); {
 		case line.Begun != nil:
 			begun = line.Begun
 		case line.Process != nil:
 			r.Process = line.Process
+		case end != nil && !end.State.Terminal():
+			return Record{}, fmt.Errorf("line %d: %s is not a final state", number, end.State)
+		case line.Exit != nil:
+			r.Exit = line.Exit.report(attempt)
 		case line.End != nil:
-			if !line.End.State.Terminal() {
-				return Record{}, fmt.Errorf("line %d: %s is not a final state", number, line.End.State)
-			}
 			r.End = line.End.report(attempt)
 		}
 	}

@@ -15,8 +15,8 @@
 //	former/CLUSTER-N/    jobs, scripts and output of a cluster that the node has left
 //	lock                 held by the agent that uses the spool
 //
-// Only the cluster file is synced. The spool protects against process crashes, not power failures: those also
-// end the jobs, so a lost or torn record is treated as a job that did not survive.
+// The ID, the cluster file and the records of finished jobs are synced. A power failure ends the running jobs, so a
+// lost or torn record is treated as a job that did not survive.
 package spool
 
 import (
@@ -92,7 +92,9 @@ func (s *Spool) ID() (string, error) {
 	id, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(id) == 0 {
 		id = []byte(rand.Text())
-		err = os.WriteFile(path, id, 0o600)
+		if err = os.WriteFile(path, id, 0o600); err == nil {
+			err = syncWithDirectory(path)
+		}
 	}
 	if err != nil {
 		return "", fmt.Errorf("identity of the spool: %w", err)

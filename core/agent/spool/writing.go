@@ -3,7 +3,9 @@ package spool
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -38,6 +40,11 @@ func (s *Spool) open(a Attempt, flags int) (*Writing, error) {
 // Started adds the job's first process.
 func (w *Writing) Started(p Process) error { return w.add(recordLine{Process: &p}) }
 
+// Exited adds the result of the job's processes, which counts if no end follows.
+func (w *Writing) Exited(report core.JobReport) error {
+	return w.add(recordLine{Exit: endLine(report).End})
+}
+
 // Ended adds the end of the attempt. It needs no room on the disk beyond the block that Begin took.
 func (w *Writing) Ended(report core.JobReport) error { return w.add(endLine(report)) }
 
@@ -62,4 +69,25 @@ func (s *Spool) Ended(report core.JobReport) error {
 		return err
 	}
 	return errors.Join(w.Ended(report), w.Close())
+}
+
+// Sync makes the record of an attempt survive a power failure, unless it was acknowledged and removed.
+func (s *Spool) Sync(a Attempt) error {
+	if err := syncWithDirectory(s.RecordPath(a)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("sync the spool record of job %s: %w", a, err)
+	}
+	return nil
+}
+
+func syncWithDirectory(path string) error {
+	for _, name := range []string{path, filepath.Dir(path)} {
+		file, err := os.Open(name)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(file.Sync(), file.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
 }

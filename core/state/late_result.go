@@ -1,0 +1,136 @@
+package state
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// A silent node's jobs are presumed lost. If the node returns with the result of one, that replaces the NODE_FAIL.
+
+// lateResultReason is the reason of the event that gives an attempt its second end.
+const lateResultReason = "late result"
+
+// PresumedLost returns the NODE_FAIL record that a report would replace, or nil. Only the record's first node knows
+// the result.
+func (v *View) PresumedLost(report core.JobReport) *core.Job {
+	if !isOwnResult(report) || v.level < ResultsLevel {
+		return nil
+	}
+	return v.tables.presumedLost(report)
+}
+
+// isOwnResult reports whether a script ran and ended without an order from the controllers or a shutdown.
+func isOwnResult(report core.JobReport) bool {
+	switch report.State {
+	case core.JobCompleted, core.JobTimeout, core.JobOutOfMemory:
+		return true
+	case core.JobFailed:
+		return report.Reason != core.ReasonJobLaunchFailure && !report.KilledAsByShutdown()
+	}
+	return false
+}
+
+func (t tables) presumedLost(report core.JobReport) *core.Job {
+	lost := t.jobs.ids.get(report.Job)
+	if lost == nil || lost.Attempt < report.Attempt {
+		return nil
+	}
+	if lost.Attempt > report.Attempt || lost.StartedAt.IsZero() {
+		lost = t.findAttempt(report.Job, report.Attempt)
+	}
+	switch {
+	case lost == nil || !mayHaveResult(lost):
+		return nil
+	case len(lost.Placements) > 1 && report.State != core.JobCompleted: // the loss of its other nodes may be the cause
+		return nil
+	}
+	return lost
+}
+
+// mayHaveResult reports whether a late result can replace the end of an attempt.
+func mayHaveResult(ended *core.Job) bool {
+	return ended.State == core.JobNodeFail && len(ended.Placements) > 0 && !ended.Interactive &&
+		ended.CancelledBy == "" && !requeuedOnRequest(ended)
+}
+
+// findAttempt returns the newest record of an earlier attempt, or nil.
+func (t tables) findAttempt(id core.JobID, number uint32) *core.Job {
+	for ended := range reversed(t.attempts) {
+		if ended.ID == id && ended.Attempt == number && !ended.StartedAt.IsZero() {
+			return &ended.Job
+		}
+	}
+	return nil
+}
+
+// awaitsResult reports whether an attempt's late result would keep its job from running again.
+func (e *entry) awaitsResult(ended *core.Job) bool {
+	job := e.job(ended.ID)
+	return e.level >= ResultsLevel && mayHaveResult(ended) &&
+		job != nil && job.State == core.JobPending && job.Attempt == ended.Attempt
+}
+
+// takeLateResult replaces a presumed NODE_FAIL by the report, and reports whether the job's own record has changed.
+// If the job has started again or was cancelled since, only the record of the attempt changes.
+func (e *entry) takeLateResult(report core.JobReport) bool {
+	if e.level < ResultsLevel || !isOwnResult(report) {
+		return false
+	}
+	e.flush()
+	lost := e.tables.presumedLost(report)
+	if lost == nil {
+		return false
+	}
+	result := e.withResult(*lost, report)
+	own, waits := lost == e.job(lost.ID), e.awaitsResult(lost)
+	if !own {
+		e.wrote(e.tables.attempts.remove(attemptKey(lost)), nil)
+	}
+	event := core.AutomationEvent{
+		Kind: core.EventRequeued, Job: lost.ID, Attempt: lost.Attempt, Reason: lateResultReason,
+		Split: true, RunSeconds: seconds(result.Ran(e.at) - lost.Ran(e.at).Truncate(time.Second)),
+	}
+	earlier := len(e.events)
+	if own || waits {
+		job := e.editJob(lost.ID)
+		if waits {
+			e.end(job, core.JobCancelled) // releases what a pending job holds; the result replaces the state
+		}
+		result.RequeuedBy, result.Priority, result.ArrayFailed = "", job.Priority, job.ArrayFailed
+		*job, event.Kind = result, core.EventEnded
+	} else {
+		e.putAttempt(&attempt{result})
+	}
+	e.flush()
+	if e.automated() {
+		e.events = append(e.events[:earlier], event) // in the place of the event that the flush has derived
+	}
+	return own || waits
+}
+
+// withResult returns a NODE_FAIL record with the reported end, and corrects its payer's bill.
+func (e *entry) withResult(job core.Job, report core.JobReport) core.Job {
+	presumed := job.EndedAt
+	if !report.EndedAt.IsZero() {
+		job.EndedAt = earlier(later(report.EndedAt, job.StartedAt.Add(max(report.Ran, 0))), e.at)
+	}
+	pause := job.Paused()
+	job.SetPause(core.Pause{Earlier: min(pause.Earlier, job.EndedAt.Sub(job.StartedAt)), Released: pause.Released, Backoff: pause.Backoff})
+	if job.EndedAt.Before(presumed) {
+		e.refund(&job, billed(&job), job.EndedAt, presumed)
+	} else if e.billing {
+		e.editBill(e.rules.Payer(job.Spec)).Cost += e.costBetween(&job, billed(&job), presumed, job.EndedAt)
+	}
+	job.State, job.ModifyIndex = report.State, e.index
+	job.Reason = core.Reason(shorten(string(report.Reason), maxReasonBytes))
+	job.Message = shorten(report.Message, maxMessageBytes)
+	job.ExitCode, job.Signal = report.ExitCode, report.Signal
+	job.Placements = slices.Clone(job.Placements) // the last view has the old ones
+	job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
+	job.Usage = usageWith(report.Usage, job.Placements)
+	return job
+}
+
+func seconds(d time.Duration) uint64 { return uint64(max(d, 0) / time.Second) }
