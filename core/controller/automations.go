@@ -19,7 +19,7 @@ func (c *Controller) openAutomations() {
 	log := c.log.Named("automation")
 	c.automations.supervisor = &automation.Supervisor{
 		Plugins: c.room, View: c.store.View, Proposer: c.door(), Measurements: c.health, Clock: c.clocks.cluster.Now,
-		React: c.audience.recorder.React, PerMinute: c.config.Plugins.ActionsPerMinute, Logger: log,
+		React: c.audience.recorder.React, PerMinute: c.config.Plugins.ActionsPerMinute, Logger: log, Listener: c.health,
 	}
 	c.automations.executor = &automation.Executor{
 		RunOnNode: c.dispatch.RunOnNode, Mail: c.mail.Notify, View: c.store.View, Proposer: c.automations.supervisor, Logger: log,

@@ -102,7 +102,7 @@ func (m *Monitor) judgeChecks(view *state.View) []core.Judgement {
 					continue
 				}
 			}
-			if node.Claim.Check == slot.Name && (node.Down || now.Sub(node.Claim.At) > claimLife) {
+			if node.Claim.Check == slot.Name && (node.Down || m.waited(node.Claim.At, now) > claimLife) {
 				judgements = append(judgements, core.Judgement{Node: node.Name, Check: slot.Name, Release: true})
 			}
 		}

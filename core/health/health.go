@@ -102,6 +102,8 @@ type Monitor struct {
 
 	mu    sync.Mutex
 	beats map[string]*beat // by node; guarded by mu, the beats too
+
+	listening listening // guarded by mu; only Run changes it
 }
 
 // beat is what is known of one registration of a node.

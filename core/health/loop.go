@@ -23,11 +23,12 @@ func (m *Monitor) Run(ctx context.Context) error {
 		m.outage = m.config.PreviousTermEnd()
 	}
 	m.forgive()
+	defer m.stopListening()
+	m.noteChecked(m.heardAll())
 	m.limited = false
 	defer m.withheld.Store(0)
 	ticker := time.NewTicker(m.config.HeartbeatEvery)
 	defer ticker.Stop()
-	rested := m.clock()
 	for {
 		select {
 		case <-ctx.Done():
@@ -39,13 +40,14 @@ func (m *Monitor) Run(ctx context.Context) error {
 		}
 		// A controller that was itself stopped for a while, by a debugger or a paused
 		// virtual machine, could not hear anybody: that says nothing about the nodes.
-		if late := m.clock().Sub(rested); late > missedBeats*m.config.HeartbeatEvery {
+		if late := m.clock().Sub(m.listening.checked); late > missedBeats*m.config.HeartbeatEvery {
 			m.log.Warn("this controller was stalled, restarting the grace period of all nodes", "duration", late)
 			m.forgive()
 		}
+		settled := m.heardAll()
 		m.check(ctx)
 		m.followChecks(ctx)
-		rested = m.clock()
+		m.noteChecked(settled)
 	}
 }
 
@@ -64,7 +66,9 @@ func (m *Monitor) forgive() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.beats)
-	from := m.clock().Add(m.config.Reconnect)
+	now := m.clock()
+	m.listening = listening{since: now, checked: now}
+	from := now.Add(m.config.Reconnect)
 	for node := range m.view().Nodes() {
 		m.beatOf(node, from)
 	}
@@ -100,7 +104,7 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 		switch power := &node.Power; {
 		case power.State == core.PoweringUp && b.heard.After(power.Since): // it was never off
 			marks = append(marks, core.NodeMark{Name: node.Name})
-		case power.State == core.Rebooting && now.Sub(power.Since) >= m.config.RebootTimeout:
+		case power.State == core.Rebooting && m.waited(power.Since, now) >= m.config.RebootTimeout:
 			b.streak = 0
 			marks = append(marks, core.NodeMark{
 				Name: node.Name, Down: true, Reason: fmt.Sprintf("not back from its reboot after %v", m.config.RebootTimeout),

@@ -46,8 +46,8 @@ func (e *entry) followAutomation(slot *core.PluginSlot) {
 	}
 }
 
-// restartAutomations tells the automations of a restored state that events are lost. Its unfinished commands are of
-// the past, and do not run.
+// restartAutomations drops the events and commands of a restored state, and tells its automations that events are
+// lost. From levelOfRestoredWork on, keepWork replaces it.
 func (e *entry) restartAutomations() {
 	_, err := e.txn.DeleteAll(tableCalls, indexID+"_prefix", []byte(nil))
 	must(err)

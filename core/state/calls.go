@@ -20,8 +20,19 @@ func (e *entry) callsOf(slot string) []*core.CommandCall {
 
 func (e *entry) addCall(call core.CommandCall) {
 	e.calls++
-	call.ID = fmt.Sprintf("%016x%06x", e.index, e.calls)
+	call.ID = e.callID(e.calls)
 	must(e.txn.Insert(tableCalls, &call))
+}
+
+// callID returns the ID of one of this entry's calls. It includes the number of restores, because the cluster that a
+// snapshot comes from has used the same log indexes.
+func (e *entry) callID(count uint32) string {
+	const indexBits = 48
+	number := e.index
+	if e.level >= levelOfRestoredWork {
+		number += uint64(e.restores) << indexBits
+	}
+	return fmt.Sprintf("%016x%06x", number, count)
 }
 
 // hasRoom returns why an action's command cannot be queued for so many nodes, or nil.

@@ -57,6 +57,10 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	if recorded {
 		stopped = next.recordReplaced(e, c.By)
 	}
+	var droppedWork string
+	if e.level >= levelOfRestoredWork {
+		droppedWork = next.keepWork(e, c.Foreign)
+	}
 	dropped := uint64(0)
 	for token := range all[core.Token](saved, tableTokens, indexID, nil) {
 		if e.token(token.ID) == nil && token.ExpiresAt.After(e.at) {
@@ -65,7 +69,9 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	}
 	e.txn.Abort()
 	*e = *next
-	return core.Restored{Jobs: e.counts.Total(), NextJob: e.nextJob, Stopped: stopped, TokensDropped: dropped}, nil
+	return core.Restored{
+		Jobs: e.counts.Total(), NextJob: e.nextJob, Stopped: stopped, TokensDropped: dropped, DroppedWork: droppedWork,
+	}, nil
 }
 
 // uploaded reads the pieces of an upload one after another.
@@ -89,7 +95,9 @@ func (e *entry) reinstate(now *entry, foreign bool) {
 	}
 	_, err := e.txn.DeleteAll(tablePromises, indexID+"_prefix", []byte(nil)) // they were made for other jobs that run
 	must(err)
-	e.restartAutomations()
+	if e.level < levelOfRestoredWork {
+		e.restartAutomations()
+	}
 	e.keep(now, tableMembers, tableTokens, tableAudit, tableReceipts) // a token that was revoked must not come back
 	if !foreign {
 		e.endWhatEnded(now)
@@ -130,6 +138,9 @@ func (e *entry) endWhatEnded(now *entry) {
 			e.end(e.editJob(saved.ID), core.JobNodeFail)
 			e.flush()
 			e.forgetJob(e.job(saved.ID))
+			if e.level >= levelOfRestoredWork { // that end was only the way to remove it
+				e.events = slices.DeleteFunc(e.events, func(event core.AutomationEvent) bool { return event.Job == saved.ID })
+			}
 		}
 	}
 }

@@ -28,7 +28,13 @@ func (e *entry) recordReplaced(now *entry, by string) (stopped uint64) {
 				// Another cluster's job has this ID. The history tells them apart by an attempt that no job reaches.
 				ended.Attempt = e.restores*core.AttemptsBetweenRestores - 1
 			}
-			e.keepRecord(ended)
+			if e.keepRecord(ended) && e.level >= levelOfRestoredWork {
+				event := core.AutomationEvent{Kind: core.EventEnded, Job: ended.ID, Attempt: ended.Attempt}
+				if ended.QueuedAgain() {
+					event.Kind = core.EventRequeued
+				}
+				e.events = append(e.events, event)
+			}
 			if job.State.Allocated() {
 				stopped++
 			}
@@ -67,15 +73,16 @@ func (e *entry) endedByRestore(job core.Job, by string) core.Job {
 	return job
 }
 
-// keepRecord holds a finished record for the history, unless the restored state has that attempt.
-func (e *entry) keepRecord(job core.Job) {
+// keepRecord holds a finished record for the history, unless the restored state has that attempt. It reports whether
+// it has added the record.
+func (e *entry) keepRecord(job core.Job) bool {
 	own := e.job(job.ID)
 	if own != nil && own.Attempt == job.Attempt && own.StartedAt.IsZero() == job.StartedAt.IsZero() {
-		return
+		return false
 	}
 	if e.tables.attempts.get(triple{e.index, uint64(job.ID), uint64(job.Attempt)}) != nil {
-		return
+		return false
 	}
-	ended := &attempt{job}
-	e.wrote(record(e.tables.attempts.set(attemptKey(&job), ended)), ended)
+	e.putAttempt(&attempt{job})
+	return true
 }

@@ -22,5 +22,7 @@ func ToReceipt(m *StoredReceipt) *core.Receipt {
 
 // FromRestored returns the reply to a restore.
 func FromRestored(r core.Restored) *RestoreSnapshotResponse {
-	return &RestoreSnapshotResponse{Jobs: r.Jobs, NextJob: uint64(r.NextJob), Stopped: r.Stopped, TokensDropped: r.TokensDropped}
+	return &RestoreSnapshotResponse{
+		Jobs: r.Jobs, NextJob: uint64(r.NextJob), Stopped: r.Stopped, TokensDropped: r.TokensDropped, DroppedWork: r.DroppedWork,
+	}
 }

@@ -72,7 +72,7 @@ func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o Restore
 		}
 		restored = core.Restored{
 			Jobs: response.GetJobs(), NextJob: core.JobID(response.GetNextJob()), Stopped: response.GetStopped(),
-			TokensDropped: response.GetTokensDropped(),
+			TokensDropped: response.GetTokensDropped(), DroppedWork: response.GetDroppedWork(),
 		}
 		return nil
 	})

@@ -64,6 +64,9 @@ func (r *Runner) nodeInfo(view *state.View, node *core.Node) *abi.NodeInfo {
 		Power: string(node.Power.State), PowerSince: millis(node.Power.Since), Wanted: node.Power.Wanted,
 		RebootDue: node.Power.Reboot.By != "" && node.Power.State == "",
 	}
+	if state := node.Power.State; state != "" && state != core.PoweredDown { // only a leader can complete these
+		info.PowerSince = max(info.PowerSince, millis(r.idle.began))
+	}
 	rules := view.Rules()
 	for i := range rules.Spec().Partitions {
 		name := rules.Spec().Partitions[i].Name
@@ -91,7 +94,7 @@ func (r *Runner) nodeInfo(view *state.View, node *core.Node) *abi.NodeInfo {
 }
 
 // idleTimes knows when each node last had a job. That changes too often for the log, so a new runner counts from its
-// own start.
+// own start, or from the end of the leader's last stall.
 type idleTimes struct {
 	began time.Time
 	ended map[string]int64

@@ -32,7 +32,8 @@ func (r *Runner) reads(input string) bool { return slices.Contains(r.Inputs, inp
 func (r *Runner) request(view *state.View, now time.Time) (request *abi.AutomationRequest, next uint64) {
 	request = &abi.AutomationRequest{Now: now.UnixMilli()}
 	next = r.addEvents(request, view, now)
-	if request.Timer = request.Behind || !r.timer.IsZero() && !now.Before(r.timer); !request.Timer && len(request.Events) == 0 {
+	request.Timer = request.Behind || !r.timer.IsZero() && !now.Before(r.timer) && !r.timerHeld
+	if !request.Timer && len(request.Events) == 0 {
 		return request, next
 	}
 	if request.Data = r.data.Read(view, r.Activation.Name, r.Inputs); r.shadowData != nil {
@@ -56,17 +57,21 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 
 func (r *Runner) addEvents(request *abi.AutomationRequest, view *state.View, now time.Time) (next uint64) {
 	next, size := r.next, 0
+	r.missed = false
 	for batch := range view.EventsFrom(next) {
 		if batch.First > next {
-			request.Behind, next = true, batch.First
+			request.Behind, r.missed, next = true, true, batch.First
 		}
 		for ; next < batch.End(); next++ {
 			if len(request.Events) == abi.MaxEvents || size >= maxJobBytes {
 				request.More = true
 				return next
 			}
-			event, intact := r.eventOf(view, batch, &batch.Events[next-batch.First], now)
-			if request.Behind = request.Behind || !intact; event == nil {
+			stored := &batch.Events[next-batch.First]
+			event, intact := r.eventOf(view, batch, stored, now)
+			r.missed = r.missed || !intact
+			request.Behind = request.Behind || !intact || stored.Kind == core.EventRestored
+			if event == nil {
 				continue
 			}
 			if request.Events = append(request.Events, *event); event.Job != nil {
@@ -91,7 +96,7 @@ func (r *Runner) eventOf(
 ) (event *abi.Event, intact bool) {
 	job, ends := view.Job(e.Job), inputOf(e.Kind) == abi.InputJobEnds
 	if ends {
-		job = view.EndedAttempt(batch.Index, e.Job, e.Attempt)
+		job = view.RecordOf(batch.Index, e)
 	}
 	if ends && job != nil && (r.reads(abi.InputNodes) || r.reads(abi.InputNodeEvents)) {
 		r.idle.note(job, batch.At)
@@ -99,10 +104,10 @@ func (r *Runner) eventOf(
 	switch {
 	case e.Kind == core.EventLost:
 		return nil, false
-	case e.Slot != "" && e.Slot != r.Slot, e.Slot == "" && !r.reads(inputOf(e.Kind)):
+	case e.Kind == core.EventRestored, e.Slot != "" && e.Slot != r.Slot, e.Slot == "" && !r.reads(inputOf(e.Kind)):
 		return nil, true
 	case e.Slot == "" && e.Job != 0 && job == nil:
-		return nil, false
+		return nil, batch.Index == view.Restored() // a restore has removed the job
 	case e.Node != "" && view.Node(e.Node) == nil: // it was removed
 		return nil, true
 	}
@@ -111,6 +116,9 @@ func (r *Runner) eventOf(
 	}
 	if event.Nodes, _ = core.ExpandHosts(e.Nodes); job != nil { // a refused list may be invalid
 		event.Job = jobInfo(view.Rules(), job, now)
+		if e.Split && r.reads(abi.InputAllowances) { // it adds up the run times
+			event.Job.RunSeconds = e.RunSeconds
+		}
 	}
 	if e.Node != "" {
 		event.Node = r.nodeInfo(view, view.Node(e.Node))

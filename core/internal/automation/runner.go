@@ -37,6 +37,12 @@ type Measurements interface {
 	NodeValues(node string) map[string]float64
 }
 
+// Listener knows how long this leader has been able to hear the nodes.
+type Listener interface {
+	// Listening returns that duration, and whether all nodes have been heard or have had the time to reconnect.
+	Listening() (duration time.Duration, settled bool)
+}
+
 // Runner calls one activation of an automation. Set the exported fields; only one goroutine may use it.
 type Runner struct {
 	Slot       string
@@ -48,6 +54,7 @@ type Runner struct {
 	View         func() *state.View
 	Proposer     Proposer
 	Measurements Measurements // may be nil
+	Listener     Listener     // nil: the nodes are always heard
 	PerMinute    int          // actions on jobs and nodes; 0: no limit
 
 	// Shadow, if set, is told of the actions instead of the cluster. The plugin's state is then kept in memory.
@@ -66,6 +73,9 @@ type Runner struct {
 	notBefore time.Time // of the next call
 	paid      time.Time // when the rate limit has allowed all actions so far
 
+	timerHeld bool // the leader has not heard the nodes yet
+	missed    bool // events are missing from the last request
+
 	idle       idleTimes
 	data       plugindata.Reader
 	shadowData *abi.Data
@@ -83,6 +93,7 @@ func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ er
 		r.next, r.committed, r.known, r.saved, r.timer = cursor.Next, cursor.Next, true, now, now
 		r.idle.begin(now)
 	}
+	r.followListener(now)
 	if now.Before(r.notBefore) {
 		return r.notBefore, nil
 	}
@@ -108,6 +119,20 @@ func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ er
 		return r.notBefore, err
 	}
 	return r.schedule(request, &answer, now), nil
+}
+
+// followListener keeps deadlines from running while no leader can hear the nodes. The times from which an automation
+// counts start again, and its timer waits until the nodes have reported their state.
+func (r *Runner) followListener(now time.Time) {
+	observed := []string{abi.InputNodes, abi.InputNodeEvents, abi.InputHealth, abi.InputMeasured}
+	if r.Listener == nil || !slices.ContainsFunc(observed, r.reads) {
+		return
+	}
+	duration, settled := r.Listener.Listening()
+	if since := now.Add(-duration); since.After(r.idle.began) {
+		r.idle.began = since
+	}
+	r.timerHeld = !settled
 }
 
 func queued(view *state.View, slot string) (count int) {
@@ -182,7 +207,7 @@ func (r *Runner) pay(actions []core.Action, now time.Time) {
 
 // schedule sets the timer, and returns when the next step is due.
 func (r *Runner) schedule(request *abi.AutomationRequest, answer *abi.AutomationAnswer, now time.Time) time.Time {
-	if request.Behind {
+	if r.missed {
 		r.Lost++
 	}
 	if request.Timer {
@@ -194,6 +219,8 @@ func (r *Runner) schedule(request *abi.AutomationRequest, answer *abi.Automation
 	switch {
 	case request.More:
 		return now
+	case r.timerHeld:
+		return now.Add(minTimer)
 	case r.next > r.committed:
 		return earlier(r.timer, r.saved.Add(lazyTime))
 	}

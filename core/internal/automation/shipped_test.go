@@ -131,7 +131,7 @@ func TestPowerFollowsTheQueue(t *testing.T) {
 	s.failover()
 	s.pass(time.Minute)
 	s.wantCalls("")
-	s.pass(4 * time.Minute)
+	s.pass(5 * time.Minute)
 	s.wantsDrain("c0", "did not come up")
 	s.wantCalls("", "suspend c0", "resume c1")
 	s.boot("c1")
@@ -204,7 +204,7 @@ func TestBudgetReservesAndSettles(t *testing.T) {
 func TestIdleWarnsAndThenCancels(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 4)
-	s.shipped("idle", `{"warn_seconds": 600, "grace_seconds": 600}`)
+	s.shipped("idle", `{"interval_seconds": 300, "warn_seconds": 600, "grace_seconds": 600}`)
 	gpu := func(spec *core.JobSpec) { spec.Gres = "gpu:1" }
 	asleep, busy, idleGPU, busyGPU := s.submit(1), s.submit(1), s.submit(1, gpu), s.submit(1, gpu)
 	s.cpuTime, s.gpuUse = map[core.JobID]time.Duration{}, map[core.JobID]float64{idleGPU: 0, busyGPU: 90, busy: 0} // busy has no GPU

@@ -42,6 +42,7 @@ type Supervisor struct {
 	View         func() *state.View
 	Proposer     Proposer
 	Measurements Measurements
+	Listener     Listener
 	Clock        func() time.Time
 	PerMinute    int
 	Logger       hclog.Logger
@@ -97,7 +98,7 @@ func (s *Supervisor) Run(ctx context.Context) error {
 func (s *Supervisor) start(ctx context.Context, slot string, a core.Activation, guest *plugin.Plugin, release func()) (stop func()) {
 	r := &Runner{
 		Slot: slot, Activation: a, Inputs: guest.Manifest().Inputs, View: s.View, Proposer: s, Measurements: s.Measurements,
-		PerMinute: s.PerMinute, Actions: func(kind string) { s.count(slot, kind) },
+		Listener: s.Listener, PerMinute: s.PerMinute, Actions: func(kind string) { s.count(slot, kind) },
 	}
 	r.React = func(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
 		if guest.Open() { // until an operator resets it; its events are kept
@@ -190,7 +191,7 @@ func (s *Supervisor) Warnings() (warnings []string) {
 	for _, slot := range slices.Sorted(maps.Keys(s.lost)) {
 		if s.Clock().Sub(s.lost[slot]) < lostWarning {
 			warnings = append(warnings, fmt.Sprintf(
-				"automation %s lost events, through a restore or by falling more than %d behind", slot, core.MaxAutomationEvents))
+				"automation %s lost events, by falling more than %d behind or through a restore below feature level 6", slot, core.MaxAutomationEvents))
 		}
 	}
 	return warnings

@@ -28,7 +28,7 @@ var settings struct {
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "heal", Version: "0.1.0", ConfigSchema: schema,
+		Name: "heal", Version: "0.1.1", ConfigSchema: schema,
 		Description: "Reboots and tests unhealthy nodes, and restarts their jobs first.",
 	},
 	Inputs:    []string{abi.InputHealth, abi.InputNodeEvents, abi.InputJobEnds, abi.InputNodes, abi.InputState},
@@ -95,6 +95,7 @@ func (h *healer) advance(n *abi.NodeInfo) {
 	failing := slices.ContainsFunc(n.Unhealthy, func(check string) bool {
 		return len(settings.checks) == 0 || slices.Contains(settings.checks, check)
 	})
+	deadline := max(known.since, n.IdleSince) + settings.testTime // a new leader starts IdleSince again
 	switch phase := known.phase; {
 	case h.changed(n.Name) || len(h.Actions)+len(n.Jobs) > abi.MaxActions/2 && len(h.Actions) > 0:
 		h.Wake(h.now) // n does not show this call's actions yet
@@ -112,11 +113,11 @@ func (h *healer) advance(n *abi.NodeInfo) {
 	case phase == checking && !failing && !n.Down:
 		known.phase = inService
 		h.onNode(abi.ActionResume, n.Name, "it is healthy after its reboot")
-	case phase == checking && h.now >= known.since+settings.testTime:
+	case phase == checking && h.now >= deadline:
 		known.phase = keptOut
 		h.onNode(abi.ActionDrain, n.Name, "still unhealthy after a reboot")
 	case phase == checking:
-		h.Wake(known.since + settings.testTime)
+		h.Wake(deadline)
 	}
 	h.store(n.Name, known)
 }

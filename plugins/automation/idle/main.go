@@ -2,6 +2,7 @@
 package main
 
 import (
+	"cmp"
 	_ "embed"
 	"slices"
 	"strconv"
@@ -25,7 +26,7 @@ var settings struct {
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "idle", Version: "0.1.0", ConfigSchema: schema,
+		Name: "idle", Version: "0.1.1", ConfigSchema: schema,
 		Description: "Warns about jobs whose GPUs or CPUs stay idle, and then cancels them.",
 	},
 	Inputs: []string{abi.InputMeasured, abi.InputState}, Grants: []string{"action:notify", "action:cancel"},
@@ -44,6 +45,9 @@ func configure(v json.Value) error {
 	s.partitions, s.exempt = v.Get("partitions").Texts(), v.Get("exempt_users").Texts()
 	return nil
 }
+
+// maxDelay is how late a measurement may be, in milliseconds, for the delay to count as idle time.
+const maxDelay = 15_000
 
 // sample is the state of one attempt, under the key "JOB.ATTEMPT".
 type sample struct {
@@ -87,8 +91,12 @@ func judge(job *abi.JobInfo, last sample, answer *abi.AutomationAnswer) sample {
 	if !isIdle || last.at == 0 || next.cpu < last.cpu {
 		return next
 	}
-	if next.since, next.warned = last.since, last.warned; next.since == 0 {
-		next.since = last.at
+	next.since, next.warned = cmp.Or(last.since, last.at), last.warned
+	if gap := next.at - last.at - settings.interval; gap > maxDelay { // there was no leader, or no agent
+		next.since += gap
+		if next.warned != 0 {
+			next.warned += gap
+		}
 	}
 	action := abi.Action{Job: job.ID, Attempt: job.Attempt, Reason: "its " + what + " have been idle for " + minutes(next.at-next.since)}
 	switch {

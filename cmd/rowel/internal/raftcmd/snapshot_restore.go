@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -58,6 +59,8 @@ type snapshotRestoreOutput struct {
 	Stopped uint64 `json:"stopped"`  // number of running jobs that the restore ended
 
 	TokensDropped uint64 `json:"tokens_dropped"` // number of the snapshot's tokens that were dropped
+
+	DroppedWork []string `json:"dropped_work,omitempty"` // commands and events of automations that were dropped
 }
 
 func snapshotRestore(c *cli.Context) error {
@@ -84,7 +87,7 @@ func snapshotRestore(c *cli.Context) error {
 		if c.Bool("json") {
 			return view.WriteJSON(c.App.Writer, snapshotRestoreOutput{
 				File: path, Jobs: restored.Jobs, NextJob: uint64(restored.NextJob), Stopped: restored.Stopped,
-				TokensDropped: restored.TokensDropped,
+				TokensDropped: restored.TokensDropped, DroppedWork: droppedWork(restored),
 			})
 		}
 		_, err = fmt.Fprintf(c.App.Writer, "Restored %s: %d jobs; the next job ID is %d\n", path, restored.Jobs, restored.NextJob)
@@ -103,11 +106,18 @@ func restoreNotes(options api.RestoreOptions, restored core.Restored) []string {
 		notes = append(notes,
 			fmt.Sprintf(`running jobs ended by the restore: %d; "rowel history --duplicates" lists them`, restored.Stopped))
 	}
+	for _, work := range droppedWork(restored) {
+		notes = append(notes, "dropped by the restore: "+work)
+	}
 	if options.Foreign && options.NextJob == 0 {
 		notes = append(notes, fmt.Sprintf("the other cluster may have assigned job IDs from %d on after the save: "+
 			"to avoid reusing them, restore with --skip-jobs or --next-job", restored.NextJob))
 	}
 	return notes
+}
+
+func droppedWork(restored core.Restored) []string {
+	return strings.FieldsFunc(restored.DroppedWork, func(r rune) bool { return r == '\n' })
 }
 
 // readSnapshotFile reads and verifies a snapshot, and returns it with its next job ID.

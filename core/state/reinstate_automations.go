@@ -1,0 +1,172 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// levelOfRestoredWork is the feature level from which a restore keeps the commands and events of automations.
+const levelOfRestoredWork = 6
+
+// maxDroppedLines bounds core.Restored.DroppedWork. The audit log has the rest.
+const maxDroppedLines = 100
+
+const droppedByRestore = "dropped by a snapshot restore"
+
+// restoredWork moves the unfinished work of automations into the restored state e, from the snapshot and from the
+// state now that it replaces.
+type restoredWork struct {
+	e, now  *entry
+	foreign bool
+	dropped []string
+}
+
+// keepWork is the last step of a restore. It returns what it has dropped, one item on each line.
+func (e *entry) keepWork(now *entry, foreign bool) string {
+	w := restoredWork{e: e, now: now, foreign: foreign}
+	for _, batch := range collect[core.EventBatch](e.txn, tableBatches, indexID, nil) {
+		renewed := *batch
+		renewed.Index = e.index // like the records of its jobs
+		must(e.txn.Insert(tableBatches, &renewed))
+	}
+	w.reviewSavedCalls()
+	w.keepPresentCalls()
+	w.keepPresentEvents()
+	if e.automated() {
+		e.events = append(e.events, core.AutomationEvent{Kind: core.EventRestored})
+	} else {
+		e.events = nil
+	}
+	if more := len(w.dropped) - maxDroppedLines; more > 0 {
+		w.dropped = append(w.dropped[:maxDroppedLines], fmt.Sprintf("%d more, see \"rowel audit\"", more))
+	}
+	return strings.Join(w.dropped, "\n")
+}
+
+// reviewSavedCalls keeps the snapshot's commands, except those that were meant for a node or a job as it was then.
+func (w *restoredWork) reviewSavedCalls() {
+	for _, call := range collect[core.CommandCall](w.e.txn, tableCalls, indexID, nil) {
+		present := first[core.CommandCall](w.now.txn, tableCalls, indexID, []byte(call.ID))
+		queuedNow := call.ID > w.e.callID(0)
+		if call.Nodes == "" && call.Job == 0 || present != nil && *present == *call || queuedNow {
+			continue
+		}
+		must(w.e.txn.Delete(tableCalls, call))
+		if call.Tag != "" { // the restored plugin state waits for it
+			w.e.events = append(w.e.events, core.AutomationEvent{
+				Kind: core.EventResult, Slot: call.Slot, Tag: call.Tag, Nodes: call.Nodes, ExitCode: -1, Reason: droppedByRestore,
+			})
+		}
+		if w.foreign { // this cluster's own have finished since the save
+			w.dropCall(call)
+		}
+	}
+}
+
+// keepPresentCalls takes over the unfinished commands that the restored automations have the grants for.
+func (w *restoredWork) keepPresentCalls() {
+	for _, call := range collect[core.CommandCall](w.now.txn, tableCalls, indexID, nil) {
+		switch saved := first[core.CommandCall](w.e.txn, tableCalls, indexID, []byte(call.ID)); {
+		case saved != nil && *saved == *call:
+		case !w.mayRun(call):
+			w.dropCall(call)
+		case saved != nil: // the other cluster has used the same ID
+			w.e.addCall(*call)
+		default:
+			must(w.e.txn.Insert(tableCalls, call))
+		}
+	}
+}
+
+func (w *restoredWork) mayRun(call *core.CommandCall) bool {
+	if call.Slot == "" {
+		return true
+	}
+	action := core.Action{Kind: core.ActionRun, Command: call.Command, OnNode: call.OnNode}
+	if call.Command == core.MailCommand {
+		if job := w.now.job(call.Job); job == nil || w.e.sameJob(call.Job, job) == nil {
+			return false
+		}
+		action = core.Action{Kind: core.ActionNotify}
+	}
+	slot := w.e.slot(core.PluginAutomation, call.Slot)
+	return slot != nil && slot.Active != nil && slices.Contains(slot.Active.Grants, action.Grants()[0])
+}
+
+// keepPresentEvents takes over the results of commands and the ends of jobs that an automation has not consumed.
+// The events of nodes follow from the difference between the two states.
+func (w *restoredWork) keepPresentEvents() {
+	cursors := collect[core.EventCursor](w.now.txn, tableCursors, indexID, nil)
+	for _, batch := range collect[core.EventBatch](w.now.txn, tableBatches, indexID, nil) {
+		for i, event := range batch.Events {
+			var kept, removed []string // the automations that wait for it
+			for _, cursor := range cursors {
+				switch {
+				case cursor.Next > batch.First+uint64(i) || cursor.Slot == core.ShadowSlot:
+				case first[core.EventCursor](w.e.txn, tableCursors, indexID, []byte(cursor.Slot)) != nil:
+					kept = append(kept, cursor.Slot)
+				default:
+					removed = append(removed, cursor.Slot)
+				}
+			}
+			switch {
+			case event.Kind == core.EventResult && slices.Contains(kept, event.Slot):
+				w.e.events = append(w.e.events, event)
+			case event.Kind == core.EventEnded || event.Kind == core.EventRequeued:
+				w.keepJobEnd(event, w.now.tables.recordOf(batch.Index, &event), kept, removed)
+			}
+		}
+	}
+}
+
+func (w *restoredWork) keepJobEnd(event core.AutomationEvent, ended *core.Job, kept, removed []string) {
+	if ended == nil {
+		return
+	}
+	restored := w.e.sameJob(ended.ID, ended)
+	known := restored != nil && restored.Attempt >= ended.Attempt // its events follow from the restored state
+	if !known && len(kept) > 0 {
+		if w.e.renewRecord(ended) {
+			w.e.events = append(w.e.events, event)
+		} else {
+			removed = append(removed, kept...)
+		}
+	}
+	for _, slot := range removed {
+		w.drop(slot, fmt.Sprintf("event %s of job %s", event.Kind, ended.DisplayID()))
+	}
+}
+
+// renewRecord moves a replaced job's record to this entry's index, where its event finds it. It reports false if
+// another cluster's job has the same ID and attempt.
+func (e *entry) renewRecord(ended *core.Job) bool {
+	renewed := &attempt{*ended}
+	renewed.ModifyIndex = e.index
+	if taken := e.tables.attempts.get(attemptKey(&renewed.Job)); taken != nil {
+		return taken.SubmittedAt.Equal(ended.SubmittedAt)
+	}
+	old := e.tables.attempts.remove(attemptKey(ended))
+	if old != nil {
+		e.wrote(old, nil)
+		e.putAttempt(renewed)
+	}
+	return old != nil
+}
+
+func (w *restoredWork) dropCall(call *core.CommandCall) {
+	action := core.Action{Job: call.Job, Command: call.Command}
+	action.Nodes, _ = core.ExpandHosts(call.Nodes) // FoldHosts has made the list
+	w.drop(call.Slot, action.Describe()+", key "+call.ID)
+}
+
+func (w *restoredWork) drop(slot, what string) {
+	user := requeuedByController
+	if slot != "" {
+		user = core.PluginUserPrefix + slot
+	}
+	w.dropped = append(w.dropped, user+": "+what)
+	w.e.recordEvents([]core.AuditEvent{{User: user, Call: "Automation.drop", Target: what, Refused: droppedByRestore, Automatic: true}})
+}
