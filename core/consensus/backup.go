@@ -43,7 +43,7 @@ func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error)
 func (m *Member) openTaken(future raft.SnapshotFuture) (io.ReadCloser, int64, error) {
 	err := future.Error()
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		return nil, 0, core.Errorf(core.Unavailable, "this controller has no state yet")
+		return m.openRestored()
 	}
 	var meta *raft.SnapshotMeta
 	var snapshot io.ReadCloser
@@ -57,4 +57,21 @@ func (m *Member) openTaken(future raft.SnapshotFuture) (io.ReadCloser, int64, er
 		return nil, 0, gone
 	}
 	return nil, 0, core.Errorf(core.Unavailable, "take snapshot: %w", err)
+}
+
+// openRestored returns the snapshot from which the member started. That is its state until it applies an entry.
+func (m *Member) openRestored() (io.ReadCloser, int64, error) {
+	stored, err := m.parts.snapshots.List()
+	if err == nil && len(stored) == 0 {
+		return nil, 0, core.Errorf(core.Unavailable, "this controller has no state yet")
+	}
+	var meta *raft.SnapshotMeta
+	var snapshot io.ReadCloser
+	if err == nil {
+		meta, snapshot, err = m.parts.snapshots.Open(stored[0].ID)
+	}
+	if err != nil {
+		return nil, 0, core.Errorf(core.Unavailable, "open the last snapshot: %w", err)
+	}
+	return snapshot, meta.Size, nil
 }
