@@ -42,7 +42,7 @@ func record(t *testing.T, release testenv.Version, logStore, archive string) {
 	check(t, os.Symlink(c.binary, filepath.Join(c.dir, "rowel")))
 	c.rowel("tls", "init", "rowel") // tokens require TLS; the keys are not packed
 	c.rowel("tls", "issue", "controller", "ctl-1")
-	c.configure("1s", archiveBlock(db)+fixtureTLS)
+	c.configure("1s", archiveBlock(db)+fixtureTLS+c.exportBlock(release))
 	killController, killAgent := c.start("controller"), c.start("agent")
 	c.await("n1", "nodes")
 	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", fixtureSpec))
@@ -59,6 +59,12 @@ func record(t *testing.T, release testenv.Version, logStore, archive string) {
 		c.rowel("plugin", "data", "put", "carbon", writeFile(t, c.dir, "carbon", "212\n"))
 		c.rowel("tls", "revoke", "--serial=52:9f:04:c1", "--reason=lost")
 		reads = append(reads, "tls revoked", "plugin data list", "plugin state show strict-c")
+	}
+	if release.Level >= 5 {
+		f.Unexported = c.recordAutomation(release)
+		c.rowel("sacctmgr", "-i", "add", "qos", "edited", "priority=7")
+		c.rowel("node", "drain", "n1", "--reason=fan")
+		c.rowel("node", "resume", "n1")
 	}
 	c.await("COMPLETED", strings.Fields(steps+" --archive")...)
 	c.await(`^$`, "squeue", "--noheader", "--states=all")
@@ -87,8 +93,34 @@ func record(t *testing.T, release testenv.Version, logStore, archive string) {
 	text, err := json.MarshalIndent(f, "", "  ")
 	check(t, err)
 	writeFile(t, c.dir, "fixture.json", string(text))
-	run(t, c.dir, "tar", "--sparse", "--exclude=links/key", "--exclude=links/port", "-czf", archive,
-		"fixture.json", "controller", "agent", "backup.snap", "policy.wasm", "cycles.bin", "archive.sql")
+	files := []string{"fixture.json", "controller", "agent", "backup.snap", "policy.wasm", "cycles.bin", "archive.sql"}
+	if release.Level >= 5 {
+		files = append(files, "export.wasm", "export.bin")
+	}
+	pack := []string{"tar", "--sparse", "--exclude=links/key", "--exclude=links/port", "--exclude=controller/cache", "-czf", archive}
+	run(t, c.dir, append(pack, files...)...)
+}
+
+// exportBlock defines a command that fails until the file "exported" exists.
+func (c *cluster) exportBlock(release testenv.Version) string {
+	if release.Level < 5 {
+		return ""
+	}
+	return `command "export" { argv = ["/bin/sh", "-c", "test -e $0 && cat >>$0", "` + c.dir + `/exported"] }` + "\n"
+}
+
+// recordAutomation activates the release's export, records its calls, and returns a job whose export is unfinished.
+func (c *cluster) recordAutomation(release testenv.Version) (job string) {
+	run(c.t, c.dir, "cp", releasedPlugin(c.t, release, "export"), "export.wasm")
+	c.activateReleased(release, "export", "{}", "--grant=command:export")
+	recorder := c.command(c.t.Context(), "plugin", "record", "export.bin", "--automation=export", "--duration=5s")
+	check(c.t, recorder.Start())
+	for start := time.Now(); time.Since(start) < 3*time.Second; time.Sleep(time.Second) {
+		job = c.submit("true", "--wait")
+	}
+	check(c.t, recorder.Wait())
+	c.await(`[1-9]\d* calls?`, "plugin", "replay", "export.wasm", "export.bin")
+	return job
 }
 
 // recordPolicy activates the release's example in C, which is small, and records some of its calls.

@@ -22,9 +22,11 @@ import (
 //	agent/        the spool, with a job's output, and a result and steps that were never reported
 //	backup.snap   from rowel snapshot save
 //	policy.wasm   the active policy, and its calls in cycles.bin
+//	export.wasm   from 0.3.0: the active automation, and its calls in export.bin
 //	archive.sql   a dump of the PostgreSQL archive
 type fixture struct {
 	Finished, Spooled, Held string // job IDs
+	Unexported              string // a finished job whose export has not succeeded yet
 	Unreported              spool.Attempt
 	Spec                    string         // from rowel export
 	Store, Live             map[string]any // the release's JSON output by command line, without and with a controller
@@ -87,6 +89,11 @@ func testFixture(t *testing.T, release testenv.Version, logStore, archive string
 		t.Errorf("the spool has %+v (%v), want exit code 4", r, err)
 	}
 
+	if f.Unexported != "" {
+		c.rowel("plugin", "replay", "export.wasm", "export.bin")
+		c.configure("1h", c.exportBlock(release))
+		writeFile(t, c.dir, "exported", "")
+	}
 	c.start("controller")
 	c.await("^"+regexp.QuoteMeta(f.Spec)+"$", "export")
 	c.prints(f.Live)
@@ -97,6 +104,20 @@ func testFixture(t *testing.T, release testenv.Version, logStore, archive string
 		c.await(`(?m)^`+job+`\.0\|late\|COMPLETED$`, "sacct", "-P", "--jobs", job, "--format=jobid,jobname,state")
 	}
 	c.await(`"policy": "strict-c@`, "job", "show", c.submit("true", "--wait"), "--json") // the stored plugin runs
+
+	if f.Unexported != "" {
+		exported := filepath.Join(c.dir, "exported")
+		for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
+			text, _ := os.ReadFile(exported)
+			if regexp.MustCompile(`"id": ?"?` + f.Unexported + `\b`).Match(text) {
+				break
+			}
+			if time.Now().After(deadline) {
+				t.Fatalf("job %s was not exported: %s", f.Unexported, text)
+			}
+		}
+		c.await(`(?m)^n1\|fan$`, "sacctmgr", "-P", "show", "event", "start=2026-01-01", "format=nodename,reason")
+	}
 
 	c.rowel("cancel", f.Held)
 	c.rowel("snapshot", "restore", "backup.snap")

@@ -16,12 +16,14 @@ func TestReleasedAbbreviationsKeepTheirMeaning(t *testing.T) {
 		}
 	}
 	abbrevtest.Keeps(t, `show update ping help hold uhold holdu release requeue requeuehold suspend resume top write wait_job
-		completing listpids pidinfo delete version`, 1, in(requests()))
+		completing listpids pidinfo delete version create reconfigure reboot reboot_nodes cancel_reboot token notify`, 1, in(requests()))
 	abbrevtest.Keeps(t, `jobs jobid nodes nodename partitions partitionname reservations reservationname steps stepid config
 		configuration hostnames hostlist hostlistsorted licenses topology assoc_mgr cache burstbuffer federations frontendname`,
 		1, in(entities()))
 	abbrevtest.Keeps(t, `TimeLimit JobName Name Partition Account QOS Comment Nice Priority ArrayTaskThrottle Features ReqNodeList
-		ExcNodeList StartTime EligibleTime Deadline Dependency ReservationName`, 3, func(word string) string {
+		ExcNodeList StartTime EligibleTime Deadline Dependency ReservationName NumNodes ReqNodes NumTasks ReqProcs NumCPUs
+		CPUsPerTask TasksPerNode NTasksPerNode MinCPUsNode MinMemoryNode MinMemoryCPU Gres TresPerNode TresPerJob TresPerTask
+		Licenses TimeMin Requeue StdOut StdErr MailUser AdminComment`, 3, func(word string) string {
 		option, _ := jobOption(assignment{key: word})
 		return option
 	})
