@@ -112,6 +112,7 @@ func newApp(now command.Clock) *cli.App {
 		daemoncmd.Agent(),
 		web.Command(),
 		daemoncmd.Operator(),
+		daemoncmd.CompilePlugin(),
 		runcmd.Shim(),
 		runcmd.Host(),
 		daemoncmd.Config(),

@@ -14,13 +14,12 @@ import (
 )
 
 const (
-	commitTimeout = 3 * probeEvery   // time without a commit after which a member is not ready
-	electionEvery = 15 * time.Second // time without a commit between two forced elections
-	maxBackoff    = 11 * time.Second // exceeds raft's longest pause between replication attempts, 10.24 s
+	maxSlowdown = 5                // the most by which slow commits multiply Timing.commitTimeout
+	maxBackoff  = 11 * time.Second // exceeds raft's longest pause between replication attempts, 10.24 s
 )
 
 // commitWatchdog measures readiness end to end: whatever the cause, a member that applies no newly committed
-// entry for commitTimeout is not ready. A leader dies of it only if no other voter can be the cause, so lost
+// entry within timeout is not ready. A leader dies of it only if no other voter can be the cause, so lost
 // quorum and slow followers restart nothing. See docs/decisions/0013-commit-watchdog.md.
 type commitWatchdog struct {
 	member *Member
@@ -31,11 +30,12 @@ type commitWatchdog struct {
 	refusing atomic.Bool               // this leader is stalled and refuses proposals
 
 	// The remaining fields belong to the monitor's run goroutine.
-	committed, applied uint64    // the indexes at advanced
-	term               uint64    // the term that this member leads
-	leadingSince       time.Time // start of that term, or end of a restore in it
-	excused            time.Time // when the stall last had a possible outside cause
-	forced             time.Time // when an election was last forced
+	committed, applied uint64           // the indexes at advanced
+	gaps               [2]time.Duration // between the last three commits
+	term               uint64           // the term that this member leads
+	leadingSince       time.Time        // start of that term, or end of a restore in it
+	excused            time.Time        // when the stall last had a possible outside cause
+	forced             time.Time        // when an election was last forced
 }
 
 func newCommitWatchdog(m *Member) *commitWatchdog {
@@ -46,6 +46,13 @@ func newCommitWatchdog(m *Member) *commitWatchdog {
 
 // idle returns the time since the last commit.
 func (w *commitWatchdog) idle() time.Duration { return time.Since(*w.advanced.Load()) }
+
+// timeout returns the time without a commit that is a stall. It follows commits that are slow twice in a row, because
+// all members would otherwise leave service before each of them. One long gap is an outage, and changes nothing.
+func (w *commitWatchdog) timeout() time.Duration {
+	least := w.member.cfg.Timing.commitTimeout()
+	return min(max(least, 2*min(w.gaps[0], w.gaps[1])), maxSlowdown*least)
+}
 
 // stall describes why the member is not ready, or returns "" while entries commit.
 func (w *commitWatchdog) stall() string {
@@ -63,25 +70,27 @@ func (w *commitWatchdog) check(r *raft.Raft) {
 	// A follower that works through a backlog proves nothing about its leader. A leader that does is making progress.
 	if applied > w.applied && (leading || committed > w.committed) {
 		w.committed, w.applied = committed, applied
+		w.gaps = [2]time.Duration{w.gaps[1], w.idle()}
 		w.advanced.Store(&now)
 	}
 	if term := r.CurrentTerm(); !leading || term != w.term || m.watch.isRestoring() {
 		w.term, w.leadingSince = term, now
 	}
 	// The part of the stall during which this process ran as the leader of this term.
-	led := min(w.idle(), m.monitor.age(now, w.leadingSince))
+	led := min(m.monitor.age(now, *w.advanced.Load()), m.monitor.age(now, w.leadingSince))
+	timeout := w.timeout()
 	w.report(w.describe(r))
-	w.refusing.Store(led > commitTimeout)
+	w.refusing.Store(led > timeout)
 	switch {
-	case led <= commitTimeout, m.watch.isApplyAdvancing(m.cfg.Timing.Stall):
+	case led <= timeout, m.watch.isApplyAdvancing(m.cfg.Timing.Stall):
 		w.excused = now
 	case len(w.blockers(r)) > 0:
 		w.excused = now
-		if min(led, now.Sub(w.forced)) > electionEvery {
+		if min(led, now.Sub(w.forced)) > timeout*5/2 {
 			w.forced = now
 			w.forceElection(r)
 		}
-	case now.Sub(w.excused) > m.cfg.Timing.commitGrace():
+	case m.monitor.age(now, w.excused) > m.cfg.Timing.commitGrace():
 		m.life.die(DeathStalledCommit, errors.New(w.stall()), *w.advanced.Load())
 	}
 }
@@ -90,7 +99,7 @@ func (w *commitWatchdog) check(r *raft.Raft) {
 func (w *commitWatchdog) describe(r *raft.Raft) string {
 	m := w.member
 	_, leader := r.LeaderWithID()
-	if w.idle() <= commitTimeout || m.watch.isRestoring() {
+	if w.idle()-m.monitor.starvation.since(*w.advanced.Load()) <= w.timeout() || m.watch.isRestoring() {
 		return ""
 	}
 	stalled := fmt.Sprintf("commits are stalled: no log entry was committed for %s", w.idle().Round(time.Second))

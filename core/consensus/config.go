@@ -76,9 +76,9 @@ type Config struct {
 type Timing struct {
 	Heartbeat   time.Duration // silence after which a follower looks for a new leader; default 500 ms
 	Election    time.Duration // how long a candidate waits, at least Heartbeat; default Heartbeat
-	LeaderLease time.Duration // silence of the quorum after which a leader steps down; default Heartbeat/2
+	LeaderLease time.Duration // silence of a leader after which a follower may vote for another; default Heartbeat/2
 	LeaderGrace time.Duration // how long a follower stays ready without a leader; default 6 Heartbeat
-	Transport   time.Duration // limit of one RPC and of one handshake; default 3 s
+	Transport   time.Duration // limit of one RPC and of one handshake; default 3 s, or 2 Heartbeat if that is longer
 	Stall       time.Duration // an operation that takes longer kills the member; default 5 s
 	Enqueue     time.Duration // how long a batch waits for the main loop; default Stall
 	Poll        time.Duration // between looks at the other servers while the cluster forms; default 500 ms
@@ -166,7 +166,7 @@ func (t Timing) withDefaults() Timing {
 	setDefault(&t.Election, t.Heartbeat)
 	setDefault(&t.LeaderLease, t.Heartbeat/2)
 	setDefault(&t.LeaderGrace, 6*t.Heartbeat)
-	setDefault(&t.Transport, 3*time.Second)
+	setDefault(&t.Transport, max(3*time.Second, 2*t.Heartbeat))
 	setDefault(&t.Stall, 5*time.Second)
 	setDefault(&t.Enqueue, t.Stall)
 	setDefault(&t.Poll, 500*time.Millisecond)
@@ -179,9 +179,17 @@ func (t Timing) notice() time.Duration {
 	return min(max(750*time.Millisecond, t.Heartbeat*3/2), t.Stall/2)
 }
 
+// commitTimeout is the time without a commit after which a member is not ready. It grows with Heartbeat, so that an
+// election fits into it.
+func (t Timing) commitTimeout() time.Duration { return max(3*probeEvery, probeEvery+6*t.Heartbeat) }
+
 // commitGrace is how long a leader whose commits are stalled by its own fault stays alive. It covers the longest
 // time for which a failing leadership transfer blocks proposals.
 func (t Timing) commitGrace() time.Duration { return max(t.Stall, 2*t.Election+t.Transport) }
+
+// scoutPause is the time between two searches for the other servers. A cluster that is configured for slow heartbeats
+// needs its CPU for the election.
+func (t Timing) scoutPause() time.Duration { return max(t.Poll, t.Heartbeat-time.Second) }
 
 // unreachable is how long a port of another member may fail its probes before it counts as unreachable. Like notice, it
 // grows with Heartbeat.
@@ -218,7 +226,9 @@ func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	conf.LocalID = id
 	conf.HeartbeatTimeout = c.Timing.Heartbeat
 	conf.ElectionTimeout = c.Timing.Election
-	conf.LeaderLeaseTimeout = c.Timing.LeaderLease
+	// The longest that raft allows. Under a CPU quota each of the three steps of a heartbeat can wait for a period of
+	// 100 ms. No read depends on the lease: see Barrier.
+	conf.LeaderLeaseTimeout = c.Timing.Heartbeat
 	if c.inject.idleAppend > 0 {
 		conf.CommitTimeout = c.inject.idleAppend
 	}

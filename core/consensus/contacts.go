@@ -28,12 +28,14 @@ type contacts struct {
 	now func() time.Time
 	gap time.Duration // silence that ends an unbroken contact
 
+	replicationGap time.Duration // see isReplicating
+
 	mu sync.Mutex
 	of map[string]contact // guarded by mu; by server ID
 }
 
-func newContacts(now func() time.Time, gap time.Duration) *contacts {
-	return &contacts{now: now, gap: gap, of: make(map[string]contact)}
+func newContacts(now func() time.Time, t Timing) *contacts {
+	return &contacts{now: now, gap: 2 * t.Election, replicationGap: t.commitTimeout(), of: make(map[string]contact)}
 }
 
 // answered notes an answer to what the leader of term has sent at asked. match is 0 if it says nothing of the log.

@@ -113,7 +113,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		identity: newCredentials(parts.identity), ctx: ctx, cancel: cancel, neighbors: newNeighbors(),
 		level: newLevel(cfg.Level), muster: &muster{}, checkpoints: &checkpoints{}, removal: newRemoval(), snapshots: &newestSnapshot{}, changing: make(chan struct{}, 1),
 	}
-	m.contacts = newContacts(time.Now, 2*cfg.Timing.Election)
+	m.contacts = newContacts(time.Now, cfg.Timing)
 	m.paths = &paths{member: m}
 	m.life = newMortality(m.cutOff)
 	m.watch = newWatch(m.life, time.Now)

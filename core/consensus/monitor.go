@@ -32,6 +32,8 @@ type monitor struct {
 	looked time.Time // the last look; only run
 	awake  time.Time // since when this process has not been stopped; only run
 
+	starvation starvation // only run
+
 	target   uint64    // commit index to reach after the start; only run
 	caughtUp bool      // only run
 	followed time.Time // when a leader was last followed; only run
@@ -129,6 +131,8 @@ func (mon *monitor) checkDeath(r *raft.Raft) {
 func (mon *monitor) noticePause(now time.Time) {
 	if now.Sub(mon.looked) > mon.member.cfg.Timing.notice() {
 		mon.awake = now
+	} else if late := now.Sub(mon.looked) - 2*mon.member.cfg.inject.tick; late > 0 {
+		mon.starvation.add(now, late)
 	}
 	mon.looked = now
 }
@@ -138,7 +142,7 @@ func (mon *monitor) age(now, since time.Time) time.Duration {
 	if since.Before(mon.awake) {
 		since = mon.awake
 	}
-	return now.Sub(since)
+	return now.Sub(since) - mon.starvation.since(since)
 }
 
 // isCatchingUp reports whether the main loop is held up by a snapshot or a long log, as it may be.

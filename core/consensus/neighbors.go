@@ -112,7 +112,7 @@ func (m *Member) callNeighbors(ctx context.Context) {
 			}
 		}
 		for _, address := range addresses {
-			if address != m.cfg.Advertise {
+			if address != m.cfg.Advertise && !m.stream.IsBusy(address) {
 				m.wg.Go(func() { m.callNeighbor(address) }) // ends within Timing.Transport; an unreachable one delays no other
 			}
 		}

@@ -46,6 +46,7 @@ type path struct {
 	address string
 	silence time.Duration // since the last successful probe
 	rested  time.Duration // since the last probe began
+	took    time.Duration // of the last probe that succeeded
 	probing bool
 	err     error // of the last probe
 }
@@ -87,18 +88,24 @@ func (p *paths) probe(probes *sync.WaitGroup, to *path, address string, send fun
 		to.address, to.silence, to.rested = address, 0, pathProbeEvery
 	}
 	to.silence, to.rested = to.silence+pathTick, to.rested+pathTick
-	if to.probing || to.rested < pathProbeEvery {
+	if to.probing || to.rested < p.interval(to) {
 		return
 	}
 	to.probing, to.rested = true, 0
 	probes.Go(func() {
+		began := time.Now()
 		err := send(address)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if to.probing, to.err = false, err; err == nil {
-			to.silence = 0
+			to.silence, to.took = 0, time.Since(began)
 		}
 	})
+}
+
+// interval returns the time between two probes. Slow ones are sent less often, since they take CPU time from Raft.
+func (p *paths) interval(to *path) time.Duration {
+	return max(pathProbeEvery, min(transport.RestFactor*to.took, p.member.cfg.Timing.unreachable()/5))
 }
 
 // probeRaft sends a large handshake to a server's Raft port, which an older version answers with a small one.

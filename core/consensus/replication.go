@@ -32,7 +32,7 @@ func (c *contacts) replicating(id string) (end func(accepted bool)) {
 // isReplicating reports whether the server accepted a replication request recently. A leader sends one several
 // times a second, with or without entries.
 func (c *contacts) isReplicating(id string) bool {
-	return c.now().Sub(c.get(id).Replicated) <= commitTimeout
+	return c.now().Sub(c.get(id).Replicated) <= c.replicationGap
 }
 
 // awaitReachable delays the error of a replication request until the server answers a heartbeat again, or this

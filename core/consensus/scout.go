@@ -23,10 +23,12 @@ type scout struct {
 // run looks every now and then until ctx is done.
 func (s *scout) run(ctx context.Context) {
 	for ctx.Err() == nil {
+		pause := s.member.cfg.Timing.Poll
 		if r := s.member.raft.Load(); r != nil && s.needed(r) {
 			s.look(r)
+			pause = s.member.cfg.Timing.scoutPause()
 		}
-		retry.Sleep(ctx, s.member.cfg.Timing.Poll)
+		retry.Sleep(ctx, pause)
 	}
 }
 

@@ -120,7 +120,7 @@ func (m *Member) warnings(r *raft.Raft) []string {
 	}
 	for _, s := range configured(r).Servers {
 		id := string(s.ID)
-		if m.contacts.isAnswering(id) && !m.contacts.isReplicating(id) && time.Since(m.contacts.get(id).Since) > commitTimeout {
+		if m.contacts.isAnswering(id) && !m.contacts.isReplicating(id) && time.Since(m.contacts.get(id).Since) > m.contacts.replicationGap {
 			warnings = append(warnings, "controller "+identity.NameOf(id)+" answers heartbeats but receives no log entries: check its log and the leader's")
 		}
 	}

@@ -10,8 +10,8 @@ import (
 //
 // A server that knows a leader refuses to vote, so that one that lost contact deposes nobody (Raft
 // dissertation, 4.2.3). raft v1.8.0 forgets a leader when a timer of its own has run out, up to three heartbeat
-// timeouts after the last word, and a candidate needs a majority that has. Here a leader counts as lost after its lease: one that
-// a majority has not heard for so long has stepped down. This is about when there is an
+// timeouts after the last word, and a candidate needs a majority that has. Here a leader counts as lost after
+// Timing.LeaderLease. This is about when there is an
 // election; who can win it is left to raft, except for withholdsVote.
 func (m *Member) release(rpc raft.RPC, heard time.Time) raft.RPC {
 	r := m.raft.Load()

@@ -71,8 +71,8 @@ type led struct {
 	term              uint64
 }
 
-// silentLeader returns the leader that this server has not heard from for a whole lease, after which a living one
-// would have stepped down, and this server's place among the other voters. It returns false if this server cannot
+// silentLeader returns the leader that this server has not heard from for Timing.LeaderLease,
+// and this server's place among the other voters. It returns false if this server cannot
 // succeed the leader: it is not ready, has no vote or is no follower.
 func (s *succession) silentLeader() (leader led, rank int, silent bool) {
 	m := s.member

@@ -86,7 +86,8 @@ func (t *tenure) callSilent(now roster) {
 	t.asked = time.Now()
 	for _, s := range now.Servers {
 		id, address := string(s.ID), addressOf(s)
-		if id == m.ServerID() || (m.contacts.isAnswering(id) && m.stream.Peers.Profile(id) != (transport.Profile{})) {
+		if id == m.ServerID() || m.stream.IsBusy(address) ||
+			(m.contacts.isAnswering(id) && m.stream.Peers.Profile(id) != (transport.Profile{})) {
 			continue
 		}
 		m.wg.Go(func() {

@@ -106,7 +106,7 @@ func (c *Controller) makeRoom(ctx context.Context) error {
 		if !c.space.low() {
 			continue
 		}
-		transfer, cancel := context.WithTimeout(ctx, handoverLimit)
+		transfer, cancel := context.WithTimeout(ctx, c.handoverLimit())
 		if err := c.member.MakeRoom(transfer); err == nil {
 			c.log.Info("leadership transferred to a controller with free disk space")
 		} else if core.KindOf(err) != core.Conflict {
@@ -119,8 +119,10 @@ func (c *Controller) makeRoom(ctx context.Context) error {
 // handover is the part that is stopped first: no new traffic, leadership to another.
 type handover struct{ *Controller }
 
-// handoverLimit bounds the transfer: a cluster that cannot take over elects.
-const handoverLimit = 3 * time.Second
+// handoverLimit bounds a transfer: a cluster that cannot take over elects. It stays below the supervisor's stop timeout.
+func (c *Controller) handoverLimit() time.Duration {
+	return min(max(3*time.Second, 2*c.config.Raft.ElectionTimeout), 9*time.Second)
+}
 
 // Start does nothing.
 func (h handover) Start(context.Context) error { return nil }
@@ -131,7 +133,7 @@ func (h handover) Stop(ctx context.Context) error {
 	if !h.leading() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, handoverLimit)
+	ctx, cancel := context.WithTimeout(ctx, h.handoverLimit())
 	defer cancel()
 	if err := h.member.TransferLeadership(ctx, ""); err != nil {
 		if kind := core.KindOf(err); kind != core.Conflict && kind != core.NotLeader { // there is nobody to hand it to, or nothing to hand

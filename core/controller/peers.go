@@ -29,13 +29,16 @@ func newPeers(credentials *pki.Credentials, log hclog.Logger) *peers {
 	return &peers{credentials: credentials, log: log, open: map[*peerConn]bool{}, refused: map[string]bool{}}
 }
 
-// dial connects to another controller.
+// dial connects to another controller. The TLS handshake happens at the first write, so that the caller can tell a slow
+// peer from an unreachable one.
 func (p *peers) dial(ctx context.Context, address string) (net.Conn, error) {
-	conn, err := (&tls.Dialer{Config: p.credentials.Client()}).DialContext(ctx, "tcp", address)
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	return p.keep(conn.(*tls.Conn)), nil
+	config := p.credentials.Client()
+	config.ServerName, _, _ = net.SplitHostPort(address) // valid, since it was dialled
+	return p.keep(tls.Client(conn, config)), nil
 }
 
 // name returns whom a connection is proven to be with.

@@ -114,6 +114,7 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	c.plugins, err = plugin.Open(ctx, plugin.Config{
 		CacheDir: filepath.Join(c.config.DataDir, "cache"),
 		Logger:   c.log.Named("plugin"),
+		ShareCPU: true,
 	})
 	if err != nil {
 		return err
@@ -134,6 +135,9 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	c.audience.shadow = shadow.New(c.room)
 	return c.readConfiguredPolicy()
 }
+
+// CompileInChild keeps the compiler out of this process: see [plugin.Host.CompileInChild]. Call it before Run.
+func (c *Controller) CompileInChild(args ...string) { c.plugins.CompileInChild(args...) }
 
 // readConfiguredPolicy reads plugins.policy, and refuses a file that is not a WebAssembly module.
 func (c *Controller) readConfiguredPolicy() error {

@@ -8,11 +8,15 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/tetratelabs/wazero"
+	"golang.org/x/sys/cpu"
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/plugin/meter"
@@ -110,8 +114,30 @@ func (c codeCache) compile(ctx context.Context, metered []byte) (*engine, error)
 		_ = os.RemoveAll(c.dir)
 		return nil, err
 	}
+	if !c.fitsHost() {
+		_ = os.WriteFile(filepath.Join(c.dir, hostFile()), nil, 0o600) // without it, the next load takes longer
+	}
 	return e, nil
 }
+
+// fitsHost reports whether the cache has machine code for this version of wazero and this CPU.
+func (c codeCache) fitsHost() bool {
+	_, err := os.Stat(filepath.Join(c.dir, hostFile()))
+	return err == nil
+}
+
+// hostFile names the empty file that fitsHost looks for, after everything that wazero's own cache key depends on.
+var hostFile = sync.OnceValue(func() string {
+	key := fmt.Sprint(runtime.GOARCH, cpu.X86.HasSSE41, cpu.X86.HasBMI1, cpu.X86.HasBMI2, cpu.X86.HasPOPCNT, cpu.ARM64.HasATOMICS)
+	if build, ok := debug.ReadBuildInfo(); ok {
+		for _, dependency := range build.Deps {
+			if dependency.Path == "github.com/tetratelabs/wazero" {
+				key += dependency.Version
+			}
+		}
+	}
+	return fmt.Sprintf("host-%.8x", sha256.Sum256([]byte(key)))
+})
 
 func (c codeCache) files() []string {
 	names, _ := filepath.Glob(filepath.Join(c.dir, "code", "*", "*")) // the pattern is well formed

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -11,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/rowelhq/rowel/core/plugin/meter"
+	"github.com/rowelhq/rowel/core/plugin/internal/pace"
 )
 
 // MaxModuleSize is the largest module that is accepted, in bytes.
@@ -23,6 +24,9 @@ type Config struct {
 	// run without further question: nobody else may write there.
 	CacheDir string
 	Logger   hclog.Logger // nil: silent
+	// ShareCPU limits guests and the process of CompileInChild to half of a cgroup CPU quota below one CPU, so that
+	// the kernel does not stop the whole process for them. A guest's deadline is extended by its pauses, up to double.
+	ShareCPU bool
 }
 
 // Limits are the bounds of one plugin. What is zero has the default.
@@ -79,7 +83,9 @@ func (l Limits) withDefaults() (Limits, error) {
 type Host struct {
 	cacheDir string
 	log      hclog.Logger
-	compile  sync.Mutex // one compilation at a time: each takes a core for a second
+	compile  sync.Mutex  // one compilation at a time: each takes a core for a second
+	pacer    *pace.Pacer // nil without ShareCPU
+	compiler *[]string   // see CompileInChild; a pointer keeps Host comparable
 }
 
 // Open returns a host and makes its cache directory.
@@ -93,7 +99,11 @@ func Open(_ context.Context, cfg Config) (*Host, error) {
 	if log == nil {
 		log = hclog.NewNullLogger()
 	}
-	return &Host{cacheDir: cfg.CacheDir, log: log}, nil
+	h := &Host{cacheDir: cfg.CacheDir, log: log}
+	if cfg.ShareCPU {
+		h.pacer = pace.New()
+	}
+	return h, nil
 }
 
 // Load compiles a module, starts an instance of it and asks it to describe itself. name
@@ -120,6 +130,7 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 	}
 	sum := sha256.Sum256(module)
 	p := newPlugin(hex.EncodeToString(sum[:]), limits, h.log)
+	p.tank.pacer = h.pacer
 	if p.engine, err = h.awaitBuild(ctx, code, p.sha256); err != nil {
 		return nil, err
 	}
@@ -184,17 +195,23 @@ func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, e
 		if len(cache.files()) == 0 && ctx.Err() == nil {
 			defer cache.lock(ctx)()
 		}
-		if e, err := cache.load(ctx); err == nil {
-			return e, nil
+		if h.compiler == nil || cache.fitsHost() { // otherwise loading may compile
+			if e, err := cache.load(ctx); err == nil {
+				return e, nil
+			}
+		}
+		if h.compiler != nil && ctx.Err() == nil {
+			e, err := h.buildInChild(ctx, module, sha)
+			if !errors.Is(err, errCompilerUnavailable) || ctx.Err() != nil {
+				return e, err
+			}
+			h.log.Warn("compiling a plugin in this process", "sha256", sha, "error", err)
 		}
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if err := validate(ctx, module); err != nil {
-		return nil, err
-	}
-	metered, err := meter.Instrument(module) // knows what a module means only if it is valid
+	metered, err := instrument(ctx, module)
 	if err != nil {
 		return nil, err
 	}

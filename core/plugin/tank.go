@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/tetratelabs/wazero/api"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/pace"
 )
 
 // Why the host stops a guest in the middle of a call.
@@ -24,17 +26,23 @@ const (
 	grantTime = 200 * time.Microsecond
 )
 
+// maxCharge bounds the CPU time that is charged between two checks. In a longer interval the thread was mostly waiting.
+const maxCharge = 5 * grantTime
+
 // tank meters one plugin's calls: it gives the guest fuel in small grants, and at each
 // looks at the clock and at the caller. That the guest comes here at all is what lets the
 // host's garbage collector begin. Only the goroutine that has the plugin's turn uses it.
 type tank struct {
 	counter api.Global // the guest's; nil while there is none
+	pacer   *pace.Pacer
 
 	// Of the current call.
 	limit    int64
 	used     int64
 	deadline time.Time
-	caller   func() error // the error of the caller's context
+	caller   func() error  // the error of the caller's context
+	grace    time.Duration // by how much pauses may still extend the deadline
+	checked  time.Time
 
 	granted int64 // what the counter stood at when used was last brought up to date
 	grant   int64 // the next one
@@ -45,6 +53,7 @@ type tank struct {
 func (t *tank) begin(ctx context.Context, limits Limits) {
 	t.last = time.Now()
 	t.limit, t.used, t.deadline, t.caller = limits.Fuel, 0, t.last.Add(limits.Deadline), ctx.Err
+	t.grace, t.checked = limits.Deadline, t.last
 }
 
 // end brings used up to date. It is within the limit: what a guest has left over from one
@@ -88,9 +97,17 @@ func (t *tank) adapt(took time.Duration) {
 	t.grant = max(minGrant, min(t.grant, maxGrant))
 }
 
-// check panics when the call must not go on. Host functions that work long call it too.
+// check pauses when plugins have used their share of the CPU, and panics when the call must not go on.
+// Host functions that work long call it too.
 func (t *tank) check() time.Time {
 	now := time.Now()
+	if pause := t.pacer.Charge(now, min(now.Sub(t.checked), maxCharge)); pause > 0 {
+		time.Sleep(pause)
+		extension := min(pause, t.grace)
+		t.deadline, t.grace = t.deadline.Add(extension), t.grace-extension
+		now = time.Now()
+	}
+	t.checked = now
 	if now.After(t.deadline) {
 		panic(errDeadline)
 	}

@@ -39,7 +39,10 @@ func (p *Probe) Report(ctx context.Context, to io.Writer) error {
 // Relay answers for a Probe in another process, from what that one reports. Go looks at
 // its sockets only every 10 ms while all its threads have work, and a process that has
 // none answers at once.
-type Relay struct{ heard atomic.Pointer[heard] }
+type Relay struct {
+	heard         atomic.Pointer[heard]
+	stalled, dead time.Duration // see Tolerate
+}
 
 // heard is the last report.
 type heard struct {
@@ -56,6 +59,10 @@ func NewRelay() *Relay {
 	r.heard.Store(&heard{report: first})
 	return r
 }
+
+// Tolerate raises the silences after which the other process counts as stalled, by default a second, and as dead, by
+// default five. Call it before Serve.
+func (r *Relay) Tolerate(stalled, dead time.Duration) { r.stalled, r.dead = min(stalled, dead/2), dead }
 
 // Follow takes reports until they end. Then the other process has ended, and is dead.
 func (r *Relay) Follow(from io.Reader) {
@@ -83,9 +90,9 @@ func (r *Relay) answers() *report {
 	last := r.heard.Load()
 	silence := time.Since(last.at)
 	switch {
-	case last.at.IsZero() || silence < stalledAfter:
+	case last.at.IsZero() || silence < max(stalledAfter, r.stalled):
 		return last.report
-	case silence < deadAfter:
+	case silence < max(deadAfter, r.dead):
 		return reportOf(Stalled)
 	default:
 		return reportOf(Dead)

@@ -101,3 +101,20 @@ func TestRelayOfAProcessThatHasEnded(t *testing.T) {
 		t.Errorf("%d %q, want 503 dead", response.Code, response.Body)
 	}
 }
+
+func TestRelayToleratesTheSilenceOfASlowCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := probe.New(nil)
+		p.Check("core", probe.OK)
+		relay, stop := reporting(t, p)
+		relay.Tolerate(15*time.Second, time.Minute)
+		synctest.Wait()
+		stop()
+		for _, want := range []string{"ok", "stalled", "stalled", "stalled", "dead"} {
+			time.Sleep(14 * time.Second)
+			if _, ready := words(relay); ready != want {
+				t.Errorf("the relay says %s, want %s", ready, want)
+			}
+		}
+	})
+}

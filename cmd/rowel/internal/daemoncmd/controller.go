@@ -61,6 +61,7 @@ func runController(c *cli.Context) error {
 	}
 	defer replica.Close()
 	replica.Exit, replica.Reports, replica.Reload = guarded.Exit, guarded.Reports, reloader.Reload
+	replica.CompileInChild(compilePluginName)
 	return startError(replica.Run(ctx)) // plugins.policy is compiled after the start
 }
 
@@ -68,6 +69,7 @@ func runController(c *cli.Context) error {
 // process exits.
 func serveProbes(ctx context.Context, c *config.Config, reports io.Reader, logger hclog.Logger) error {
 	relay := probe.NewRelay()
+	relay.Tolerate(c.Raft.HeartbeatTimeout*3/2, c.Raft.StallTimeout)
 	go relay.Follow(reports)
 	if !c.Probes.Enabled {
 		return nil

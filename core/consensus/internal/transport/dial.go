@@ -91,11 +91,13 @@ func (s *Stream) handshake(address string, p Purpose, h Hello, timeout time.Dura
 	if !ok {
 		return nil, reply, net.ErrClosed
 	}
+	end := s.load.begin(address)
 	_ = conn.SetDeadline(time.Now().Add(timeout))
 	err = writeFrame(conn, p, h)
 	if err == nil {
 		_, err = readFrame(conn, &reply)
 	}
+	end(err == nil)
 	if err == nil && reply.ServerID != "" {
 		err = s.checkName(raw, reply.ServerID)
 	}

@@ -55,6 +55,7 @@ type Stream struct {
 
 	listener *lobby.Listener
 	cfg      Config
+	load     handshakeLoad
 
 	accepted chan net.Conn // admitted connections for Accept
 	ctx      context.Context

@@ -1,0 +1,129 @@
+package test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// slowTimeout is hangTimeout for work that gets a twentieth of a CPU.
+const slowTimeout = 5 * hangTimeout
+
+// throttledCluster is three controllers with TLS, default timeouts and a tenth of a CPU each. Other load does not reach
+// them: their cgroups go first, and their files are in memory.
+type throttledCluster struct {
+	*cluster
+	stopWatching func()
+	pauses       []time.Time // the ends of the machine's own; read after stopWatching
+}
+
+// newThrottledCluster forms the cluster at full speed, and restarts it within its quotas after calling stopped for each
+// controller.
+func newThrottledCluster(t *testing.T, extra string, stopped func(*replica)) *throttledCluster {
+	quotas := []string{testenv.CPUQuota(t, 10), testenv.CPUQuota(t, 10), testenv.CPUQuota(t, 10)}
+	dir := t.TempDir()
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "mode=755"); err != nil {
+		testenv.Missing(t, "permission to mount a tmpfs (%v)", err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) })
+	c := &throttledCluster{cluster: (&cluster{t: t, dir: dir, secure: newAuthority(t)}).form(3, "", extra)}
+	for _, r := range c.replicas {
+		r.kill()
+	}
+	c.watchPauses()
+	for i, r := range c.replicas {
+		stopped(r)
+		r.log.reset()
+		r.binary, r.args = "/bin/sh", append([]string{"-c", `echo $$ >"$0" && exec "$@"`, quotas[i], r.binary}, r.args...)
+		r.start()
+	}
+	return c
+}
+
+// watchPauses notes when the whole machine stands still, as a virtual one can. No process could prevent that election.
+func (c *throttledCluster) watchPauses() {
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for last := time.Now(); waitFor(ctx, 20*time.Millisecond); last = time.Now() {
+			if time.Since(last) > heartbeatTimeout/2 {
+				c.pauses = append(c.pauses, time.Now())
+			}
+		}
+	})
+	c.stopWatching = func() {
+		cancel()
+		watcher.Wait()
+	}
+}
+
+// awaitLog waits until every controller has logged a text.
+func (c *throttledCluster) awaitLog(text string) {
+	for _, r := range c.replicas {
+		eventually(c.t, slowTimeout, r.name+" logs "+text, func() bool { return strings.Contains(r.log.String(), text) })
+	}
+}
+
+// wantOneLeader fails if a leader stepped down or a controller left service after the start, other than just after a
+// pause of the machine.
+func (c *throttledCluster) wantOneLeader() {
+	c.stopWatching()
+	for _, r := range c.replicas {
+		led := false
+		for line := range strings.Lines(r.log.String()) {
+			if (led && strings.Contains(line, "leading=false") || strings.Contains(line, "probe=readyz from=ok")) && !c.followsPause(line) {
+				c.t.Errorf("%s: %s", r.name, line)
+			}
+			if strings.Contains(line, "leadership changed") {
+				led = strings.Contains(line, "leading=true")
+			}
+		}
+	}
+}
+
+func (c *throttledCluster) followsPause(line string) bool {
+	stamp, _, _ := strings.Cut(line, " ")
+	logged, err := time.Parse(time.RFC3339, stamp)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	for _, end := range c.pauses {
+		if after := logged.Sub(end); after > -time.Second && after < leaderLoss+leaderGrace {
+			c.t.Logf("after a pause of the machine: %s", line)
+			return true
+		}
+	}
+	return false
+}
+
+func TestCompilingThePolicyCausesNoElectionWithATenthOfACPU(t *testing.T) {
+	t.Parallel()
+	c := newThrottledCluster(t, "", func(r *replica) {
+		if err := os.Remove(filepath.Join(r.data, "cache")); err != nil { // a link to the shared one
+			t.Fatal(err)
+		}
+	})
+	c.awaitLog("policy loaded")
+	c.wantOneLeader()
+}
+
+func TestLoopingPolicyCausesNoElectionWithATenthOfACPU(t *testing.T) {
+	t.Parallel()
+	c := newThrottledCluster(t, fmt.Sprintf("plugins { policy = %q }\n", buildPolicy(t, "loop")), func(*replica) {})
+	c.awaitLog("plugin=loop")
+	c.addAgent("n1", 1)
+	if job := c.finish(c.submit(c.script("placed by the fallback", ""))[0], slowTimeout); job.State != core.JobCompleted {
+		t.Errorf("the job ended %s", job.State)
+	}
+	c.wantOneLeader()
+}
