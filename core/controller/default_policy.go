@@ -3,8 +3,11 @@ package controller
 import (
 	"context"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -15,15 +18,27 @@ import (
 const (
 	buildTimeout = 15 * time.Minute
 	readyPoll    = 50 * time.Millisecond
+
+	// The pause between two attempts to load the module doubles from firstRetry up to lastRetry. A failed build may have
+	// used minutes of CPU time, so it is repeated less often.
+	firstRetry = time.Second
+	lastRetry  = time.Minute
+	buildRetry = 10 * time.Minute
 )
 
 // defaultPolicy is the scheduler's fallback. It runs natively until its WebAssembly module is available. Only plans
 // enter the Raft log, so the controllers of one cluster can run it in different ways.
 type defaultPolicy struct {
 	current  atomic.Pointer[plugin.Plugin]
-	buildErr atomic.Pointer[error] // why it stays native
-	settled  chan struct{}         // closed when the module is in use, or buildErr is set
+	failure  atomic.Pointer[loadFailure] // of the last attempt
+	settled  chan struct{}               // closed when the module is in use, or the first attempt has failed
 	audience *audience
+}
+
+// loadFailure is why the default policy still runs natively.
+type loadFailure struct {
+	err   error
+	built bool // the module exists, but did not load
 }
 
 func (d *defaultPolicy) policy() followed { return followed{policy{d.current.Load()}, d.audience} }
@@ -48,11 +63,16 @@ func (d *defaultPolicy) warnings() []string {
 		return nil
 	}
 	const native = "the default policy " + plugin.DefaultPolicy + " runs natively"
-	if err := d.buildErr.Load(); err != nil {
-		return []string{native + ", outside the WebAssembly sandbox: " + (*err).Error() +
-			"; restart the controller once this is fixed, or use a binary from make or the Debian package"}
+	failure := d.failure.Load()
+	if failure == nil {
+		return []string{native + " while its WebAssembly module is being built; no action is needed"}
 	}
-	return []string{native + " while its WebAssembly module is being built; no action is needed"}
+	advice := "the build is retried every 10 minutes and at a restart; a binary from make or the Debian package needs no build"
+	if failure.built {
+		advice = "loading is retried at least once a minute; if it keeps failing, check the controller's CPU and memory, " +
+			"and the limits in the plugins block of its configuration"
+	}
+	return []string{native + ", outside the WebAssembly sandbox: " + failure.err.Error() + "; " + advice}
 }
 
 func (c *Controller) shipped() plugin.Shipped {
@@ -67,8 +87,8 @@ func (c *Controller) openDefaultPolicy() error {
 	return err
 }
 
-// loadDefaultPolicy replaces the native default policy with its module. Jobs are scheduled meanwhile, and after a
-// failure. Modules compile one at a time, so it lets those go first that requests and jobs wait for.
+// loadDefaultPolicy replaces the native default policy with its module. Jobs are scheduled meanwhile.
+// Modules compile one at a time, so it lets those go first that requests and jobs wait for.
 func (c *Controller) loadDefaultPolicy(ctx context.Context) {
 	for c.probe.Ready() != probe.OK { // until then, the active plugins are not known
 		if !retry.Sleep(ctx, readyPoll) {
@@ -76,15 +96,33 @@ func (c *Controller) loadDefaultPolicy(ctx context.Context) {
 		}
 	}
 	c.room.Settle(ctx)
-	err := c.replaceNative(ctx, c.fallback.current.Load())
-	if ctx.Err() != nil {
-		return
+	c.fallback.loadUntilDone(ctx, c.replaceNative, c.log)
+}
+
+// loadUntilDone repeats an attempt until it succeeds or ctx is done.
+func (d *defaultPolicy) loadUntilDone(ctx context.Context, attempt func(context.Context) *loadFailure, log hclog.Logger) {
+	settle := sync.OnceFunc(func() { close(d.settled) })
+	for backoff := retry.New(firstRetry, lastRetry, retry.QuarterJitter); ; {
+		failure := attempt(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		before := d.failure.Swap(failure)
+		settle()
+		if failure == nil {
+			return
+		}
+		if before == nil || before.err.Error() != failure.err.Error() {
+			log.Warn("default policy keeps running natively, retrying", "plugin", plugin.DefaultPolicy, "error", failure.err)
+		}
+		pause := buildRetry
+		if failure.built {
+			pause = backoff.Next()
+		}
+		if !retry.Sleep(ctx, pause) {
+			return
+		}
 	}
-	if err != nil {
-		c.fallback.buildErr.Store(&err)
-		c.log.Warn("default policy keeps running natively", "plugin", plugin.DefaultPolicy, "error", err)
-	}
-	close(c.fallback.settled)
 }
 
 // AwaitDefaultPolicy waits until the default policy runs as WebAssembly, or returns why it does not.
@@ -94,25 +132,25 @@ func (c *Controller) AwaitDefaultPolicy(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	if err := c.fallback.buildErr.Load(); err != nil {
-		return *err
+	if failure := c.fallback.failure.Load(); failure != nil {
+		return failure.err
 	}
 	return nil
 }
 
-func (c *Controller) replaceNative(ctx context.Context, native *plugin.Plugin) error {
+func (c *Controller) replaceNative(ctx context.Context) *loadFailure {
 	ctx, cancel := context.WithTimeout(ctx, buildTimeout)
 	defer cancel()
 	module, err := c.shipped().Module(ctx, plugin.DefaultPolicy)
 	if err != nil {
-		return err
+		return &loadFailure{err: err}
 	}
 	loaded, err := c.load(ctx, "the embedded policy", module)
 	if err != nil {
-		return err
+		return &loadFailure{err: err, built: true}
 	}
 	// The native policy stays open for a cycle in progress. It holds no resources.
-	c.fallback.current.Store(loaded.Plugin)
+	native := c.fallback.current.Swap(loaded.Plugin)
 	c.room.ReplaceStandby(native, loaded.Plugin)
 	return nil
 }

@@ -162,7 +162,7 @@ func (c *Controller) loadPolicies(ctx context.Context) error {
 		c.configured = nil
 		loaded, err := c.load(ctx, c.config.Plugins.Policy, configured.module)
 		if err != nil {
-			return err
+			return core.Errorf(core.Invalid, "plugins.policy: %w", err)
 		}
 		c.room.PrependStandby(loaded.Plugin)
 		configured.loaded()
@@ -191,12 +191,12 @@ func LimitsOf(c config.Plugins) plugin.Limits {
 func (c *Controller) load(ctx context.Context, name string, wasm []byte) (policy, error) {
 	loaded, err := c.plugins.Load(ctx, name, wasm, c.limits())
 	if err != nil {
-		return policy{}, core.Errorf(core.Invalid, "plugins.policy: %w", err)
+		return policy{}, err
 	}
 	c.loaded = append(c.loaded, loaded)
 	manifest := loaded.Manifest()
 	if manifest.Kind != abi.KindPolicy {
-		return policy{}, core.Errorf(core.Invalid, "plugins.policy: %s is a plugin of kind %s, not a policy", name, manifest.Kind)
+		return policy{}, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not a policy", name, manifest.Kind)
 	}
 	c.log.Info("policy loaded", "plugin", manifest.Name, "plugin_version", manifest.Version, "sha256", loaded.SHA256())
 	return policy{loaded}, nil
