@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,9 @@ type connection struct {
 
 	known atomic.Bool // it has been let in
 
+	admitting sync.Mutex // held by the request that may let it in
+	release   func()     // frees its file descriptor's place; set before it is let in
+
 	refused atomic.Bool             // its certificate was denied
 	judged  atomic.Pointer[verdict] // on its certificate; nil: none yet
 }
@@ -45,7 +49,7 @@ type connectionKey struct{}
 
 // withConnection notes who is at the other end. It is an http.Server.ConnContext.
 func withConnection(ctx context.Context, conn net.Conn) context.Context {
-	c := &connection{address: conn.RemoteAddr().String()}
+	c := &connection{address: conn.RemoteAddr().String(), release: func() {}}
 	if c.secure, _ = conn.(*tls.Conn); c.secure != nil {
 		conn = c.secure.NetConn()
 	}
@@ -62,7 +66,12 @@ func withConnection(ctx context.Context, conn net.Conn) context.Context {
 // it ends.
 func (c *connection) letIn(closed func()) {
 	if c != nil && c.guest != nil && c.known.CompareAndSwap(false, true) {
-		c.guest.LetIn(closed)
+		c.guest.LetIn(func() {
+			if closed != nil {
+				closed()
+			}
+			c.release()
+		})
 	} else if closed != nil {
 		closed() // two requests came at once, and the other one counts
 	}

@@ -81,14 +81,14 @@ func (s *Server) admit(ctx context.Context, call string, header http.Header) (co
 	conn, _ := ctx.Value(connectionKey{}).(*connection)
 	arrived := time.Now()
 	id, err := s.judge(ctx, call, header)
-	request, tooMuch := s.limit(id, conn)
+	request, tooMuch := s.limitCall(call, id, conn)
 	if tooMuch != nil {
 		return ctx, request, tooMuch
 	}
 	if err != nil {
 		if id, err = s.settle(ctx, call, header, arrived, id, err); err == nil { // the caller may have other limits now
 			request.End()
-			request, err = s.limit(id, conn)
+			request, err = s.limitCall(call, id, conn)
 		}
 	}
 	if err != nil && core.KindOf(err) != core.Denied {

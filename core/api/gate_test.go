@@ -69,7 +69,7 @@ func TestIdleStrangersKeepNobodyOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.server.config.Credentials, r.server.strangers = credentials, 8
+	r.server.config.Credentials, r.server.descriptors.API = credentials, 8
 	r.socket = t.TempDir() + "/s"
 	r.serve()
 	known := r.clientAs(s.as(pki.User, "ann", time.Now()))

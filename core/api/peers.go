@@ -104,7 +104,7 @@ func (s *Server) ProbePeer(ctx context.Context, name, address string, bytes int)
 func (s *Server) serveEcho(w http.ResponseWriter, r *http.Request) {
 	conn, _ := r.Context().Value(connectionKey{}).(*connection)
 	id, err := s.identify(r.Context(), r.Header)
-	request, exceeded := s.limit(id, conn)
+	request, exceeded := s.limitCall(echoPath, id, conn)
 	defer request.End()
 	if err == nil && id.Role < core.RoleViewer {
 		err = core.Errorf(core.Denied, "not authenticated")

@@ -19,9 +19,9 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/internal/reach"
 	"github.com/rowelhq/rowel/core/internal/wallclock"
-	"github.com/rowelhq/rowel/core/lobby"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/shadow"
 	"github.com/rowelhq/rowel/core/state"
@@ -165,7 +165,7 @@ type Server struct {
 	quota       ratelimit.Quota
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
 	accounts    accounts
-	strangers   int           // maxStrangers, but in tests
+	descriptors fdlimit.Budget
 	installs    chan struct{} // a token for each module that is being taken in
 	updates     chan struct{} // a token for the job update that is being judged and applied
 	restores    chan struct{} // a token for the snapshot that is being taken in
@@ -187,7 +187,7 @@ func NewServer(config Config) *Server {
 	return &Server{
 		replica: replica,
 		config:  config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
-		trail: trail{ready: make(chan struct{}, 1)}, strangers: maxStrangers, userLimits: authenticatedLimits,
+		trail: trail{ready: make(chan struct{}, 1)}, descriptors: fdlimit.Read(), userLimits: authenticatedLimits,
 		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
 	}
 }
@@ -237,29 +237,26 @@ const (
 	headerTimeout  = 10 * time.Second
 	idleTimeout    = 5 * time.Minute
 	maxHeaderBytes = 64 << 10
-	maxStrangers   = 1024 // unauthenticated connections per listener
 	maxStreams     = 4096 // requests at once on one connection
 
 	// Longer than the clients' interval, so that an idle connection is pinged from one end only.
 	serverPingInterval = rpc.PingInterval + 500*time.Millisecond
 
 	handshakeWait = 3 * time.Second // less than a client's timeout, so that no abandoned handshake is computed
-
-	// Far below maxStrangers, so that overload drops handshakes before their CPU time is spent, not after.
-	maxWaitingHandshakes = maxStrangers / 4
 )
 
 // protect adds the limit on unauthenticated connections to a listener, and TLS where it applies.
 func (s *Server) protect(listener net.Listener) net.Listener {
 	if s.config.Credentials == nil || listener.Addr().Network() != "tcp" {
-		return lobby.New(listener, s.strangers)
+		return s.newLobby(listener)
 	}
 	config := s.config.Credentials.Server("h2", "http/1.1")
 	config.GetConfigForClient = handshake.Wait
 	listener = handshake.NewListener(listener, handshake.Limits{
-		Running: max(1, runtime.GOMAXPROCS(0)/2), Waiting: maxWaitingHandshakes, Wait: handshakeWait,
+		Running: max(1, runtime.GOMAXPROCS(0)/2), Wait: handshakeWait,
+		Waiting: max(8, s.descriptors.API/4), // so that overload drops handshakes before their CPU time is spent, not after
 	})
-	return tls.NewListener(lobby.New(listener, s.strangers), config)
+	return tls.NewListener(s.newLobby(listener), config)
 }
 
 // Serve answers on the listeners, on TCP in TLS if there are credentials, until ctx is done.

@@ -21,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -118,6 +119,10 @@ func (c *Controller) open(ctx context.Context) error {
 }
 
 func (c *Controller) openPorts(ctx context.Context) (err error) {
+	if budget := fdlimit.Read(); budget.Limit < fdlimit.Recommended-1 { // Go keeps the soft limit one below the hard one
+		c.log.Warn("the limit on open files is low, so clients and agents may be refused: raise ulimit -n or LimitNOFILE",
+			"limit", budget.Limit, "recommended", fdlimit.Recommended, "connections", budget.Connections)
+	}
 	c.listeners, err = listen(ctx, c.config)
 	return err
 }

@@ -14,11 +14,11 @@ import (
 
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/lobby"
 )
 
 const (
-	maxScrapers     = 64 // connections to the metrics' port: the oldest makes room for the newest
 	maxScrapeHeader = 16 << 10
 )
 
@@ -61,7 +61,7 @@ func serveScrapers(ctx context.Context, listener net.Listener, figures prometheu
 	}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
 	defer stop()
-	if err := server.Serve(lobby.New(listener, maxScrapers)); ctx.Err() == nil {
+	if err := server.Serve(lobby.New(listener, fdlimit.Read().Metrics)); ctx.Err() == nil {
 		return err
 	}
 	return nil

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/lobby"
 )
 
 // The port may face anybody, so everything about a connection is bounded.
 const (
-	maxConnections = 128
 	maxHeaderBytes = 8 << 10
 	readTimeout    = 2 * time.Second
 	writeTimeout   = 2 * time.Second
@@ -55,7 +55,7 @@ func serve(ctx context.Context, listener net.Listener, answers http.Handler) err
 	server.SetKeepAlivesEnabled(false)
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
 	defer stop()
-	err := server.Serve(lobby.New(listener, maxConnections))
+	err := server.Serve(lobby.New(listener, fdlimit.Read().Probes))
 	if ctx.Err() != nil && errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}

@@ -17,12 +17,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/lobby"
 )
-
-// maxPendingHandshakes limits the incoming connections that have not completed the handshake.
-const maxPendingHandshakes = 256
 
 // Config configures a Stream. All fields are required, and the callbacks run concurrently.
 type Config struct {
@@ -74,7 +72,7 @@ type Stream struct {
 func New(cfg Config) *Stream {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Stream{
-		listener: lobby.New(cfg.Listener, maxPendingHandshakes),
+		listener: lobby.New(cfg.Listener, fdlimit.Read().Raft),
 		cfg:      cfg,
 
 		Peers: newPeerCache(),
