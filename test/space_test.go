@@ -3,6 +3,7 @@ package test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -91,4 +92,31 @@ func TestLeaderWithoutRoomGivesWayToOneThatHasIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, hangTimeout, "another controller leads again", func() bool { return c.indexOf(c.leader()) != full })
+}
+
+// TestLeaderWarnsOfAFollowersFullDisk also makes that follower lead, and submits while it hands over.
+func TestLeaderWarnsOfAFollowersFullDisk(t *testing.T) {
+	t.Parallel()
+	disks := []*disk{newDisk(t, 256), newDisk(t, 256), newDisk(t, 256)}
+	c := newClusterWith(t, 3, "  disk_reserve = \"128MiB\"\n", "", disks...)
+	follower := (c.indexOf(c.leader()) + 1) % 3
+	full := c.replicas[follower]
+	filler := disks[follower].leaves(64 << 20)
+	warns := func() bool {
+		status, _, _ := cli(t, &cluster{dir: c.dir, replicas: []*replica{c.leader()}}, "", "status")
+		members, _, _ := cli(t, c, "", "member", "list")
+		return strings.Contains(status, "disk of controller "+full.name+" is nearly full") && strings.Contains(members, "low-disk")
+	}
+	eventually(t, hangTimeout, "the leader warns", warns)
+	for range 3 {
+		eventually(t, hangTimeout, full.name+" is made the leader", func() bool {
+			_, err := c.client.TransferLeadership(t.Context(), full.name)
+			return err == nil || full.leads()
+		})
+		c.submit(c.script("during the handover", ""))
+	}
+	if err := os.Remove(filler); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, hangTimeout, "the warning ends", func() bool { return !warns() })
 }

@@ -54,6 +54,9 @@ type Config struct {
 	// Short says whether this server lacks the room to lead well: a leader that does looks for one that has it, see
 	// MakeRoom. nil: it never does.
 	Short func() bool
+	// HistoryFails says whether this server cannot write its job history. Like Short, it makes the leader warn and the
+	// voters prefer another leader. nil: it never does.
+	HistoryFails func() bool
 
 	// Encode returns what Machine.Apply gets for a command in a cluster at a feature level. It refuses
 	// a command that takes a higher one.
@@ -143,6 +146,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Short == nil {
 		c.Short = func() bool { return false }
+	}
+	if c.HistoryFails == nil {
+		c.HistoryFails = func() bool { return false }
 	}
 	if c.Now == nil {
 		c.Now = time.Now

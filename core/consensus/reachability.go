@@ -79,9 +79,10 @@ func (w *reachability) check(ctx context.Context, servers roster) (verdict reach
 	leadership, _ := m.Leadership()
 	matrix, census := m.paths.matrix(servers), w.cfg.Agents.Census(leadership.Leading)
 	settled := holds(&w.settled, leadership.Leading && census.Missing == 0 && matrix.CanServe(m.ServerID())) > settledAfter
-	lowSpace := m.cfg.Short()
+	storage := m.storage()
 	m.paths.update(func(own *reach.Report) {
-		own.Leader, own.LowSpace, own.Settled = leadership.LeaderName, lowSpace, settled
+		own.Leader, own.Settled = leadership.LeaderName, settled
+		own.LowSpace, own.NoHistory = storage.LowSpace, storage.NoHistory
 		if matrix.Reports[leadership.LeaderID].Settled {
 			own.Stranded = 0
 		}

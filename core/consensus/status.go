@@ -55,6 +55,9 @@ type Server struct {
 	MatchIndex  uint64    // the last entry that it is known to have on disk
 	Lag         uint64    // entries of the leader's log that it is not known to have
 	Health      string    // one of the Health words
+
+	LowSpace  bool // it reports Config.Short
+	NoHistory bool // it reports Config.HistoryFails
 }
 
 // The words for a server's health.
@@ -63,6 +66,8 @@ const (
 	HealthCatchingUp  = "catching-up" // it lacks more than 250 entries, or answers heartbeats but receives no entries
 	HealthUnreachable = "unreachable" // it does not answer
 	HealthUnstable    = "unstable"    // it answers again, but not for long
+	HealthLowDisk     = "low-disk"    // see Server.LowSpace
+	HealthNoHistory   = "no-history"  // see Server.NoHistory
 	HealthUnknown     = "unknown"     // this member does not lead
 )
 
@@ -145,18 +150,24 @@ func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 	if r.State() != raft.Leader {
 		return s
 	}
-	if self {
-		s.LastContact, s.MatchIndex, s.Health = m.contacts.now(), r.LastIndex(), HealthOK
-		return s
+	storage := m.storage()
+	s.LastContact, s.MatchIndex = m.contacts.now(), r.LastIndex()
+	if !self {
+		c := m.contacts.get(s.ID)
+		s.LastContact, s.MatchIndex, s.Lag = c.At, c.Match, m.lag(r, s.ID)
+		storage = m.paths.matrix(roster{}).Reports[s.ID]
 	}
-	c := m.contacts.get(s.ID)
-	s.LastContact, s.MatchIndex, s.Lag = c.At, c.Match, m.lag(r, s.ID)
+	s.LowSpace, s.NoHistory = storage.LowSpace, storage.NoHistory
 	switch {
-	case !m.contacts.isAnswering(s.ID):
+	case !self && !m.contacts.isAnswering(s.ID):
 		s.Health = HealthUnreachable
 	case s.Lag > maxLag, s.Lag > 0 && !m.contacts.isReplicating(s.ID):
 		s.Health = HealthCatchingUp
-	case !m.isStable(s.ID):
+	case s.LowSpace:
+		s.Health = HealthLowDisk
+	case s.NoHistory:
+		s.Health = HealthNoHistory
+	case !self && !m.isStable(s.ID):
 		s.Health = HealthUnstable
 	default:
 		s.Health = HealthOK

@@ -12,10 +12,11 @@ import (
 // dissertation, 4.2.3). raft v1.8.0 forgets a leader when a timer of its own has run out, up to three heartbeat
 // timeouts after the last word, and a candidate needs a majority that has. Here a leader counts as lost after
 // Timing.LeaderLease. This is about when there is an
-// election; who can win it is left to raft, except for withholdsVote.
+// election; who can win it is left to raft, except for withholdsVote and outranks.
 func (m *Member) release(rpc raft.RPC, heard time.Time) raft.RPC {
 	r := m.raft.Load()
-	if request, is := rpc.Command.(*raft.RequestPreVoteRequest); is && r != nil && m.withholdsVote(r, string(request.ID), heard) {
+	if request, is := rpc.Command.(*raft.RequestPreVoteRequest); is && r != nil &&
+		(m.withholdsVote(r, string(request.ID), heard) || m.outranks(r, request, heard)) {
 		rpc.Command = &raft.RequestPreVoteRequest{RPCHeader: request.RPCHeader} // raft refuses term 0
 		return rpc
 	}

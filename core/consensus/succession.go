@@ -88,6 +88,7 @@ func (s *succession) silentLeader() (leader led, rank int, silent bool) {
 		return led{}, 0, false
 	}
 	others := slices.DeleteFunc(m.muster.get().voters(), func(id string) bool { return id == s.leader.id })
+	slices.SortStableFunc(others, m.paths.matrix(m.muster.get()).CompareStorage)
 	rank = slices.Index(others, m.ServerID())
 	// Each earlier voter may have campaigned with too short a log, which raises the term and makes raft forget the leader.
 	return s.leader, rank, rank >= 0 && r.CurrentTerm() <= s.leader.term+uint64(rank)

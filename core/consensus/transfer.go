@@ -102,7 +102,7 @@ func (m *Member) successor(r *raft.Raft, ref string) (raft.Server, error) {
 }
 
 // mostAdvanced returns the voter beside this one that holds most of the log, of those
-// that answer and can be reached if there are any.
+// that answer, can be reached and have no storage fault, if there are any.
 func (m *Member) mostAdvanced(now roster) (raft.Server, error) {
 	others := slices.DeleteFunc(slices.Clone(now.Servers), func(s raft.Server) bool {
 		return s.Suffrage != raft.Voter || string(s.ID) == m.ServerID()
@@ -121,29 +121,6 @@ func (m *Member) mostAdvanced(now roster) (raft.Server, error) {
 	return slices.MaxFunc(others, func(a, b raft.Server) int {
 		x, y := m.contacts.get(string(a.ID)), m.contacts.get(string(b.ID))
 		late := func(c contact) time.Duration { return max(0, m.contacts.now().Sub(c.At)-m.contacts.gap) }
-		return cmp.Or(cmp.Compare(late(y), late(x)), cmp.Compare(x.Match, y.Match))
+		return cmp.Or(cmp.Compare(late(y), late(x)), matrix.CompareStorage(string(b.ID), string(a.ID)), cmp.Compare(x.Match, y.Match))
 	}), nil
-}
-
-// MakeRoom hands leadership to a voter that does not lack the room to lead, as Config.Short has it. Conflict: there is none.
-func (m *Member) MakeRoom(ctx context.Context) error {
-	r := m.raft.Load()
-	if r == nil {
-		return m.notLeader()
-	}
-	var addresses []string
-	for _, server := range configured(r).Servers {
-		addresses = append(addresses, addressOf(server))
-	}
-	reason := core.Errorf(core.Conflict, "no other controller has enough free disk space")
-	matrix := m.paths.matrix(configured(r))
-	for _, other := range m.survey(addresses) {
-		if other.err != nil || other.Short || other.Cluster != m.ClusterID() || matrix.Reports[other.ServerID].Stranded > 0 {
-			continue
-		}
-		if reason = m.TransferLeadership(ctx, other.ServerID); reason == nil {
-			return nil
-		}
-	}
-	return reason
 }

@@ -119,7 +119,7 @@ func (c *Controller) open(ctx context.Context) error {
 }
 
 func (c *Controller) openPorts(ctx context.Context) (err error) {
-	if budget := fdlimit.Read(); budget.Limit < fdlimit.Recommended-1 { // Go keeps the soft limit one below the hard one
+	if budget := fdlimit.Read(); budget.IsLow() {
 		c.log.Warn("the limit on open files is low, so clients and agents may be refused: raise ulimit -n or LimitNOFILE",
 			"limit", budget.Limit, "recommended", fdlimit.Recommended, "connections", budget.Connections)
 	}
@@ -189,13 +189,14 @@ func (c *Controller) openMember(context.Context) (err error) {
 			SnapshotSize:      int64(raft.SnapshotSize),
 			TrailingLogs:      uint64(raft.TrailingLogs),
 		},
-		Now:      c.clocks.cluster.Now,
-		Short:    c.space.low,
-		Level:    wire.FeatureLevel,
-		Encode:   machine{c.store}.encode,
-		Timed:    c.timings.operation,
-		Restores: restores,
-		Logger:   c.log.Named("consensus"),
+		Now:          c.clocks.cluster.Now,
+		Short:        c.space.low,
+		HistoryFails: func() bool { return c.history.WriteErr() != nil },
+		Level:        wire.FeatureLevel,
+		Encode:       machine{c.store}.encode,
+		Timed:        c.timings.operation,
+		Restores:     restores,
+		Logger:       c.log.Named("consensus"),
 	}
 	if c.credentials != nil {
 		c.peers = newPeers(c.credentials, c.log.Named("raft"))
@@ -273,7 +274,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Heard:          c.health.LastHeard,
 		Status:         c.status,
 		Statistics:     c.statistics,
-		Admit:          c.space.admit,
+		Admit:          c.admit,
 		InFlightBytes:  c.submissionBytes,
 		Refuse:         c.refuse,
 		Answered:       c.timings.answered,

@@ -90,32 +90,6 @@ func (c *Controller) announce(ctx context.Context) error {
 	return err
 }
 
-// roomEvery is how often a leader without room looks for a controller that has it.
-const roomEvery = 5 * time.Second
-
-// makeRoom hands leadership over when this controller cannot take jobs in for want of room and another one can.
-func (c *Controller) makeRoom(ctx context.Context) error {
-	ticker := time.NewTicker(roomEvery)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return nil
-		}
-		if !c.space.low() {
-			continue
-		}
-		transfer, cancel := context.WithTimeout(ctx, c.handoverLimit())
-		if err := c.member.MakeRoom(transfer); err == nil {
-			c.log.Info("leadership transferred to a controller with free disk space")
-		} else if core.KindOf(err) != core.Conflict {
-			c.log.Warn("cannot transfer leadership to a controller with free disk space", "error", err)
-		}
-		cancel()
-	}
-}
-
 // handover is the part that is stopped first: no new traffic, leadership to another.
 type handover struct{ *Controller }
 

@@ -123,6 +123,8 @@ func newMetrics(c *Controller) *metrics {
 	gauge("members", "Controllers by role, as seen by this controller.", "role", membersByRole)
 	gauge("member_lag", "Replication lag of a controller, in log entries.", "member",
 		ofMembers(func(s consensus.Server) float64 { return float64(s.Lag) }))
+	gauge("member_storage_ok", "1 if a controller is above raft.disk_reserve and can write its job history.", "member",
+		ofMembers(storageOK))
 	gauge("member_silent_seconds", "Time since the leader's last contact with a controller.", "member",
 		ofMembers(func(s consensus.Server) float64 { return time.Since(s.LastContact).Seconds() }))
 	gauge("failure_tolerance", "Voters that can fail without loss of quorum.", "", failureTolerance)

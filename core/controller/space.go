@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 )
 
@@ -71,14 +70,6 @@ func (s *space) look() {
 func (s *space) size() config.Size { return config.Size(s.free.Load()) }
 
 func (s *space) low() bool { return s.size() < s.reserve }
-
-// admit returns why no job can be taken in, or nil.
-func (s *space) admit() error {
-	if !s.low() {
-		return nil
-	}
-	return core.Errorf(core.Exhausted, "%s", s.warning())
-}
 
 // warning says what is wrong in a sentence, for people.
 func (s *space) warning() string {

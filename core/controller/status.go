@@ -64,7 +64,7 @@ func (c *Controller) status() *wire.StatusResponse {
 	if warning := c.clockWarning(); warning != "" {
 		status.Warnings = append(status.Warnings, warning)
 	}
-	if err := c.history.Err(); err != nil {
+	if err := c.history.WriteErr(); err != nil {
 		status.Warnings = append(status.Warnings, err.Error())
 	}
 	if c.space.low() {
@@ -80,6 +80,7 @@ func (c *Controller) status() *wire.StatusResponse {
 			status.Warnings = append(status.Warnings, "job history cannot be copied to the PostgreSQL database, which will catch up later: "+c.archive.Trouble())
 		}
 		status.Warnings = append(status.Warnings, quorumOf(raft.Servers).warnings(time.Now())...)
+		status.Warnings = append(status.Warnings, storageWarnings(raft.Servers)...)
 	}
 	status.Warnings = append(status.Warnings, c.pluginWarnings(leadership.Leading)...)
 	if warning := c.seeder.warning(); warning != "" {

@@ -69,8 +69,10 @@ func (f *follower) catchUp(ctx context.Context, view *state.View) error {
 	for {
 		err := f.write(view, maxCommit)
 		if err == nil {
+			f.history.failed.Store(nil)
 			return nil
 		}
+		f.history.failed.Store(&err)
 		delay := backoff.Next()
 		f.history.logger.Warn("job history is behind: its file cannot be written", "error", err, "index", f.history.Index(), "duration", delay)
 		if !retry.Sleep(ctx, delay) {

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -64,6 +65,24 @@ func TestFullDiskDelaysHistoryAndLosesNothing(t *testing.T) {
 	jobs, _, err := h.Query(Filter{})
 	if err != nil || len(jobs) != 500 || h.Index() != view.Index() {
 		t.Errorf("with space again: %d records at index %d, %v", len(jobs), h.Index(), err)
+	}
+}
+
+func TestWriteErrLastsUntilAWriteSucceeds(t *testing.T) {
+	h, err := Open(filepath.Join(t.TempDir(), FileName), hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.Close()
+	view, f := cancelledJobs(t, 500).View(), follower{history: h}
+	once, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, size := range []int{64 << 10, 0} {
+		h.db.MaxSize = size
+		_ = f.catchUp(once, view)
+		if err := h.WriteErr(); (err != nil) != (size > 0) {
+			t.Errorf("with a size limit of %d: %v", size, err)
+		}
 	}
 }
 

@@ -50,7 +50,8 @@ var (
 type History struct {
 	db     *file
 	logger hclog.Logger
-	index  atomic.Uint64 // written by Run's goroutine
+	index  atomic.Uint64         // written by Run's goroutine
+	failed atomic.Pointer[error] // see WriteErr
 	hole   hole
 	ended  *endCounts // a pointer keeps History comparable
 
@@ -89,6 +90,17 @@ func (h *History) Close() error { return h.db.Close() }
 // Err returns an error that names the file and the remedy once the file was found corrupt. Nothing is
 // read or written from then on, and Index stops before the next finished job.
 func (h *History) Err() error { return h.db.check() }
+
+// WriteErr returns why finished jobs are not being written: Err, or the failure of the last attempt.
+func (h *History) WriteErr() error {
+	if err := h.Err(); err != nil {
+		return err
+	}
+	if err := h.failed.Load(); err != nil {
+		return fmt.Errorf("job history cannot be written, and is retried: %w", *err)
+	}
+	return nil
+}
 
 // Index returns the Raft index up to which the history is complete: every job that the
 // state had as ended at that index is on disk. The leader forgets only what is below.

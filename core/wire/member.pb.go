@@ -36,7 +36,7 @@ type MemberStatus struct {
 	Leader        bool                   `protobuf:"varint,6,opt,name=leader,proto3" json:"leader,omitempty"`
 	Role          string                 `protobuf:"bytes,7,opt,name=role,proto3" json:"role,omitempty"`                                   // leader, voter, non-voter, or standby (a non-voter that is not promoted automatically)
 	Version       string                 `protobuf:"bytes,8,opt,name=version,proto3" json:"version,omitempty"`                             // empty: not known yet
-	Health        string                 `protobuf:"bytes,9,opt,name=health,proto3" json:"health,omitempty"`                               // ok, catching-up, unreachable, unstable; unknown in a follower's response
+	Health        string                 `protobuf:"bytes,9,opt,name=health,proto3" json:"health,omitempty"`                               // ok, catching-up, unreachable, unstable, low-disk, no-history; unknown in a follower's response
 	LastContact   *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=last_contact,json=lastContact,proto3" json:"last_contact,omitempty"` // when it last answered the leader; unset: never, or not known here
 	MatchIndex    uint64                 `protobuf:"varint,11,opt,name=match_index,json=matchIndex,proto3" json:"match_index,omitempty"`   // the last entry that it is known to have on disk
 	Lag           uint64                 `protobuf:"varint,12,opt,name=lag,proto3" json:"lag,omitempty"`                                   // entries of the leader's log that it is not known to have

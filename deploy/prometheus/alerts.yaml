@@ -58,6 +58,13 @@ groups:
         annotations:
           summary: "Controller {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
           description: Submissions are rejected when free space falls below raft.disk_reserve.
+      - alert: RowelControllerStorageFault
+        expr: min by (member) (rowel_member_storage_ok) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Controller {{ $labels.member }} is below raft.disk_reserve, or cannot write its job history"
+          description: "`rowel status` says which. The controller exits if it cannot write the Raft log."
   - name: rowel-certificates
     rules:
       - alert: RowelAgentCertificatesExpiring

@@ -108,3 +108,16 @@ tests:
         exp_samples:
           - labels: '{alertname="RowelAgentCertificatesExpiring"}'
             value: 1
+
+  - name: a follower's disk is full
+    interval: 15s
+    input_series:
+      - series: 'rowel_member_storage_ok{instance="ctl-1", job="rowel", member="ctl-1"}'
+        values: 1x20
+      - series: 'rowel_member_storage_ok{instance="ctl-1", job="rowel", member="ctl-2"}'
+        values: 0x20
+    promql_expr_test:
+      - expr: count by (alertname, member) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="RowelControllerStorageFault", member="ctl-2"}', value: 1}

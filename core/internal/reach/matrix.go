@@ -82,9 +82,14 @@ func (m Matrix) Successors(leader string, stranded int) []string {
 	slices.SortFunc(better, func(a, b string) int {
 		x, y := m.Reports[a], m.Reports[b]
 		return cmp.Or(cmp.Compare(x.Stranded, y.Stranded), falseFirst(!m.CanServe(a), !m.CanServe(b)),
-			falseFirst(x.LowSpace, y.LowSpace), cmp.Compare(objections(a), objections(b)), cmp.Compare(a, b))
+			m.CompareStorage(a, b), cmp.Compare(objections(a), objections(b)), cmp.Compare(a, b))
 	})
 	return better
+}
+
+// CompareStorage orders servers by Report.StorageFault, the healthy ones first.
+func (m Matrix) CompareStorage(a, b string) int {
+	return cmp.Compare(m.Reports[a].StorageFault(), m.Reports[b].StorageFault())
 }
 
 func falseFirst(a, b bool) int {

@@ -9,9 +9,11 @@ import "time"
 
 // Report is one controller's view of the network. It travels as JSON in handshakes on the Raft port.
 type Report struct {
-	NoAPI    []string `json:"no_api,omitempty"`  // IDs of the servers whose API port fails its probes
-	NoRaft   []string `json:"no_raft,omitempty"` // likewise for the Raft port
-	LowSpace bool     `json:"low_space,omitempty"`
+	NoAPI  []string `json:"no_api,omitempty"`  // IDs of the servers whose API port fails its probes
+	NoRaft []string `json:"no_raft,omitempty"` // likewise for the Raft port
+
+	LowSpace  bool `json:"low_space,omitempty"`  // its disk is below raft.disk_reserve
+	NoHistory bool `json:"no_history,omitempty"` // it cannot write its job history
 
 	Leader    string     `json:"leader,omitempty"`    // name of its leader
 	Redirects []Redirect `json:"redirects,omitempty"` // the agents that it recently sent to Leader
@@ -24,6 +26,18 @@ type Report struct {
 
 	// Legacy stands for the report of a version that sends none. Such a server objects to no other, and is not chosen.
 	Legacy bool `json:"-"`
+}
+
+// StorageFault ranks how unfit the controller's storage makes it as a leader: 0 for not at all. Without disk space a
+// leader rejects submissions; without its history it only keeps finished jobs in memory.
+func (r Report) StorageFault() int {
+	switch {
+	case r.LowSpace:
+		return 2
+	case r.NoHistory:
+		return 1
+	}
+	return 0
 }
 
 // Redirect is an agent's request that a follower answered with the leader's address.

@@ -30,7 +30,7 @@ type memberOutput struct {
 	Leader      bool       `json:"leader"`       // it is the leader
 	Role        string     `json:"role"`         // leader, voter, non-voter or standby
 	Version     *string    `json:"version"`      // Rowel version; null: not known yet
-	Health      string     `json:"health"`       // ok, catching-up, unreachable or unstable; unknown unless the leader responded
+	Health      string     `json:"health"`       // ok, catching-up, unreachable, unstable, low-disk or no-history; unknown unless the leader responded
 	LastContact *time.Time `json:"last_contact"` // its last reply to the leader; null unless the leader responded
 	MatchIndex  *uint64    `json:"match_index"`  // last log entry known to be on its disk; null unless the leader responded
 	Lag         *uint64    `json:"lag"`          // number of log entries that it lacks; null unless the leader responded

@@ -1,0 +1,80 @@
+package consensus
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rowelhq/rowel/core/internal/reach"
+)
+
+// report makes every member know a node's report, as WatchReachability would.
+func report(nodes []*virtualNode, of *virtualNode, r reach.Report) {
+	for _, n := range nodes {
+		n.paths.mu.Lock()
+		n.paths.peers = map[string]*peer{of.ServerID(): {report: &r}}
+		if n == of {
+			n.paths.peers, n.paths.own = nil, r
+		}
+		n.paths.mu.Unlock()
+	}
+}
+
+func TestVoterWithAStorageFaultIsNotPreferred(t *testing.T) {
+	for name, lose := range map[string]func(*testing.T, []*virtualNode){
+		"silence": func(_ *testing.T, nodes []*virtualNode) { isolate(nodes, 0) },
+		"crash": func(_ *testing.T, nodes []*virtualNode) {
+			isolate(nodes, 0)
+			nodes[0].gone.Store(true)
+		},
+		"transfer": func(t *testing.T, nodes []*virtualNode) {
+			if err := nodes[0].TransferLeadership(t.Context(), ""); err != nil {
+				t.Error(err)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for round := range 8 {
+				withTrio(t, func(t *testing.T, nodes []*virtualNode) {
+					faulty, healthy := nodes[1+round%2], nodes[2-round%2]
+					report(nodes, faulty, reach.Report{LowSpace: round < 4, NoHistory: round >= 4})
+					proposeVirtual(t, nodes[0], "on both followers")
+					time.Sleep(450 * time.Millisecond) // between the leader's periodic entries
+					lose(t, nodes)
+					time.Sleep(4 * time.Second)
+					if leadership, _ := healthy.Leadership(); !leadership.Leading {
+						t.Errorf("round %d: the leader is %q, want %s", round, leadership.LeaderID, healthy.ServerID())
+					}
+				})
+			}
+		})
+	}
+}
+
+func TestVoterWithAStorageFaultLeadsIfNoOtherCan(t *testing.T) {
+	withTrio(t, func(t *testing.T, nodes []*virtualNode) {
+		report(nodes, nodes[1], reach.Report{LowSpace: true})
+		isolate(nodes, 2)
+		proposeVirtual(t, nodes[0], "not on the healthy follower")
+		connect(nodes, 2)
+		isolate(nodes, 0)
+		time.Sleep(3 * time.Second)
+		synctest.Wait()
+		if leadership, _ := nodes[1].Leadership(); !leadership.Leading {
+			t.Errorf("the leader is %q", leadership.LeaderID)
+		}
+	})
+}
+
+func TestLeaderShowsAFollowersStorageFault(t *testing.T) {
+	withTrio(t, func(t *testing.T, nodes []*virtualNode) {
+		for want, r := range map[string]reach.Report{HealthLowDisk: {LowSpace: true}, HealthNoHistory: {NoHistory: true}} {
+			report(nodes, nodes[1], r)
+			for _, s := range nodes[0].Status().Servers {
+				if (s.Health == want) != (s.ID == nodes[1].ServerID()) {
+					t.Errorf("%s is %s when %s reports %+v", s.ID, s.Health, nodes[1].ServerID(), r)
+				}
+			}
+		}
+	})
+}
