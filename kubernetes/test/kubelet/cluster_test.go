@@ -149,5 +149,5 @@ func (c *cluster) logFailure() {
 	}
 	objects, err := c.plane.Kubectl("", "get", "nodes,pods,roweljobs,events", "--all-namespaces")
 	c.t.Log(objects, err)
-	c.t.Log(tryShell("tail -n 30 /var/log/*.log /var/log/pods/*/*/*.log"))
+	c.t.Log(tryShell("tail -n 30 /var/log/*.log; tail -n 200 /var/log/pods/*/*/*.log"))
 }

@@ -44,6 +44,16 @@ func coldStart(c *cluster) {
 	c.exec(`rights { admins = ["rowel-operator"] }`, "apply", "-", "--yes")
 	c.login("rowel-operator")
 	c.untilHealthy(controllers...)
+	for _, pod := range controllers {
+		var log string
+		c.until(pod+" has loaded the policy", func() bool {
+			log = c.kubectl("logs", pod)
+			return strings.Contains(log, "policy loaded") || strings.Contains(log, "compiling")
+		})
+		if strings.Contains(log, "compiling") {
+			c.t.Errorf("%s did not use the compiled policy on its volume:\n%s", pod, log)
+		}
+	}
 	c.expectRestarts("0 0 0")
 	c.shell("grep -q 'BEGIN CERTIFICATE' /proc/$(pidof rowel | cut -d' ' -f1)/root/etc/ssl/certs/ca-certificates.crt")
 }
@@ -131,9 +141,17 @@ func runOnAgent(c *cluster) {
 	})
 
 	c.login("ann")
-	c.rowel("run", "--chdir", "/home/ann", "--retry-timeout", timeout.String(), "--", "/bin/sh", "-c", "id -Gn >groups")
+	c.rowel("run", "--job-name", "groups", "--chdir", "/home/ann", "--retry-timeout", timeout.String(), "--", "/bin/sh", "-c", "id -Gn >groups")
 	if got := c.shell("cat /volumes/home/ann/groups"); got != "ann physics\n" {
 		c.t.Errorf("the job had the groups %q, want ann's", got)
+	}
+	var record string
+	c.until("sacct has the job's end", func() bool {
+		record = c.rowel("sacct", "--allocations", "--noheader", "--parsable2", "--format", "JobName,User,NodeList,ExitCode,State")
+		return !strings.HasSuffix(record, "|RUNNING\n") && !strings.HasSuffix(record, "|COMPLETING\n")
+	})
+	if want := "groups|ann|n1|0:0|COMPLETED\n"; record != want {
+		c.t.Errorf("sacct prints %q, want %q", record, want)
 	}
 }
 
