@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -57,6 +58,9 @@ type Jobs struct {
 	DefaultUser string
 	// RequireTenant instead keeps those jobs unsubmitted.
 	RequireTenant bool
+
+	beginOnce sync.Once
+	began     time.Time // of the first submission
 }
 
 // SetupWithManager has a manager call Reconcile whenever a RowelJob or one of its pods changes.

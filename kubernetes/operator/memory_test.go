@@ -3,6 +3,7 @@ package operator_test
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -32,12 +33,13 @@ func TestRowelJobs(t *testing.T) {
 
 func newMemory(t *testing.T) client.Client {
 	t.Helper()
-	ids := 0
+	var ids atomic.Int64
 	api := interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {
-			ids++
-			object.SetCreationTimestamp(metav1.Now())
-			object.SetUID(types.UID(fmt.Sprintf("uid-%d", ids)))
+			if object.GetCreationTimestamp().Time.IsZero() {
+				object.SetCreationTimestamp(metav1.Now())
+			}
+			object.SetUID(types.UID(fmt.Sprintf("uid-%d", ids.Add(1))))
 			return c.Create(ctx, object, options...)
 		},
 		SubResourceCreate: func(ctx context.Context, c client.Client, _ string, pod, binding client.Object, _ ...client.SubResourceCreateOption) error {

@@ -24,7 +24,7 @@ func takeThrough(t *testing.T, w *world) {
 		"say why the cluster refuses them":                 sayWhyRefused,
 		"are cancelled when they are deleted":              areCancelled,
 	} {
-		t.Run(name, func(t *testing.T) { test(t, w) })
+		t.Run(name, func(t *testing.T) { test(t, w.of(t)) })
 	}
 }
 
@@ -54,11 +54,6 @@ func (w *world) create(name string, spec v1alpha1.RowelJobSpec) client.ObjectKey
 func (w *world) in(key client.ObjectKey, state string) *v1alpha1.RowelJob {
 	w.t.Helper()
 	var job v1alpha1.RowelJob
-	defer func() {
-		if w.t.Failed() {
-			w.t.Logf("%s has the status %+v", key.Name, job.Status)
-		}
-	}()
 	w.until(fmt.Sprintf("%s is %s", key.Name, state), func() bool {
 		return w.objects.Get(w.t.Context(), key, &job) == nil && job.Status.State == state
 	})
@@ -146,6 +141,7 @@ func areCancelled(t *testing.T, w *world) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			w := w.of(t)
 			key := w.create("endless-"+strings.ReplaceAll(name, " ", "-"), v1alpha1.RowelJobSpec{})
 			id := core.JobID(w.in(key, "RUNNING").Status.JobID)
 			w.away.Lock() // the operator

@@ -15,14 +15,7 @@ import (
 	"github.com/rowelhq/rowel/kubernetes/node"
 )
 
-// nobody is the UID of a job without a tenant in a cluster without authentication. Pods do not run with it.
-const nobody = 65534
-
 const reasonDependency = "Dependency"
-
-// tolerationDelay bounds the time until tainted nodes register for a new job's tolerations: see node.Constraint.
-// Until then a cluster in strict mode refuses the job as impossible.
-const tolerationDelay = 15 * time.Second
 
 // maxMemory is far beyond any node, and converts to bytes without overflow.
 var maxMemory = resource.MustParse("1Ei")
@@ -62,7 +55,7 @@ func (r *Jobs) submit(ctx context.Context, job *v1alpha1.RowelJob) (time.Duratio
 }
 
 func (r *Jobs) enqueue(ctx context.Context, job *v1alpha1.RowelJob, submission core.Submission) time.Duration {
-	submitted, err := r.Cluster.Submit(ctx, string(job.UID), []core.Submission{submission})
+	submitted, early, err := r.submitAmongNodes(ctx, job, submission)
 	switch {
 	case err == nil:
 		job.Status.JobID, job.Status.State, job.Status.Message = int64(submitted.Jobs[0]), core.JobPending.String(), ""
@@ -74,10 +67,15 @@ func (r *Jobs) enqueue(ctx context.Context, job *v1alpha1.RowelJob, submission c
 	case temporary(err):
 		postpone(job, "Unreachable", err.Error())
 		return slowPoll
-	case core.KindOf(err) == core.Invalid && (len(job.Spec.Tolerations) > 0 || job.Spec.GPUs > 0) &&
-		time.Since(job.CreationTimestamp.Time) < tolerationDelay:
+	case early:
 		postpone(job, "Retrying", err.Error())
 		return fastPoll
+	case core.KindOf(err) == core.Internal: // it may even have been accepted
+		postpone(job, "Retrying", err.Error())
+		return slowPoll
+	case core.KindOf(err) == core.Denied && r.operatorIsDenied(ctx):
+		postpone(job, "OperatorDenied", "the operator needs a valid credential and the admin role: "+err.Error())
+		return slowPoll
 	}
 	reject(job, "Refused", err.Error())
 	return 0
@@ -87,8 +85,9 @@ func (r *Jobs) enqueue(ctx context.Context, job *v1alpha1.RowelJob, submission c
 func submissionOf(job *v1alpha1.RowelJob, owner tenant, dependencies []core.Dependency) (_ core.Submission, err error) {
 	asked := &job.Spec
 	nodes, cpus := max(1, asked.Nodes), max(1, asked.CPUs)
+	uid, gid := ownIDs()
 	spec := core.JobSpec{
-		Name: job.Name[:min(len(job.Name), core.MaxNameBytes)], User: "nobody", UID: nobody, GID: nobody,
+		Name: job.Name[:min(len(job.Name), core.MaxNameBytes)], User: "nobody", UID: uid, GID: gid,
 		Comment:   v1alpha1.Comment + job.Namespace + "/" + job.Name,
 		Partition: asked.Partition, Account: asked.Account, QOS: asked.QOS,
 		Nodes: uint32(nodes), Tasks: uint32(max(asked.Tasks, nodes)), CPUsPerTask: uint32(cpus),

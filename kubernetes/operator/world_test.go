@@ -2,6 +2,7 @@ package operator_test
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"strings"
 	"sync"
@@ -17,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
+	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 	"github.com/rowelhq/rowel/kubernetes/node"
 )
 
@@ -26,7 +28,7 @@ type world struct {
 	cluster *api.Client
 	address string        // of the controller
 	objects client.Client // of Kubernetes, as its administrator
-	away    sync.Mutex    // held while the operator must not look
+	away    *sync.Mutex   // held while the operator must not look
 }
 
 // nodes of Kubernetes, each with 4 CPUs, 8 GiB and 2 GPUs.
@@ -35,7 +37,7 @@ var nodes = []string{"a1", "b1", "b2"}
 // newWorld runs a controller, and kubelets for all pods. The operator is yet to start.
 func newWorld(t *testing.T, objects client.Client) *world {
 	t.Helper()
-	w := &world{t: t, objects: objects}
+	w := &world{t: t, objects: objects, away: new(sync.Mutex)}
 	w.address = w.startController()
 	var err error
 	if w.cluster, err = api.NewClient([]string{w.address}, 10*time.Second); err != nil {
@@ -44,6 +46,13 @@ func newWorld(t *testing.T, objects client.Client) *world {
 	t.Cleanup(w.cluster.Close)
 	w.during(w.kubelets)
 	return w
+}
+
+// of returns the world with its failures going to a subtest.
+func (w *world) of(t *testing.T) *world {
+	same := *w
+	same.t = t
+	return &same
 }
 
 // fleet returns what speaks for the nodes, with the operator's own view of Kubernetes.
@@ -148,8 +157,24 @@ func (w *world) until(what string, holds func() bool) {
 	late := time.Now().Add(20 * time.Second)
 	for !holds() {
 		if time.Now().After(late) {
-			w.t.Fatalf("never: %s", what)
+			w.t.Fatalf("never: %s%s", what, w.statuses())
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
+}
+
+// statuses describes every RowelJob, because one may wait for another that was rejected.
+func (w *world) statuses() string {
+	var jobs v1alpha1.RowelJobList
+	if err := w.objects.List(w.t.Context(), &jobs); err != nil {
+		return "\nlist the RowelJobs: " + err.Error()
+	}
+	var text strings.Builder
+	for _, job := range jobs.Items {
+		fmt.Fprintf(&text, "\nRowelJob %s: job %d, state %q, message %q", job.Name, job.Status.JobID, job.Status.State, job.Status.Message)
+		for _, c := range job.Status.Conditions {
+			fmt.Fprintf(&text, "\n  %s=%s, %s: %s", c.Type, c.Status, c.Reason, c.Message)
+		}
+	}
+	return text.String()
 }
