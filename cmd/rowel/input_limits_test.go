@@ -23,6 +23,9 @@ func TestEndlessInputIsRefused(t *testing.T) {
 		"plugin activate p@1.0.0 --config /dev/zero",
 		"plugin check --config /dev/zero " + module,
 		"simulate --trace /dev/zero",
+		"scontrol show hostlist /dev/zero",
+		"scontrol show hostnames /dev/zero",
+		"scancel --nodelist /dev/zero",
 		"tls inspect /dev/zero",
 		"login --ca /dev/zero unix:" + module + ".sock",
 	} {
@@ -33,6 +36,34 @@ func TestEndlessInputIsRefused(t *testing.T) {
 		r := run(t, strings.Fields(line)...)
 		if r.code == 0 || !strings.Contains(r.stderr, "/dev/zero") || !strings.Contains(r.stderr, "the limit") {
 			t.Errorf("%s: %+v", line, r)
+		}
+	}
+}
+
+func TestHostFileCannotExpandWithoutLimit(t *testing.T) {
+	path := writeFile(t, filepath.Join(t.TempDir(), "hosts"), strings.Repeat("n[1-65536]\n", 50_000))
+	if r := newFakeAPI(t).run(t, "scontrol", "show", "hostlist", path); r.code == 0 || !strings.Contains(r.stderr, "the limit") {
+		t.Errorf("got code %d, %.200q", r.code, r.stderr)
+	}
+}
+
+func TestSyntaxErrorInJSONNamesItsLine(t *testing.T) {
+	api := newFakeAPI(t)
+	module := writeFile(t, filepath.Join(t.TempDir(), "p.wasm"), "\x00asm")
+	for text, says := range map[string]string{
+		"{\n  \"a\": 1,\n}\n":            "line 2, column 9: trailing comma",
+		"\ufeff{\"a\": [\r\n1,\r\n]}":    "line 2, column 2: trailing comma",
+		"{\n  \"a\": 1\n  \"b\": 2\n}\n": "line 3, column 3: invalid character",
+		"{\n  \"a\": 1\n":                "line 2, column 9: unexpected end",
+		"{}\n# note\n":                   "line 2, column 1: invalid character",
+	} {
+		path := writeFile(t, filepath.Join(t.TempDir(), "config.json"), text)
+		for _, r := range []result{
+			api.run(t, "plugin", "activate", "p@1.0.0", "--config", path), rowel(t, "plugin", "check", "--config", path, module),
+		} {
+			if r.code != core.ExitBadInput || !strings.Contains(r.stderr, path+" is not JSON: "+says) {
+				t.Errorf("%q: %+v", text, r)
+			}
 		}
 	}
 }

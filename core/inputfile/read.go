@@ -14,6 +14,9 @@ import (
 // MaxSmallBytes bounds certificates, keys, signatures, logins, host lists and configuration files.
 const MaxSmallBytes = 1 << 20
 
+// MaxHostFileBytes bounds the files of node names that scontrol and scancel read, which may have a line for each task.
+const MaxHostFileBytes = 16 << 20
+
 // Read returns the contents of a file of at most limit bytes. Errors name the path.
 func Read(path string, limit int64) ([]byte, error) {
 	file, err := Open(path, limit)

@@ -2,6 +2,8 @@ package inputfile
 
 import (
 	"bytes"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"unicode"
 	"unicode/utf8"
@@ -111,6 +113,23 @@ func CheckJSON(src []byte) *TextError {
 		}
 	}
 	return problem
+}
+
+// CheckJSONSyntax is CheckJSON with the syntax. It accepts a blank text, whose meaning is the caller's to decide.
+func CheckJSONSyntax(src []byte) *TextError {
+	if problem := CheckJSON(src); problem != nil || len(bytes.TrimSpace(src)) == 0 {
+		return problem
+	}
+	syntax, found := errors.AsType[*json.SyntaxError](json.Unmarshal(src, new(json.RawMessage)))
+	if !found {
+		return nil
+	}
+	at := min(max(int(syntax.Offset)-1, 0), len(src)-1)
+	before := bytes.TrimRight(src[:at], " \t\r\n")
+	if (src[at] == '}' || src[at] == ']') && bytes.HasSuffix(before, []byte(",")) {
+		return ErrorAt(src, len(before)-1, "trailing comma, which JSON does not allow: delete it")
+	}
+	return ErrorAt(src, at, "%v", syntax)
 }
 
 // ReadJSON reads a small file, removes its byte order mark and applies CheckJSON.

@@ -39,7 +39,11 @@ func ReadFaults(from io.Reader) ([]Fault, error) {
 		return nil, core.Errorf(core.Invalid, "read the faults: %w", err)
 	}
 	var records []faultRecord
-	if err := json.Unmarshal(inputfile.TrimBOM(text), &records); err != nil {
+	text = inputfile.TrimBOM(text)
+	if err := json.Unmarshal(text, &records); err != nil {
+		if problem := inputfile.CheckJSONSyntax(text); problem != nil {
+			err = problem
+		}
 		return nil, core.Errorf(core.Invalid, "expected a JSON array of events with node_id, event_time and event_type: %w", err)
 	}
 	if len(records) == 0 {

@@ -56,7 +56,7 @@ func pluginBench(c *cli.Context) error {
 	}
 	compared, err := trial.Bench(c.Context, c.Args().First(), module, setup)
 	if err != nil {
-		return err
+		return withConfigLine(c, setup.Config, err)
 	}
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, toPluginBenchOutput(setup, compared))

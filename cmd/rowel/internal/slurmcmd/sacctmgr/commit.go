@@ -137,8 +137,8 @@ func (s *session) confirm(summary string) bool {
 		return true
 	}
 	fmt.Fprint(s.App.Writer, summary+"Would you like to commit changes?\n(N/y): ")
-	answer, _ := s.input.ReadString('\n') // no answer is no
-	return strings.HasPrefix(strings.ToLower(strings.TrimSpace(answer)), "y")
+	answer, _ := s.input.ReadSlice('\n') // no answer is no; the buffer bounds it
+	return strings.HasPrefix(strings.ToLower(strings.TrimSpace(string(answer))), "y")
 }
 
 // announce prints the summary of a committed change, unless confirm has.

@@ -3,7 +3,6 @@ package scancel
 import (
 	"bufio"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // request is a parsed command line.
@@ -40,7 +40,7 @@ func parseRequest(c *cli.Context) (r *request, err error) {
 		return nil, command.UsageErrorf("scancel: Invalid job id: %w", err)
 	}
 	if list := c.String("nodelist"); strings.Contains(list, "/") {
-		content, err := os.ReadFile(list)
+		content, err := inputfile.Read(list, inputfile.MaxHostFileBytes)
 		if err != nil {
 			return nil, command.AsInvalid(err)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 func entities() []keyword {
@@ -63,11 +64,14 @@ func identifiers(args []string) string {
 	return strings.Trim(join(items), ",")
 }
 
+// maxListedHosts leaves room for a name for each task of a large job.
+const maxListedHosts = 1 << 22
+
 // hosts expands the arguments of hostnames and hostlist: host lists, a file of names, or else the job's nodes.
 func hosts(args []string) (names []string, _ error) {
 	list := cmp.Or(join(args), os.Getenv("SLURM_JOB_NODELIST"), os.Getenv("SLURM_NODELIST"))
 	if strings.HasPrefix(list, "/") {
-		content, err := os.ReadFile(list)
+		content, err := inputfile.Read(list, inputfile.MaxHostFileBytes)
 		if err != nil {
 			return nil, command.AsInvalid(err)
 		}
@@ -81,6 +85,9 @@ func hosts(args []string) (names []string, _ error) {
 		some, err := core.ExpandHosts(item) // one item at a time, because repeated names are kept
 		if err != nil {
 			return nil, usagef("%w", err)
+		}
+		if len(names)+len(some) > maxListedHosts {
+			return nil, usagef("host list too long: the limit is %d names", maxListedHosts)
 		}
 		names = append(names, some...)
 	}
