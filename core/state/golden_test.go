@@ -87,7 +87,14 @@ func busyAtLevel5(t *testing.T) *replica {
 }
 
 func busyAtLevel6(t *testing.T) *replica {
-	r := busyAtLevel5(t)
+	r := atLevel(6, busyAtLevel5(t))
+	r.edit(func(s *core.ClusterSpec) { s.Accounts = append(s.Accounts, core.Account{Name: "again"}) })
+	r.addNode("again", 1, 0)
+	id := r.submit(job(func(s *core.JobSpec) { s.Account = "again" }))[0]
+	for range 2 {
+		r.mustStart(id, "again")
+		requeueRunning(r, id)
+	}
 	r.addReceipts()
 	return r
 }

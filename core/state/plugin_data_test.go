@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 func putFeed(name, content string) core.PutFeed {
@@ -48,7 +47,7 @@ func (r *random) dataCommand(v *View) core.Command {
 
 func busyWithPluginData(t testing.TB) *replica {
 	r := busyWithPromises(t)
-	r.Reach(wire.FeatureLevel)
+	r.Reach(5) // the last that wrote these formats
 	r.cancel(whole(r.submit(job(func(s *core.JobSpec) {
 		s.Origin, s.Terms = &core.Origin{Command: "/home/ann/job.sh", Host: "login1"}, &core.Terms{ExclusiveUser: true}
 	}))[0]))

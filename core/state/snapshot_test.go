@@ -52,6 +52,8 @@ func busyWithHeldJobs(t testing.TB) *replica {
 // specification.
 func busyWithTerms(t testing.TB) *replica {
 	r := busyWithHeldJobs(t)
+	r.Reach(levelOfSpecLevels - 1)
+	defer r.Reach(wire.FeatureLevel)
 	r.specify(func(s *core.ClusterSpec) {
 		s.Licenses = "matlab:2"
 		s.QOS = []core.QOS{{Name: "long", Limits: core.Limits{Group: core.Bounds{CPUs: most(10)}}}}

@@ -21,6 +21,8 @@ type storedSpec struct {
 	by      string
 	at      time.Time
 	billing bool // what jobs use is billed
+
+	level uint32 // see View.SpecLevel
 }
 
 // specKey is the key of the one record.
@@ -39,6 +41,27 @@ func (v *View) Rules() *cluster.Rules { return v.rules }
 // Spec returns the cluster's specification with the plugins that are active, and the index
 // to plan a change on: that of the last change to either.
 func (v *View) Spec() (spec core.ClusterSpec, index uint64) { return specOf(v.read(), v.rules) }
+
+// levelOfSpecLevels is the feature level from which a specification records the level of its last change.
+const levelOfSpecLevels = 6
+
+// SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
+// below level 6, or if there was none.
+func (v *View) SpecLevel() uint32 {
+	if stored := first[storedSpec](v.read(), tableSpec, indexID, []byte(specKey)); stored != nil {
+		return stored.level
+	}
+	return 0
+}
+
+// noteSpecLevel is called after each replacement or edit.
+func (e *entry) noteSpecLevel() {
+	stored := *first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey))
+	if e.level >= levelOfSpecLevels && stored.level != e.level {
+		stored.level = e.level
+		must(e.txn.Insert(tableSpec, &stored))
+	}
+}
 
 func specOf(txn *memdb.Txn, rules *cluster.Rules) (spec core.ClusterSpec, index uint64) {
 	spec = *rules.Spec()
@@ -114,6 +137,7 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 		return core.SpecReplaced{}, err
 	}
 	e.storeSpec(&bare, c.By, billing)
+	e.noteSpecLevel()
 	e.dropEdits(&bare)
 	e.useRules(rules, billing)
 	e.usePlugins(activations, c.By)
@@ -200,7 +224,7 @@ func (e *entry) assignWaiting() {
 func fromStoredSpec(s *storedSpec) *wire.StoredSpec {
 	text, err := wire.FromClusterSpec(&s.spec)
 	must(err) // it came out of such a text
-	return &wire.StoredSpec{Spec: text, Index: s.index, By: s.by, TimeUnixNano: unixNano(s.at), Bills: s.billing}
+	return &wire.StoredSpec{Spec: text, Index: s.index, By: s.by, TimeUnixNano: unixNano(s.at), Bills: s.billing, FeatureLevel: s.level}
 }
 
 func (b *restoration) addSpec(m *wire.StoredSpec) error {
@@ -212,6 +236,7 @@ func (b *restoration) addSpec(m *wire.StoredSpec) error {
 		return err
 	}
 	stored := &storedSpec{spec: spec, index: m.GetIndex(), by: m.GetBy(), at: fromUnixNano(m.GetTimeUnixNano()), billing: m.GetBills()}
+	stored.level = m.GetFeatureLevel()
 	if b.renew > 0 {
 		stored.index = b.renew
 	}

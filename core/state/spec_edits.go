@@ -75,6 +75,7 @@ func (e *entry) editSpec(c core.EditSpec) (core.SpecReplaced, error) {
 		}
 	}
 	must(e.txn.Insert(tableEdits, &totals))
+	e.noteSpecLevel()
 	return core.SpecReplaced{Index: e.index}, nil
 }
 

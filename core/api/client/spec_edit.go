@@ -44,6 +44,17 @@ func (c *Client) EditedBlocks(ctx context.Context) (blocks []core.EditedBlock, e
 	return blocks, err
 }
 
+// SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
+// below level 6, or if there was none.
+func (c *Client) SpecLevel(ctx context.Context) (level uint32, err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Spec().Get(ctx, connect.NewRequest(&wire.GetSpecRequest{OnlySlurm: true})))
+		level = response.GetChangedAtLevel()
+		return err
+	})
+	return level, err
+}
+
 // maxEditAttempts bounds how often an edit starts again because another came first.
 const maxEditAttempts = 100
 
