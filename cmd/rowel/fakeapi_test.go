@@ -64,6 +64,8 @@ type fakeAPI struct {
 
 	spec []byte // the cluster's specification as JSON; nil: none
 
+	level, specLevel uint32 // the cluster's feature level, now and when spec was replaced
+
 	shares []*wire.FairShare // nil: one account with two users
 }
 

@@ -21,13 +21,13 @@ func (f fakeSpec) Get(context.Context, *connect.Request[wire.GetSpecRequest]) (*
 	if f.spec == nil {
 		f.spec = []byte(`{"partitions":[{"name":"` + core.DefaultPartition + `","default":true}]}`)
 	}
-	return connect.NewResponse(&wire.GetSpecResponse{Spec: f.spec, Index: 7}), f.refuse
+	return connect.NewResponse(&wire.GetSpecResponse{Spec: f.spec, Index: 7, ChangedAtLevel: f.specLevel}), f.refuse
 }
 
 func (f fakeSpec) Replace(_ context.Context, r *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error) {
 	defer f.lock()()
 	if !r.Msg.GetDryRun() {
-		f.spec = r.Msg.GetSpec()
+		f.spec, f.specLevel = r.Msg.GetSpec(), f.level
 	}
 	return connect.NewResponse(&wire.ReplaceSpecResponse{Index: r.Msg.GetSeen() + 1}), f.refuse
 }

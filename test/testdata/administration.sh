@@ -47,6 +47,9 @@ sacctmgr dump rowel file=first.cfg
 prints 'Nothing new added' sacctmgr -i load first.cfg
 rowel export >full.hcl
 prints 'Nothing to change' rowel apply --yes full.hcl
+sed '/^user "ann"/,$d' full.hcl >cut.hcl
+refuses 'is truncated' rowel apply --yes cut.hcl
+refuses 'standard input: the specification is empty' rowel apply --yes - </dev/null
 prints "removes user ann, which $me set by command" rowel apply --dry-run empty.hcl
 prints 'removes partition own' rowel apply --yes --only=partition empty.hcl
 prints 'ann|lab' sacctmgr -nP show user ann

@@ -43,13 +43,14 @@ active plugins with those in FILE; anything that it leaves out is removed. FILE 
 - is standard input. The command checks the file, prints the changes and asks for confirmation; without a terminal it
 requires --yes. It first installs shipped plugins that the file names and the cluster lacks. The change is atomic, and is
 refused if the specification has changed meanwhile. It names each change by sacctmgr or scontrol that it undoes.
-A cluster that was created in strict mode keeps it, unless FILE sets slurm.strict to false.`,
+A cluster that was created in strict mode keeps it, unless FILE sets slurm.strict to false.
+An empty FILE, or a truncated export, removes and changes nothing without --allow-incomplete.`,
 			`rowel export > spec.hcl
 			rowel apply spec.hcl --dry-run
 			rowel apply spec.hcl --yes`,
 			"0 applied, or nothing to change",
 			"1 refused: the specification changed meanwhile, or jobs use something that FILE omits", command.ExitUsage,
-			"65 FILE is unreadable or invalid; each error is printed with its line", command.ExitUnavailable),
+			"65 FILE is unreadable, empty, truncated or invalid; each error is printed with its line", command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "apply without asking for confirmation"},
 			&cli.BoolFlag{
@@ -58,6 +59,7 @@ A cluster that was created in strict mode keeps it, unless FILE sets slurm.stric
 			},
 			&cli.StringFlag{Name: "only", Usage: "`SECTIONS` change only these, such as partition,node (default: all)"},
 			&cli.StringFlag{Name: "except", Usage: "`SECTIONS` leave these unchanged, such as account,user (default: none)"},
+			&cli.BoolFlag{Name: "allow-incomplete", Usage: "apply an empty or truncated file, and remove all that it lacks"},
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
@@ -92,6 +94,9 @@ func apply(c *cli.Context) error {
 			return err
 		}
 		diff := config.DiffSpecs(before, spec)
+		if err := refuseIncomplete(c, client, src, before, &diff); err != nil {
+			return err
+		}
 		if err := writePlan(c, &diff); err != nil {
 			return err
 		}
@@ -132,9 +137,8 @@ func readSpec(c *cli.Context) (src []byte, complete func(current *core.ClusterSp
 	if err != nil {
 		return nil, nil, err
 	}
-	path := c.Args().First()
-	if path == "-" {
-		path = "standard input"
+	path := inputName(c)
+	if c.Args().First() == "-" {
 		src, err = io.ReadAll(inputfile.Limit(c.App.Reader, path, maxSpecFileBytes))
 	} else {
 		src, err = inputfile.Read(path, maxSpecFileBytes)
@@ -188,7 +192,7 @@ func confirm(r io.Reader, w io.Writer, question string) (bool, error) {
 	if _, err := fmt.Fprint(w, question+" [y/N] "); err != nil {
 		return false, err
 	}
-	answer, err := bufio.NewReader(r).ReadString('\n')
+	answer, err := bufio.NewReader(io.LimitReader(r, bufio.MaxScanTokenSize)).ReadString('\n')
 	if err != nil && err != io.EOF {
 		return false, err
 	}
@@ -203,7 +207,8 @@ func Export() *cli.Command {
 		Category: command.CategoryCluster,
 		Usage:    "print the cluster's specification",
 		Description: command.Manual(`Prints the current partitions, QOS, accounts, users, limits, reservations and
-active plugins, in the format that rowel apply reads.`,
+active plugins, in the format that rowel apply reads. Keep the comments in the first and last line: by them, apply
+recognizes a truncated file.`,
 			`rowel export > spec.hcl
 			rowel export --json | jq .partitions`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
@@ -216,7 +221,15 @@ active plugins, in the format that rowel apply reads.`,
 			if c.Bool("json") {
 				return view.WriteJSON(c.App.Writer, spec)
 			}
-			_, err = c.App.Writer.Write(config.FormatSpec(spec))
+			text := config.FormatSpec(spec)
+			marked, err := marksExports(c, client)
+			if err != nil {
+				return err
+			}
+			if marked {
+				text = config.MarkSpec(text)
+			}
+			_, err = c.App.Writer.Write(text)
 			return err
 		}),
 	}

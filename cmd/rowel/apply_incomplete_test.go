@@ -1,0 +1,108 @@
+package main
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+const siteSpec = `partition "main" {}
+qos "high" { priority = 2 }
+account "lab" {}
+user "ann" {
+  account "lab" {}
+}
+user "bob" {
+  account "lab" {}
+}
+`
+
+// site is a cluster whose specification was applied at a feature level, with its export.
+type site struct {
+	*fakeAPI
+	t        *testing.T
+	exported string
+}
+
+func newSite(t *testing.T, level uint32) *site {
+	s := &site{fakeAPI: newFakeAPI(t), t: t}
+	s.reach(level)
+	s.applyText(siteSpec).ok(t)
+	s.exported = s.run(t, "export").ok(t)
+	return s
+}
+
+func (s *site) reach(level uint32) {
+	defer s.lock()()
+	s.level = level
+}
+
+func (s *site) applyText(text string, flags ...string) result {
+	return s.run(s.t, append([]string{"apply", "--yes", writeFile(s.t, filepath.Join(s.t.TempDir(), "spec.hcl"), text)}, flags...)...)
+}
+
+func (s *site) refuses(text, says string, flags ...string) {
+	s.t.Helper()
+	got := s.applyText(text, flags...)
+	if got.code != core.ExitBadInput || !strings.Contains(got.stderr, says) || s.run(s.t, "export").ok(s.t) != s.exported {
+		s.t.Fatalf("%q %v: got %+v, want a refusal that says %q", text, flags, got, says)
+	}
+}
+
+func TestEmptySpecificationRemovesNothing(t *testing.T) {
+	s := newSite(t, 6)
+	for _, text := range []string{"", "\n", " \t\r\n", "\ufeff", "# nothing\n", "/* no */ // block", "{}", "{ }\n"} {
+		for _, flags := range [][]string{nil, {"--dry-run"}, {"--only=user"}, {"--except=partition"}} {
+			s.refuses(text, "is empty", flags...)
+		}
+	}
+	s.applyText("", "--only=reservation").ok(t) // there are none
+	s.applyText("", "--allow-incomplete").ok(t)
+	if got := s.run(t, "export").ok(t); strings.Contains(got, "lab") {
+		t.Errorf("the flag leaves\n%s", got)
+	}
+}
+
+func TestTruncatedExportRemovesNothing(t *testing.T) {
+	s := newSite(t, 6)
+	for size := range strings.LastIndex(s.exported, "}") {
+		s.refuses(s.exported[:size], "spec.hcl")
+	}
+	cut, _, _ := strings.Cut(s.exported, `user "bob"`)
+	s.refuses(cut, "is truncated")
+	s.refuses("\ufeff"+strings.ReplaceAll(cut, "\n", "\r\n")+`qos "new" {}`, "is truncated")
+	s.refuses(strings.Replace(cut, " ", "\u00a0", 3), "is truncated")
+	s.applyText(cut, "--allow-incomplete").ok(t)
+}
+
+func TestCompleteFilesRemoveBlocks(t *testing.T) {
+	withoutBob := func(text string) string {
+		from := strings.Index(text, `user "bob"`)
+		return text[:from] + text[from+strings.Index(text[from:], "\n}\n")+3:]
+	}
+	for _, level := range []uint32{5, 6} {
+		exported := newSite(t, level).exported
+		for _, text := range []string{withoutBob(exported), withoutBob(exported) + `qos "new" {}`, withoutBob(siteSpec), `partition "main" {}`} {
+			s := newSite(t, level)
+			if s.applyText(text).ok(t); strings.Contains(s.run(t, "export").ok(t), "bob") {
+				t.Errorf("level %d: %q does not remove bob", level, text)
+			}
+		}
+	}
+}
+
+func TestUpgradeLeavesTheExportAsItWas(t *testing.T) {
+	s := newSite(t, 5)
+	s.reach(6)
+	cut, _, _ := strings.Cut(s.exported, `user "ann"`)
+	s.refuses(cut, "seems to be truncated") // which also compares the exports
+	if strings.Contains(s.exported, "#") {
+		t.Errorf("the export has a comment:\n%s", s.exported)
+	}
+	s.applyText(siteSpec + `qos "new" {}`).ok(t)
+	if got := s.run(t, "export").ok(t); !strings.HasSuffix(got, "# End of the specification.\n") {
+		t.Errorf("after a change the export is\n%s", got)
+	}
+}
