@@ -78,6 +78,9 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 		ahead = fmt.Sprintf("\n%d jobs of its partition are ahead of it", e.Ahead)
 	}
 	expected := "its start time is not known yet"
+	if from, known := j.Earliest(); known && j.Held == core.NotHeld && from.After(now) {
+		expected = "it can start from " + notation.Time(from)
+	}
 	if !e.Expected.At.IsZero() {
 		expected = fmt.Sprintf("it is expected to start at %s on %s if every job runs to its time limit",
 			notation.Time(e.Expected.At), core.FoldHosts(e.Expected.Nodes))
