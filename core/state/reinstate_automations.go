@@ -99,6 +99,7 @@ func (w *restoredWork) mayRun(call *core.CommandCall) bool {
 // keepPresentEvents takes over the results of commands and the ends of jobs that an automation has not consumed.
 // The events of nodes follow from the difference between the two states.
 func (w *restoredWork) keepPresentEvents() {
+	w.now.storeEvents() // of this entry's earlier commands
 	cursors := collect[core.EventCursor](w.now.txn, tableCursors, indexID, nil)
 	for _, batch := range collect[core.EventBatch](w.now.txn, tableBatches, indexID, nil) {
 		for i, event := range batch.Events {

@@ -86,3 +86,13 @@ func TestRestoreKeepsTheWorkSinceTheSave(t *testing.T) {
 		t.Errorf("dropped %q, want the command and the event of the automation that is gone", dropped)
 	}
 }
+
+func TestRestoreKeepsTheEventsOfItsOwnEntry(t *testing.T) {
+	r := newReplica(t)
+	r.automate("mender")
+	r.addNode("n1", 1, 0)
+	saved := snapshot(t, r.Store)
+	report := core.ReportJobs{Reports: []core.JobReport{{Job: r.run("n1"), Attempt: 1, State: core.JobCompleted}}}
+	r.apply(report, core.RestoreState{Upload: r.uploadState(saved)})
+	want(t, "events", waitingEnds(r.View(), "mender"), []string{"1 COMPLETED"})
+}
