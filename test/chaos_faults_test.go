@@ -43,12 +43,23 @@ var transientFaults = []chaosKind{
 	{"transfer leadership", false, harmless, (*chaos).transferLeadership},
 	{"step the clock", false, whileItLasts, (*chaos).stepClock},
 	{"kill a client", false, harmless, (*chaos).killClient},
+	{"fail the exports", false, harmless, (*chaos).failExports},
 	{"kill", true, whileItLasts, (*chaos).killDaemon},
 	{"pause", true, whileItLasts, (*chaos).pauseDaemon},
 	{"isolate", true, whileItLasts, (*chaos).isolateHost},
 	{"reboot without a disk", true, whileItLasts, (*chaos).rebootDiskless},
 	{"step the clock", true, harmless, (*chaos).stepClock},
 	{"fill the spool", true, untilRecovery, (*chaos).fillSpool},
+}
+
+// seamFaults strike between the steps of one piece of work. Each round has one in addition to its others.
+var seamFaults = []chaosKind{
+	{"reboot", true, whileItLasts, (*chaos).rebootNode},
+	{"reboot while all controllers are down", true, whileItLasts, (*chaos).rebootDuringOutage},
+	{"revoke, and restart without a quorum", false, whileItLasts, (*chaos).restartWithoutQuorum},
+	{"revoke", false, harmless, (*chaos).revokeCredential},
+	{"lose a reply", false, harmless, (*chaos).loseReply},
+	{"save and restore", false, harmless, (*chaos).restoreSnapshot},
 }
 
 // linkFaults leave a controller running and partly reachable.
@@ -76,25 +87,31 @@ type chaosFault struct {
 	onLeader  bool // replaces host, if there is a leader
 	variant   int
 	link      linkFault
-	alone     bool // the only fault of its round
+	alone     bool // no other fault of its round does harm
 }
 
 func (c *chaos) drawFaults() []chaosFault {
 	upTo := func(d time.Duration) time.Duration {
 		return time.Duration(c.random.Int64N(int64(d))).Round(time.Millisecond)
 	}
-	drawn := make([]chaosFault, 1+c.random.IntN(4))
+	drawn := make([]chaosFault, 2+c.random.IntN(4))
 	long := c.random.IntN(5) == 0 // outlasts the readiness bound and health.down_after
 	for i := range drawn {
 		kinds := transientFaults
 		if i == 0 {
 			kinds = [][]chaosKind{structuralFaults, structuralFaults, linkFaults, linkFaults, transientFaults}[c.random.IntN(5)]
+		} else if i == 1 {
+			kinds = seamFaults
 		} else if c.random.IntN(6) == 0 {
 			kinds = linkFaults
 		}
 		f := chaosFault{
 			chaosKind: kinds[c.random.IntN(len(kinds))], at: upTo(3 * time.Second), lasts: upTo(3 * time.Second),
-			host: c.random.IntN(lanControllers), onLeader: c.random.IntN(3) > 0, variant: c.random.IntN(60), alone: len(drawn) == 1,
+			host: c.random.IntN(lanControllers), onLeader: c.random.IntN(3) > 0, variant: c.random.IntN(60),
+		}
+		if i == 1 {
+			f.lasts += 2 * recordingTime // for jobs to finish, and for a controller to start
+			drawn[0].alone = len(drawn) == 2 && f.harm == harmless
 		}
 		f.link = linkFault{
 			others:   [][]int{toAll, toAll, toControllers, toAgents, {c.random.IntN(lanClient)}}[c.random.IntN(5)],
@@ -165,6 +182,9 @@ func (c *chaos) stepClock(f chaosFault) func() {
 	}
 	m, step := c.hosts[f.host], steps[f.variant%len(steps)]
 	c.logf("%s: by %s", m.name, step)
+	if !f.onAgent {
+		c.clockStepped.Store(true)
+	}
 	shift := func(by time.Duration) {
 		if m.skew += by; canShiftClock && !m.exited() {
 			_ = shiftClock(m.daemon(), m.skew) // fails for a daemon that is starting or exiting
@@ -210,7 +230,7 @@ func (c *chaos) fillSpool(f chaosFault) func() {
 	return func() {
 		_ = os.Remove(filler.Name()) // a reboot may have done so
 		c.fillers.Add(-1)
-		m.outages = append(m.outages, time.Now())
+		m.outages, m.spoolLosses = append(m.outages, time.Now()), append(m.spoolLosses, time.Now())
 	}
 }
 
@@ -220,14 +240,19 @@ func (c *chaos) killDaemon(f chaosFault) func() {
 	m.kill()
 	return func() {
 		if m.down--; m.down == 0 {
-			c.onHost(f.host, m.start)
+			c.restart(f.host)
 		}
 	}
 }
 
-func (c *chaos) killControllers(f chaosFault) func() {
+func (c *chaos) killControllers(f chaosFault) func() { return c.killControllersExcept(f, -1) }
+
+func (c *chaos) killControllersExcept(f chaosFault, spared int) func() {
 	var restarts []func()
 	for f.host = range lanControllers {
+		if f.host == spared {
+			continue
+		}
 		m, restart := c.hosts[f.host], c.killDaemon(f)
 		m.faults++
 		restarts = append(restarts, func() { restart(); m.faults-- })
@@ -315,7 +340,7 @@ func (c *chaos) rebootDiskless(f chaosFault) func() {
 	m.delete("*")
 	return func() {
 		restart()
-		m.outages = append(m.outages, time.Now())
+		m.outages, m.spoolLosses = append(m.outages, time.Now()), append(m.spoolLosses, time.Now())
 	}
 }
 

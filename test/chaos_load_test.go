@@ -20,6 +20,9 @@ import (
 // readinessBound is how long a controller may be ready without committing a submission.
 const readinessBound = 10 * time.Second
 
+// reconnectTime is how long a partition can hide the end of an agent's old connection from the leader.
+const reconnectTime = 5 * time.Second
+
 // stepFailed is the exit code of a job whose step has failed.
 const stepFailed = 99
 
@@ -39,7 +42,8 @@ type chaosJob struct {
 	name      string
 	exitCode  int32
 	cancelled bool // a cancel request was sent
-	submitted time.Time
+
+	submitted, acknowledged time.Time
 }
 
 func (c *chaos) startLoad(seed uint64) *chaosLoad {
@@ -50,7 +54,9 @@ func (c *chaos) startLoad(seed uint64) *chaosLoad {
 		client := c.clientOf(i)
 		group.Go(func() { l.submitThrough(ctx, i, client, rand.New(rand.NewPCG(seed, uint64(i+1)))) })
 		group.Go(func() { l.watch(ctx, i, client) })
+		group.Go(func() { c.watchCredentials(ctx, i) })
 	}
+	group.Go(func() { c.keepEditing(ctx, rand.New(rand.NewPCG(seed, lanControllers+1))) })
 	var operator sync.WaitGroup
 	operator.Go(func() { l.resumeNodes(c.t.Context()) }) // also after stop, since an agent may report late
 	c.t.Cleanup(operator.Wait)
@@ -79,27 +85,29 @@ func (l *chaosLoad) submitThrough(ctx context.Context, i int, client *api.Client
 		return request(ctx)
 	}
 	for n := 0; waitFor(ctx, time.Duration(random.IntN(1500))*time.Millisecond); n++ {
-		job := chaosJob{name: fmt.Sprintf("job-%d-%d", i, n), exitCode: random.Int32N(3), cancelled: random.IntN(10) == 0, submitted: time.Now()}
+		job := chaosJob{name: fmt.Sprintf("job-%d-%d", i, n), exitCode: max(0, random.Int32N(5)-2), cancelled: random.IntN(10) == 0, submitted: time.Now()}
 		nodes, work := uint32(1), fmt.Sprintf("sleep %.2f", 2*random.Float64())
 		if random.IntN(5) == 0 {
 			nodes, work = 2, fmt.Sprintf("%s; %s run %s > %s/%s-$SLURM_RESTART_COUNT || exit %d",
 				work, rowel, strings.Join(stepCommand, " "), l.marks, job.name, stepFailed)
 		}
-		submission := l.script(job.name, fmt.Sprintf("echo $SLURM_JOB_ID/$SLURM_RESTART_COUNT >> %s/%s; %s; exit %d",
-			l.marks, job.name, work, job.exitCode))
+		submission := l.script(job.name, fmt.Sprintf("echo $SLURM_JOB_ID/$SLURM_RESTART_COUNT >> %s/%s; %s; %s; %s; exit %d",
+			l.marks, job.name, l.markCommand(job.name, scriptBegan), work, l.markCommand(job.name, scriptEnded), job.exitCode))
+		submission.Spec.Terms = &core.Terms{Append: true}
 		submission.Spec.MemoryMiB, submission.Spec.Requeue = 64, random.IntN(2) == 0
 		submission.Spec.Nodes, submission.Spec.Tasks, submission.Spec.Output = nodes, nodes, filepath.Join(l.marks, job.name+".log")
 		key := api.NewRequestKey()
 		submit := func(ctx context.Context) error {
 			submitted, err := client.Submit(ctx, key, []core.Submission{submission})
 			if err == nil {
-				job.id = submitted.Jobs[0]
+				job.id, job.acknowledged = submitted.Jobs[0], time.Now()
 			}
 			return err
 		}
 		for err := try(submit); err != nil; err = try(submit) {
 			if kind := core.KindOf(err); kind != core.Unavailable && kind != core.Unknown {
 				l.t.Errorf("submit %s: %v (%v), which a client would not retry", job.name, err, kind)
+				return
 			}
 			if !waitFor(ctx, 100*time.Millisecond) {
 				return
@@ -143,8 +151,12 @@ func (l *chaosLoad) check() {
 		l.t.Fatal("no submission was acknowledged")
 	}
 	l.awaitEmptyQueue()
+	checked := 0
 	for _, job := range jobs {
-		l.checkJob(job, l.finish(job.id, chaosRecovery))
+		if !l.rolledBack(job) {
+			l.checkJob(job, l.finish(job.id, chaosRecovery))
+			checked++
+		}
 	}
 	eventually(l.t, chaosRecovery, "the history has every acknowledged job", func() bool {
 		recorded := make(map[core.JobID]bool)
@@ -158,7 +170,7 @@ func (l *chaosLoad) check() {
 	if err != nil || slices.ContainsFunc(nodes, func(n *core.Node) bool { return n.Allocated != (core.Resources{}) }) {
 		l.t.Errorf("resources are still allocated (%v)", err)
 	}
-	l.logf("%d acknowledged jobs ended", len(jobs))
+	l.logf("%d acknowledged jobs ended, %d of them untouched by a restore", len(jobs), checked)
 }
 
 func (l *chaosLoad) awaitEmptyQueue() {
@@ -180,8 +192,9 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 	text, _ := os.ReadFile(filepath.Join(l.marks, want.name)) // missing if it never ran
 	starts := strings.Fields(string(text))
 	slices.Sort(starts)
-	var problem string
+	problem, restarts := l.checkSuccess(want, job), core.RestartCount(job.Attempt)
 	switch {
+	case problem != "":
 	case job.Spec.Name != want.name:
 		problem = "its ID went to " + job.Spec.Name
 	case slices.ContainsFunc(starts, func(start string) bool { return !strings.HasPrefix(start, fmt.Sprint(job.ID, "/")) }):
@@ -196,10 +209,10 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 	case (job.State == core.JobNodeFail || job.ExitCode == stepFailed) && l.lostItsNode(job, want.submitted):
 	case job.State != core.JobCompleted && job.State != core.JobFailed, job.ExitCode != want.exitCode, job.Signal != 0:
 		problem = fmt.Sprint("want exit code ", want.exitCode)
-	case !slices.Contains(starts, fmt.Sprint(job.ID, "/", job.Attempt-1)):
+	case !slices.Contains(starts, fmt.Sprint(job.ID, "/", restarts)):
 		problem = "its last attempt did not run"
 	case len(job.Placements) > 1:
-		output, _ := os.ReadFile(filepath.Join(l.marks, fmt.Sprint(want.name, "-", job.Attempt-1)))
+		output, _ := os.ReadFile(filepath.Join(l.marks, fmt.Sprint(want.name, "-", restarts)))
 		if err := checkStepOutput(string(output), len(job.Placements)); err != nil {
 			problem = "its step succeeded with " + err.Error()
 		}
@@ -215,9 +228,9 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 // lostItsNode reports whether the job was submitted before one of its nodes was back from an outage. The job's own times
 // follow the leader's clock, which may be wrong. For nil, any node counts.
 func (l *chaosLoad) lostItsNode(job *core.Job, submitted time.Time) bool {
-	const reconnect = 5 * time.Second // a partition can hide the end of the old connection from the leader
+	cutSince := func(cut period) bool { return submitted.Before(cut.until.Add(reconnectTime)) }
 	return slices.ContainsFunc(l.hosts, func(m *chaosHost) bool {
 		return (job == nil || slices.ContainsFunc(job.Placements, func(p core.Placement) bool { return p.Node == m.name })) &&
-			slices.ContainsFunc(m.outages, func(end time.Time) bool { return submitted.Before(end.Add(reconnect)) })
+			(m.wasAwaySince(submitted) || slices.ContainsFunc(m.powerCuts, cutSince))
 	})
 }

@@ -26,7 +26,7 @@ const (
 
 // TestChaos runs three controllers, two agents and a stream of jobs through rounds of overlapping faults. The seed
 // decides the configuration, the faults and their timing; the operating system's scheduling is not reproduced.
-// ROWEL_SEEDS=7 or ROWEL_SEEDS=1-50 chooses seeds. ROWEL_TORTURE runs 200.
+// ROWEL_SEEDS=7 or ROWEL_SEEDS=1-50 chooses seeds. ROWEL_TORTURE runs 200. ROWEL_TEST_BINARY tests another binary.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	var first, last uint64 = 1, 4
@@ -50,6 +50,8 @@ func TestChaos(t *testing.T) {
 			}
 			load.stop()
 			load.check()
+			c.checkEdits()
+			c.checkExports()
 			c.supervise()
 		})
 	}
@@ -64,8 +66,13 @@ type chaos struct {
 	spoolFull bool // in any round so far
 
 	hosts    []*chaosHost
-	operator sync.WaitGroup // membership requests in flight
+	operator sync.WaitGroup // requests in flight
 	fillers  atomic.Int32   // spools that are full now
+
+	clockStepped atomic.Bool // that of a controller, in any round so far
+	rollbacks    rollbacks
+	credentials  credentials
+	edits        chaosEdits
 }
 
 // chaosHost is what the faults have done to a machine.
@@ -78,12 +85,16 @@ type chaosHost struct {
 	skew    time.Duration // of its daemon's clock
 	outages []time.Time   // ends of the faults that may cost an agent's node its jobs
 
+	powerCuts   []period                  // that left the spool intact
+	spoolLosses []time.Time               // ends of the faults that may have cost the spool a result
+	started     atomic.Pointer[time.Time] // its last restart; nil: none
+
 	agentLinks int // faults in effect between this controller and agents
 }
 
 func newChaos(t *testing.T, seed uint64) *chaos {
 	random := rand.New(rand.NewPCG(seed, 0))
-	c := &chaos{lan: newLAN(t, random.IntN(2) == 0), random: random, grown: random.IntN(2) == 0}
+	c := &chaos{lan: newLAN(t, seed%3 != 0), random: random, grown: random.IntN(2) == 0}
 	store := []string{config.LogStoreBolt, config.LogStoreBolt, config.LogStoreRaftWAL}[c.random.IntN(3)]
 	c.raft = fmt.Sprintf("log_store = %q\nsnapshot_threshold = 16\nsnapshot_interval = \"1s\"\ntrailing_logs = 8\non_removed = \"wait\"\n", store)
 	c.logf("log store %s, founder without peers %v, TLS %v", store, c.grown, c.secure != nil)
@@ -92,6 +103,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 			mountSpool(t, m.data)
 		}
 	}
+	c.blocks = c.exportCommand()
 	c.startAll(func(i int) []int {
 		if c.grown {
 			return c.all()[:min(i, 1)]
@@ -100,7 +112,26 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 	})
 	c.awaitRecovery()
 	c.clusterID = c.status(0).GetClusterId()
+	if c.secure != nil {
+		c.issueCredentials()
+	}
+	c.addReservations()
+	c.activateAutomation("export", "")
+	if c.random.IntN(4) == 0 {
+		c.activateAutomation("heal", `{"keep_seconds": 1, "max_job_failures": 0}`)
+	}
 	return c
+}
+
+// restart starts the daemon of a host again. A controller gets the shared machine code back, to save the time.
+func (c *chaos) restart(host int) {
+	m := c.hosts[host]
+	if host < lanControllers {
+		m.delete("cache")
+		lendMachineCode(c.t, m.data)
+	}
+	m.started.Store(new(time.Now()))
+	c.onHost(host, m.start)
 }
 
 func (m *chaosHost) exited() bool {
@@ -122,7 +153,7 @@ func (c *chaos) supervise() {
 		code := m.cmd.ProcessState.ExitCode()
 		c.logf("%s exited %d: %s", m.name, code, m.log.tail(1))
 		if host >= lanControllers && m.unsound && code == core.ExitCannotOpen { // a new spool on a full disk
-			c.onHost(host, m.start)
+			c.restart(host)
 			continue
 		}
 		if !m.damaged || (code != core.ExitCoreDied && code != core.ExitCannotOpen) {
@@ -131,11 +162,11 @@ func (c *chaos) supervise() {
 		if code == core.ExitCannotOpen {
 			m.delete("raft")
 		}
-		c.onHost(host, m.start)
+		c.restart(host)
 	}
 }
 
-// round injects up to four faults that overlap at random, and returns when all have ended. The schedule pauses while the
+// round injects up to five faults that overlap at random, and returns when all have ended. The schedule pauses while the
 // service is checked, so the faults last until a client has been served despite them.
 func (c *chaos) round() {
 	type event struct {
@@ -164,7 +195,15 @@ func (c *chaos) round() {
 		previous = e.at
 	}
 	c.checkService()
-	c.operator.Wait()
+	done := make(chan struct{})
+	go func() { c.operator.Wait(); close(done) }()
+	for c.supervise(); ; c.supervise() { // a restore needs a quorum
+		select {
+		case <-done:
+			return
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
 }
 
 func (h *chaosHost) healthy() bool { return h.faults == 0 && !h.unsound }
@@ -182,7 +221,7 @@ func (c *chaos) checkService() {
 			nodes = append(nodes, h.name)
 		}
 	}
-	if c.hasMajority() && len(nodes) > 0 {
+	if c.hasMajority() && len(nodes) > 0 && !c.rollbacks.inProgress() { // a restore would remove the job
 		c.awaitService(nodes, c.supervise)
 	}
 }

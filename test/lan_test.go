@@ -40,6 +40,7 @@ type lan struct {
 	*wired
 	machines []*machine // the controllers and agents
 	checks   int        // calls of awaitService
+	blocks   string     // more blocks of the controllers' configuration
 }
 
 // machine is one host and its daemon.
@@ -70,7 +71,7 @@ func (l *lan) startAll(peers func(controller int) []int) {
 	var controllers []string
 	for i, r := range l.replicas {
 		l.configure(i, peers(i)...)
-		edit(l.t, r.config, "raft {", fmt.Sprintf("health { down_after = %q }\nraft {", lanDownAfter))
+		edit(l.t, r.config, "raft {", fmt.Sprintf("health { down_after = %q }\n%sraft {", lanDownAfter, l.blocks))
 		l.start(i)
 		l.machines[i].process = r.process
 		controllers = append(controllers, l.net.Hosts[i].At(apiPort))

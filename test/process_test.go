@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,6 +26,8 @@ type process struct {
 	args   []string
 	log    *logBuffer
 	attr   *syscall.SysProcAttr // may be nil
+
+	launcher []string // a command that executes the binary with the arguments that follow it; may be nil
 
 	cmd  *exec.Cmd
 	done chan struct{} // closed when cmd has ended
@@ -53,6 +56,9 @@ func startVersion(t testing.TB, binary, name string, args ...string) *process {
 func (p *process) start() {
 	p.t.Helper()
 	p.cmd = exec.Command(p.binary, p.args...)
+	if p.launcher != nil {
+		p.cmd = exec.Command(p.launcher[0], slices.Concat(p.launcher[1:], p.args)...)
+	}
 	p.cmd.Stdout, p.cmd.Stderr, p.cmd.SysProcAttr = p.log, p.log, p.attr
 	p.cmd.WaitDelay = 100 * time.Millisecond // a child that its disk holds back keeps the pipe
 	p.cmd.Env = append(os.Environ(), "ROWEL_ADDR=", "ROWEL_CODE_CACHE="+testguest.CodeCache(p.t))
