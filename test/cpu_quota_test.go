@@ -1,10 +1,12 @@
 package test
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -50,21 +52,37 @@ func newThrottledCluster(t *testing.T, extra string, stopped func(*replica)) *th
 	return c
 }
 
-// watchPauses notes when the whole machine stands still, as a virtual one can. No process could prevent that election.
+// pauseWatcher joins a cgroup, and prints the Unix time in microseconds whenever it has not run for a quarter second.
+const pauseWatcher = `echo $$ >"$0" || exit
+while last=${EPOCHREALTIME/[.,]}; read -t 0.05; (($? > 128)); do
+	now=${EPOCHREALTIME/[.,]}
+	((now - last < 300000)) || echo $now
+done`
+
+// watchPauses notes when the whole machine stands still, as a virtual one can. No controller could prevent that election.
+// The watcher is a process in a cgroup like theirs, because this one also waits for other load.
 func (c *throttledCluster) watchPauses() {
-	ctx, cancel := context.WithCancel(c.t.Context())
-	var watcher sync.WaitGroup
-	watcher.Go(func() {
-		for last := time.Now(); waitFor(ctx, 20*time.Millisecond); last = time.Now() {
-			if time.Since(last) > heartbeatTimeout/2 {
-				c.pauses = append(c.pauses, time.Now())
-			}
+	t := c.t
+	var output strings.Builder
+	watcher := exec.Command(testenv.Program(t, "bash", "bash"), "-c", pauseWatcher, testenv.CPUQuota(t, 10))
+	watcher.Stdout = &output
+	input, err := watcher.StdinPipe()
+	if err == nil {
+		err = watcher.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.stopWatching = sync.OnceFunc(func() {
+		if err := errors.Join(input.Close(), watcher.Wait()); err != nil {
+			t.Errorf("pause watcher: %v", err)
+		}
+		for field := range strings.FieldsSeq(output.String()) {
+			microseconds, _ := strconv.ParseInt(field, 10, 64)
+			c.pauses = append(c.pauses, time.UnixMicro(microseconds))
 		}
 	})
-	c.stopWatching = func() {
-		cancel()
-		watcher.Wait()
-	}
+	t.Cleanup(c.stopWatching)
 }
 
 // awaitLog waits until every controller has logged a text.
