@@ -1,13 +1,11 @@
 package test
 
 import (
-	"crypto/rand"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -23,7 +21,7 @@ func (c *chaos) rebootNode(f chaosFault) func() {
 		began := time.Now()
 		c.killJobs(m.machine)
 		m.powerCuts = append(m.powerCuts, period{began, time.Now()})
-		c.changeBootID(m)
+		m.changeBootID()
 		restart()
 	}
 }
@@ -35,13 +33,6 @@ func (c *chaos) rebootDuringOutage(f chaosFault) func() {
 		finishReboot()
 		restartControllers()
 	}
-}
-
-// changeBootID has the next agents of a host start in a mount namespace with another boot ID.
-func (c *chaos) changeBootID(m *chaosHost) {
-	id := writeFile(c.t, c.dir, m.name+".boot", rand.Text(), 0o644)
-	script := fmt.Sprintf("mount --bind %s /proc/sys/kernel/random/boot_id && exec %s \"$@\"", id, rowel)
-	m.launcher, m.attr = []string{"/bin/sh", "-c", script, "sh"}, &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 }
 
 // attemptMark is a file in which an attempt of a script has written its node.
