@@ -43,7 +43,7 @@ func (a *Agent) recover() error {
 				r.End.EndedAt = file.ModTime() // older shims record no time, but the end is their last write
 			}
 			r.End.GPU = a.finalGPUUsage(attempt)
-			a.outbox.add(*r.End)
+			a.outbox.add(a.blameShutdown(r, *r.End))
 		default:
 			lost[attempt] = r
 		}
@@ -99,13 +99,22 @@ func (a *Agent) clearLost(lost map[spool.Attempt]spool.Record) {
 // lostWith returns the end of a job whose shim has not recorded one.
 func (a *Agent) lostWith(r spool.Record) core.JobReport {
 	if r.Exit != nil { // only its cleanup or epilog was cut short
-		return *r.Exit
+		return a.blameShutdown(r, *r.Exit)
 	}
 	why := fmt.Sprintf("the job's shim process on %s was killed", a.cfg.NodeName)
 	if r.Process != nil && r.Process.Boot != a.boot {
 		why = fmt.Sprintf("%s rebooted while the job ran", a.cfg.NodeName)
 	}
 	return core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: why}
+}
+
+// blameShutdown makes a node failure of a job that a signal killed before a reboot. The leader does the same for older
+// agents, but only in the session that registers the reboot.
+func (a *Agent) blameShutdown(r spool.Record, end core.JobReport) core.JobReport {
+	if end.KilledAsByShutdown() && r.Process != nil && r.Process.Boot != a.boot {
+		end.State, end.Reason, end.Message = core.JobNodeFail, core.ReasonNodeDown, a.cfg.NodeName+" rebooted while the job ran"
+	}
+	return end
 }
 
 // finishLost makes an end known that no shim wrote down.

@@ -276,3 +276,16 @@ func TestResultSurvivesARebootDuringTheEpilog(t *testing.T) {
 		t.Errorf("report %+v, want COMPLETED with its run time", report)
 	}
 }
+
+func TestJobKilledBeforeARebootIsANodeFailure(t *testing.T) {
+	t.Parallel()
+	n, s := connected(t)
+	s.launch(testJob(t, 5), script("kill -TERM $$"))
+	before := s.reports()[0]
+	n.stop()
+	s = startNode(t, n.cfg.SpoolDir, func(a *Agent) { a.boot = "next" }).accept()
+	s.welcome()
+	if after := s.report(); before.State != core.JobFailed || after.State != core.JobNodeFail {
+		t.Errorf("the job is %s before the reboot and %s after it, want FAILED and NODE_FAIL", before.State, after.State)
+	}
+}
