@@ -51,7 +51,7 @@ func (c *chaos) issueCredentials() {
 		c.t.Fatal(err)
 	}
 	for i := range chaosRounds {
-		issued, err := credential{}, error(nil)
+		var issued credential
 		if name := fmt.Sprint("user", i); c.random.IntN(2) == 0 {
 			issued, err = c.issueCertificate(name)
 		} else {
