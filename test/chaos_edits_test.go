@@ -105,6 +105,9 @@ func (c *chaos) loseReply(f chaosFault) func() {
 		output, err := cmd.CombinedOutput()
 		c.edits.add(edit, err)
 		c.logf("extend %s: reply lost %v, error %v", name, lost.Load(), err)
+		if err == nil && !lost.Load() {
+			c.t.Error("the proxy lost no reply")
+		}
 		if err != nil && lost.Load() && time.Since(edit.from) < retryTimeout-time.Second {
 			c.t.Errorf("scontrol gave up after a lost reply: %v: %s", err, bytes.TrimSpace(output))
 		}

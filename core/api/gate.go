@@ -27,16 +27,11 @@ func (s *Server) gate(next http.Handler) http.Handler {
 			w.Header().Set(rpc.NodeSupportHeader, "true")
 		}
 		call, delegated := strings.CutPrefix(call, rpc.DelegatedPrefix)
-		key, call := rpc.CutKey(call)
-		if fromNode || delegated || key != "" {
+		if fromNode || delegated {
 			r = r.Clone(r.Context())
 			r.URL.Path, r.URL.RawPath = call, ""
 		}
 		if _, known := rights[call]; !known || delegated && r.Header.Get(rpc.DelegatedHeader) == "" { // an older agent drops it
-			http.NotFound(w, r)
-			return
-		}
-		if key != "" && writes[call] == notWrite {
 			http.NotFound(w, r)
 			return
 		}
@@ -46,7 +41,7 @@ func (s *Server) gate(next http.Handler) http.Handler {
 		ctx, request, err := s.admit(r.Context(), call, r.Header)
 		defer request.End()
 		if err == nil {
-			callerOf(ctx).attempt.key, err = keyOf(call, key, r.Header)
+			callerOf(ctx).attempt.key, err = keyOf(call, r.Header)
 		}
 		if err != nil {
 			if conn, _ := r.Context().Value(connectionKey{}).(*connection); conn.expired() || conn.wasRefused() {

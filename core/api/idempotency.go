@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -85,19 +86,17 @@ var writes = map[string]writeKind{
 // A key also encrypts its reply, so a short one is refused.
 const minKeyBytes, maxKeyBytes = 16, 255
 
-// keyOf returns the idempotency key of a write, from its URL or else its header, in a form that fits into a URL.
-func keyOf(call, inURL string, header http.Header) (string, error) {
-	key := inURL
-	if key == "" {
-		key = strings.Trim(header.Get(rpc.IdempotencyHeader), `"`)
-	}
+// keyOf returns the idempotency key of a write. It consists of letters and digits, so that it can be forwarded.
+func keyOf(call string, header http.Header) (string, error) {
+	parameter := rpc.CutKey(header)
+	key := cmp.Or(parameter, strings.Trim(header.Get(rpc.IdempotencyHeader), `"`))
 	switch {
 	case key == "" || writes[call] == notWrite:
 		return "", nil
 	case len(key) < minKeyBytes || len(key) > maxKeyBytes:
 		return "", core.Errorf(core.Invalid, "invalid %s: it has %d bytes, and must have %d to %d; use a random UUID",
 			rpc.IdempotencyHeader, len(key), minKeyBytes, maxKeyBytes)
-	case inURL != "" && !strings.ContainsFunc(key, func(r rune) bool { return (r < '0' || r > '9') && (r|0x20 < 'a' || r|0x20 > 'z') }):
+	case parameter != "" && !strings.ContainsFunc(key, func(r rune) bool { return (r < '0' || r > '9') && (r|0x20 < 'a' || r|0x20 > 'z') }):
 		return key, nil
 	}
 	return digest([]byte(key)), nil

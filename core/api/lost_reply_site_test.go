@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -60,7 +59,7 @@ func (s *lossySite) serve(r *replica) *replica {
 	handler := r.server.Handler()
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		lose := s.loseNext.Load()
-		if lose == nil || !r.leads.Load() || !strings.HasSuffix(request.URL.Path, *lose) {
+		if lose == nil || !r.leads.Load() || request.URL.Path != *lose {
 			handler.ServeHTTP(w, request)
 			return
 		}

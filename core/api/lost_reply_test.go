@@ -329,16 +329,15 @@ func TestSignalIsNotSentAgainAfterAnInterruptedAttempt(t *testing.T) {
 }
 
 func FuzzIdempotencyKey(f *testing.F) {
-	f.Add("/key/0123456789abcdef/rowel.v1.JobService/Cancel", "")
-	f.Add("/key//", `"a/b c/ü-0123456789"`)
-	f.Fuzz(func(t *testing.T, path, header string) {
-		inURL, _ := rpc.CutKey(path)
-		key, err := keyOf(wireconnect.JobServiceCancelProcedure, inURL, http.Header{rpc.IdempotencyHeader: {header}})
+	const parameter = "application/proto; idempotency-key="
+	f.Add(parameter+"0123456789abcdef", "")
+	f.Add(parameter, `"a/b c/ü-0123456789"`)
+	f.Fuzz(func(t *testing.T, contentType, header string) {
+		key, err := keyOf(wireconnect.JobServiceCancelProcedure, http.Header{"Content-Type": {contentType}, rpc.IdempotencyHeader: {header}})
 		if err != nil || key == "" {
 			return
 		}
-		forwarded, _ := rpc.CutKey(rpc.KeyPrefix + key + "/call")
-		if again, err := keyOf(wireconnect.JobServiceCancelProcedure, forwarded, nil); again != key {
+		if again, err := keyOf(wireconnect.JobServiceCancelProcedure, http.Header{"Content-Type": {parameter + key}}); again != key {
 			t.Errorf("the key %q is %q on the leader: %v", key, again, err)
 		}
 	})

@@ -13,10 +13,10 @@ const (
 	// IdempotencyHeader carries the idempotency key of a write from any HTTP client.
 	IdempotencyHeader = "Idempotency-Key"
 
-	// KeyPrefix and the key precede the procedure in the URL of a write from this package. An older controller would
-	// ignore the header, and an older agent drops it. With the prefix they answer 404, so a request with a key is never
-	// applied without leaving a receipt.
-	KeyPrefix = "/key/"
+	// keyParameter and the key follow the content type of a write from this package. An older controller would ignore
+	// the header, and an older agent drops it. The parameter passes any agent, and such a controller answers 415, so a
+	// request with a key is never applied without leaving a receipt.
+	keyParameter = "; idempotency-key="
 
 	// unreadHeader marks an error that says nothing about an earlier attempt of the same request.
 	unreadHeader = "Rowel-Request-Unread"
@@ -37,27 +37,35 @@ func IsKeyUnsupported(ctx context.Context, err error) bool {
 	return ctx.Value(idempotencyKey{}) != nil && connect.CodeOf(err) == connect.CodeUnimplemented
 }
 
-// CutKey splits a URL path into its idempotency key, if any, and the procedure.
-func CutKey(path string) (key, procedure string) {
-	rest, found := strings.CutPrefix(path, KeyPrefix)
-	if end := strings.IndexByte(rest, '/'); found && end > 0 {
-		return rest[:end], rest[end:]
+// CutKey removes the idempotency key from a content type and returns it, or "".
+func CutKey(header http.Header) string {
+	contentType, key, found := strings.Cut(header.Get("Content-Type"), keyParameter)
+	if found {
+		header.Set("Content-Type", contentType)
 	}
-	return "", path
+	return key
 }
 
-// keyedClient moves the key from a request's context into its URL.
+// keyedClient adds the key in a request's context to its content type.
 type keyedClient struct{ *http.Client }
 
 // Do implements connect.HTTPClient.
 func (c keyedClient) Do(request *http.Request) (*http.Response, error) {
-	if key, ok := request.Context().Value(idempotencyKey{}).(string); ok {
-		url := *request.URL
-		url.Path = strings.Replace(url.Path, "/rowel.v1.", KeyPrefix+key+"/rowel.v1.", 1)
-		request = request.WithContext(request.Context())
-		request.URL = &url
+	key, keyed := request.Context().Value(idempotencyKey{}).(string)
+	if !keyed {
+		return c.Client.Do(request)
 	}
-	return c.Client.Do(request)
+	request = request.Clone(request.Context())
+	request.Header.Set("Content-Type", request.Header.Get("Content-Type")+keyParameter+key)
+	response, err := c.Client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	CutKey(response.Header) // the refusal of a stream repeats the request's content type
+	if response.StatusCode == http.StatusUnsupportedMediaType {
+		response.StatusCode = http.StatusNotFound // which Connect calls unimplemented
+	}
+	return response, nil
 }
 
 // Unread returns the status of a refusal that was made before the request's idempotency key was looked up.
