@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -19,6 +20,8 @@ import (
 // peerClients keeps one connection to each other controller. Probes and forwarded requests share it, so a probe
 // measures whether forwarding works.
 type peerClients struct {
+	timeout time.Duration // see Config.PeerTimeout
+
 	mu    sync.Mutex
 	conns map[string]rpc.Link // guarded by mu; by address
 	own   *x509.Certificate   // guarded by mu; the one that conns present
@@ -34,7 +37,7 @@ func (p *peerClients) conn(address string, credentials *pki.Credentials) (rpc.Li
 	if conn := p.conns[address]; conn != nil {
 		return conn, nil
 	}
-	options := rpc.Options{ReceiveWindow: forwardWindow}
+	options := rpc.Options{ReceiveWindow: forwardWindow, LeastTimeout: p.timeout}
 	if credentials != nil {
 		options.TLS = credentials.Client()
 	}

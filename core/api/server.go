@@ -139,6 +139,8 @@ type Config struct {
 	// Refuse returns why nothing can be served, nil in a living controller. A controller
 	// that is no longer a member of its cluster still says how it is.
 	Refuse func(call string) error
+	// PeerTimeout raises the timeouts of a few seconds on connections to other controllers, and on answers to pings.
+	PeerTimeout time.Duration
 
 	Logger hclog.Logger
 }
@@ -185,8 +187,8 @@ func NewServer(config Config) *Server {
 		config.Steps = &StepConfig{noSteps{}, noSteps{}, noSteps{}, noSteps{}.ended}
 	}
 	return &Server{
-		replica: replica,
-		config:  config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
+		replica: replica, peers: peerClients{timeout: config.PeerTimeout},
+		config: config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
 		trail: trail{ready: make(chan struct{}, 1)}, descriptors: fdlimit.Read(), userLimits: authenticatedLimits,
 		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
 	}
@@ -278,7 +280,7 @@ func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: maxStreams,
 			SendPingTimeout:      serverPingInterval,
-			PingTimeout:          rpc.PingTimeout,
+			PingTimeout:          max(rpc.PingTimeout, s.config.PeerTimeout),
 			WriteByteTimeout:     ratelimit.IOTimeout,
 		},
 	}

@@ -280,6 +280,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Answered:       c.timings.answered,
 		Logger:         c.log.Named("api"),
 
+		PeerTimeout:     2 * c.config.Raft.HeartbeatTimeout,
 		Reload:          func() ([]string, error) { return c.Reload() },
 		LiveJobs:        c.dispatch,
 		AgentSettings:   c.dispatch.AgentSettings,

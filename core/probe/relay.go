@@ -61,7 +61,8 @@ func NewRelay() *Relay {
 }
 
 // Tolerate raises the silences after which the other process counts as stalled, by default a second, and as dead, by
-// default five. Call it before Serve.
+// default five. Clients get twice the first to send a request, since a kubelet that is short of CPU takes a closed
+// connection for a failed probe. Call it before Serve.
 func (r *Relay) Tolerate(stalled, dead time.Duration) { r.stalled, r.dead = min(stalled, dead/2), dead }
 
 // Follow takes reports until they end. Then the other process has ended, and is dead.
@@ -79,7 +80,7 @@ func (r *Relay) Follow(from io.Reader) {
 
 // Serve answers on the listener as Probe's does.
 func (r *Relay) Serve(ctx context.Context, listener net.Listener) error {
-	return serve(ctx, listener, r.Handler())
+	return serve(ctx, listener, r.Handler(), max(ioTimeout, 2*r.stalled))
 }
 
 // Handler answers as Probe's does.

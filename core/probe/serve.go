@@ -18,8 +18,7 @@ import (
 // The port may face anybody, so everything about a connection is bounded.
 const (
 	maxHeaderBytes = 8 << 10
-	readTimeout    = 2 * time.Second
-	writeTimeout   = 2 * time.Second
+	ioTimeout      = 2 * time.Second // for the request, and for the response
 )
 
 // silent drops what net/http would log of broken clients: the port faces anybody, and
@@ -41,14 +40,14 @@ func Listen(ctx context.Context, key, address string) (net.Listener, error) {
 // beyond a bound the oldest connection makes room for the newest: idle strangers cannot
 // keep a kubelet out.
 func (p *Probe) Serve(ctx context.Context, listener net.Listener) error {
-	return serve(ctx, listener, p.Handler())
+	return serve(ctx, listener, p.Handler(), ioTimeout)
 }
 
-func serve(ctx context.Context, listener net.Listener, answers http.Handler) error {
+func serve(ctx context.Context, listener net.Listener, answers http.Handler, timeout time.Duration) error {
 	server := &http.Server{
 		Handler:        answers,
-		ReadTimeout:    readTimeout,
-		WriteTimeout:   writeTimeout,
+		ReadTimeout:    timeout,
+		WriteTimeout:   timeout,
 		MaxHeaderBytes: maxHeaderBytes,
 		ErrorLog:       silent,
 	}

@@ -75,7 +75,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 
 		AttachedJobs: sync.OnceValue(func() wireconnect.AttachedJobServiceClient {
 			transport := &http.Transport{
-				DialContext: e.dial, DialTLSContext: e.dial.withTLS(e.tls, "http/1.1"), DisableKeepAlives: true,
+				DialContext: e.dial, DialTLSContext: e.dial.withTLS(e.tls, "http/1.1", handshakeTimeout), DisableKeepAlives: true,
 			}
 			return wireconnect.NewAttachedJobServiceClient(&http.Client{Transport: transport}, e.baseURL, options)
 		}),

@@ -49,6 +49,9 @@ type Options struct {
 
 	ReceiveWindow int // unread bytes of one response; 0 means net/http's default
 
+	// LeastTimeout raises the timeouts of connecting, the TLS handshake and pings, for a peer that is known to be slow.
+	LeastTimeout time.Duration
+
 	Delegation Delegation
 }
 
@@ -91,7 +94,7 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	if o.TLS == nil && o.Delegation.Secret {
 		return nil, core.Errorf(core.Denied, "invalid token for %s without TLS: if the cluster uses TLS, this server needs its CA", address)
 	}
-	dial := dialer((&net.Dialer{Timeout: dialTimeout}).DialContext)
+	dial := dialer((&net.Dialer{Timeout: max(dialTimeout, o.LeastTimeout)}).DialContext)
 	if e.dial, e.tls = dial, o.TLS; o.TLS != nil {
 		e.baseURL, e.token = "https://"+host, o.Token
 	} else {
@@ -119,7 +122,7 @@ type dialer func(ctx context.Context, network, address string) (net.Conn, error)
 // newHTTPClient returns an HTTP/2 client with one persistent connection. It detects a silent peer within four
 // seconds, or within one with FastFailover.
 func newHTTPClient(dial dialer, tlsConfig *tls.Config, o Options) *http.Client {
-	pings := &http.HTTP2Config{SendPingTimeout: PingInterval, PingTimeout: PingTimeout}
+	pings := &http.HTTP2Config{SendPingTimeout: PingInterval, PingTimeout: max(PingTimeout, o.LeastTimeout)}
 	if o.FastFailover {
 		pings = &http.HTTP2Config{SendPingTimeout: fastPingInterval, PingTimeout: fastPingTimeout}
 	}
@@ -130,7 +133,7 @@ func newHTTPClient(dial dialer, tlsConfig *tls.Config, o Options) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		Protocols:       &protocols,
 		DialContext:     dial,
-		DialTLSContext:  dial.withTLS(tlsConfig, "h2"),
+		DialTLSContext:  dial.withTLS(tlsConfig, "h2", max(handshakeTimeout, o.LeastTimeout)),
 		IdleConnTimeout: time.Minute,
 		HTTP2:           pings,
 	}}
@@ -138,7 +141,7 @@ func newHTTPClient(dial dialer, tlsConfig *tls.Config, o Options) *http.Client {
 
 // withTLS returns a dialer that also performs the TLS handshake. A failed handshake counts as a dial error, because
 // no request was sent.
-func (d dialer) withTLS(config *tls.Config, protocol string) dialer {
+func (d dialer) withTLS(config *tls.Config, protocol string, timeout time.Duration) dialer {
 	if config == nil {
 		return nil
 	}
@@ -149,7 +152,7 @@ func (d dialer) withTLS(config *tls.Config, protocol string) dialer {
 		if err != nil {
 			return nil, err
 		}
-		ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		conn := tls.Client(raw, config)
 		if err := conn.HandshakeContext(ctx); err != nil {

@@ -22,7 +22,7 @@ func DialHTTP1(ctx context.Context, address string, o Options, procedure string)
 	newCredentials(e).setHeaders(request.Header)
 	dial := e.dial
 	if e.tls != nil {
-		dial = dial.withTLS(e.tls, "http/1.1")
+		dial = dial.withTLS(e.tls, "http/1.1", handshakeTimeout)
 	}
 	conn, err := dial(ctx, "tcp", request.URL.Host)
 	return conn, request, err
