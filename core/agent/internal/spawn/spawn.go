@@ -12,11 +12,12 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/startlimits"
 )
 
 // Command describes a process. It starts in a session of its own, with default signal handling.
@@ -185,16 +186,5 @@ func bitmap(numbers []int) []uintptr {
 
 const wordBits = int(unsafe.Sizeof(uintptr(0))) * 8
 
-// FileLimit returns the limit on open files that this process was started with. Go raises it at start-up and
-// keeps the old value to itself, but syscall.Exec puts that back even when it fails.
-func FileLimit() unix.Rlimit { return fileLimit() }
-
-var fileLimit = sync.OnceValue(func() (inherited unix.Rlimit) {
-	var raised unix.Rlimit
-	_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &raised)
-	_ = syscall.Exec("/", nil, nil)
-	// Not unix.Prlimit, after which os/exec would no longer restore the old value.
-	_, _, _ = syscall.RawSyscall6(unix.SYS_PRLIMIT64, 0, unix.RLIMIT_NOFILE,
-		uintptr(unsafe.Pointer(&raised)), uintptr(unsafe.Pointer(&inherited)), 0, 0)
-	return inherited
-})
+// FileLimit returns the limit on open files that this process was started with, which Go has raised since.
+func FileLimit() unix.Rlimit { return unix.Rlimit(startlimits.Of(unix.RLIMIT_NOFILE)) }

@@ -57,10 +57,22 @@ func TestProcessIsSetUpBeforeExec(t *testing.T) {
 	}
 }
 
-func TestFileLimitIsThatOfOsExec(t *testing.T) {
-	want, err := exec.Command("/bin/sh", "-c", "ulimit -n").Output()
-	if _, got := shell(t, Command{}, "ulimit -n"); err != nil || got != strings.TrimSpace(string(want)) {
-		t.Errorf("limit %s, want %s (%v)", got, want, err)
+// The test runs itself again with a soft limit that Go raises, as most logins and services have.
+func TestChildrenGetTheFileLimitThatThisProcessGot(t *testing.T) {
+	const soft, inner = "200", "ROWEL_TEST_INNER"
+	if os.Getenv(inner) == "" {
+		again := exec.Command("/bin/sh", "-c", "ulimit -Sn "+soft+` && exec "$0" -test.run="^$1\$"`, os.Args[0], t.Name())
+		again.Env = append(os.Environ(), inner+"=1")
+		if output, err := again.CombinedOutput(); err != nil {
+			t.Errorf("%v\n%s", err, output)
+		}
+		return
+	}
+	if _, got := shell(t, Command{}, "ulimit -n"); got != soft {
+		t.Errorf("Start gives the limit %s", got)
+	}
+	if got, err := exec.Command("/bin/sh", "-c", "ulimit -n").Output(); strings.TrimSpace(string(got)) != soft {
+		t.Errorf("os/exec gives the limit %s (%v)", got, err)
 	}
 }
 
