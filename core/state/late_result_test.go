@@ -192,3 +192,21 @@ func TestFirstNodeDecidesWhenAnotherIsLost(t *testing.T) {
 		}
 	}
 }
+
+func TestMeasuredSuccessOutranksAPreemption(t *testing.T) {
+	for ran, state := range map[time.Duration]core.JobState{time.Second: core.JobCompleted, 0: core.JobPending} {
+		r := newReplica(t)
+		r.addNode("n1", 1, 0)
+		r.edit(func(s *core.ClusterSpec) {
+			s.Partitions[0].Preempt = core.PreemptRequeue
+			s.Partitions = append(s.Partitions, core.Partition{Name: "owner", Tier: 2})
+		})
+		victim, owner := r.run("n1"), r.submit(job(func(s *core.JobSpec) { s.Partition = "owner" }))[0]
+		r.apply(core.ApplyPlan{Plan: core.Plan{Preempts: []core.Preempt{
+			{Start: core.Start{Job: owner, Nodes: []string{"n1"}}, Victims: []core.JobID{victim}},
+		}}})
+		wantState(r, victim, core.JobCompleting)
+		r.reportFirstAttempt(victim, core.JobReport{State: core.JobCompleted, Ran: ran})
+		wantState(r, victim, state)
+	}
+}

@@ -281,7 +281,7 @@ func (m *model) report(c core.ReportJobs) any {
 			switch {
 			case e.byAsking:
 				state = core.JobCancelled
-			case state == core.JobCompleted && !e.onRequest:
+			case state == core.JobCompleted && !e.onRequest && (!e.makesWay || report.Ran > 0):
 				e.again = false
 			case e.lostNode && !e.onRequest:
 				state = core.JobNodeFail

@@ -128,7 +128,9 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 		job.Placements = slices.Clone(job.Placements) // the last view has the old ones
 		job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
 	}
-	succeeded := e.level >= ResultsLevel && report.State == core.JobCompleted && !requeuedOnRequest(job)
+	// A preempted script often saves a checkpoint and exits 0. An agent that measures the run tells that from a success.
+	unprompted := job.Paused().PreemptedBy == 0 || report.Ran > 0 || job.Result != 0
+	succeeded := e.level >= ResultsLevel && report.State == core.JobCompleted && unprompted && !requeuedOnRequest(job)
 	switch {
 	case succeeded: // the script exited by itself before an order to stop reached it
 		job.RequeuedBy = ""

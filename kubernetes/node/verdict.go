@@ -46,7 +46,7 @@ func (t *tracker) judge(ctx context.Context, r *run, state shared, s *snapshot) 
 	case failed != nil:
 		return failure(failed, !state.launchedAt.IsZero() && !r.observed.started), nil
 	case !running:
-		return &core.JobReport{State: core.JobCompleted}, nil
+		return &core.JobReport{State: core.JobCompleted, Ran: max(s.now.Sub(r.observed.record.Started), 1)}, nil
 	case limit != core.Unlimited && s.now.Sub(r.observed.record.Started) >= limit:
 		return &core.JobReport{
 			State: core.JobTimeout, Reason: core.ReasonTimeLimit, Message: fmt.Sprintf("time limit of %v exceeded", limit),
