@@ -152,6 +152,7 @@ func (t *guardedTransport) listen(rpc raft.RPC) raft.RPC {
 		}
 	case *raft.InstallSnapshotRequest:
 		t.heard = time.Now()
+		rpc = t.drainInBackground(rpc)
 	}
 	return t.release(rpc, t.heard)
 }

@@ -4,12 +4,15 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/base64"
+	"io"
 	"math"
 	"net"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -68,5 +71,40 @@ func TestServerOutlivesALeaderThatFallsSilentWithinASnapshot(t *testing.T) {
 		close(thaw)
 		eventually(t, "the server holds what the leader does", func() bool { return len(follower.journal.commands()) == entries })
 		eventually(t, "the server is promoted", func() bool { return len(leader.muster.get().voters()) == 2 })
+	})
+}
+
+// A deposed leader's snapshot can still be arriving when a partition heals.
+func TestRejectedSnapshotOnASlowLinkDoesNotStallTheMainLoop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nodes := virtualCluster(t, 3)
+		defer closeVirtual(t, nodes)
+		leader := awaitVirtualLeader(t, nodes)
+		follower := nodes[(leader+1)%3]
+		_, deposed := raft.NewInmemTransportWithTimeout("deposed", time.Hour)
+		deposed.Connect(follower.transport.LocalAddr(), follower.transport)
+
+		body, link := io.Pipe()
+		var sent atomic.Bool
+		go func() {
+			for range 60 {
+				time.Sleep(time.Second)
+				_, _ = link.Write([]byte{0})
+			}
+			sent.Store(true)
+			_ = link.Close()
+		}()
+		request := raft.InstallSnapshotRequest{
+			RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax},
+			SnapshotVersion: raft.SnapshotVersionMax, Term: 1, Size: 60,
+		}
+		var reply raft.InstallSnapshotResponse
+		err := deposed.InstallSnapshot("", follower.transport.LocalAddr(), &request, &reply, body)
+		if err != nil || reply.Success || reply.Term <= request.Term || !sent.Load() {
+			t.Errorf("reply %+v, error %v, body read %t; want the newer term after the whole body", reply, err, sent.Load())
+		}
+		if death, dead := follower.Death(); dead {
+			t.Errorf("the follower died: %v", death)
+		}
 	})
 }
