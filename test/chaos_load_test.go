@@ -181,7 +181,7 @@ func (l *chaosLoad) awaitEmptyQueue() {
 		}
 		if time.Now().After(deadline) {
 			for _, job := range active {
-				l.t.Errorf("job %d is %s (%s) in attempt %d on %v since %s", job.ID, job.State, job.Reason, job.Attempt, job.Placements, job.StartedAt)
+				l.t.Errorf("job %d (%s) is %s (%s) in attempt %d on %v since %s", job.ID, job.Spec.Name, job.State, job.Reason, job.Attempt, job.Placements, job.StartedAt)
 			}
 			l.t.Fatalf("the queue did not empty (%v)", err)
 		}

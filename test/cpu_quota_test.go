@@ -59,7 +59,7 @@ while last=${EPOCHREALTIME/[.,]}; read -t 0.05; (($? > 128)); do
 	((now - last < 300000)) || echo $now
 done`
 
-// watchPauses notes when the whole machine stands still, as a virtual one can. No controller could prevent that election.
+// watchPauses notes when the whole machine hangs, as a virtual one can. No controller could prevent that election.
 // The watcher is a process in a cgroup like theirs, because this one also waits for other load.
 func (c *throttledCluster) watchPauses() {
 	t := c.t
