@@ -2,10 +2,8 @@ package api
 
 import (
 	"slices"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/state"
 )
 
 // preferMostNodes makes a job with a node range, such as --nodes=2-4, take as many nodes as are free. It does not
@@ -38,24 +36,13 @@ func noteAllMemory(job *core.Submission) {
 	}
 }
 
-// checkDeadline refuses a job that could not finish by its deadline even if it started as early as it may.
-func checkDeadline(spec *core.JobSpec, now time.Time) error {
-	latest, limited := (&core.Job{Spec: spec}).Latest()
-	if !limited || !latest.Before(now) && !latest.Before(spec.On().Begin) {
-		return nil
-	}
-	return core.Errorf(core.Invalid, "Requested time limit is invalid: the job cannot finish by its deadline, %s; "+
-		"give a later --deadline, a shorter --time or an earlier --begin", spec.On().End.UTC().Format(time.RFC3339))
-}
+// levelOfCPULayout is the feature level from which jobs can have a core.CPULayout.
+const levelOfCPULayout = 4
 
-// checkFeasible adds a warning to notes if no registered nodes could ever run a job. In strict mode it refuses the job.
-func checkFeasible(view *state.View, spec *core.JobSpec, notes []string) ([]string, error) {
-	why := view.Rules().Infeasible(*spec, view.Nodes())
-	switch {
-	case why == "":
-		return notes, nil
-	case view.Rules().Spec().Slurm.Strict:
-		return nil, core.Errorf(core.Invalid, "%s", why)
+// restrictToPlainCores serves --hint=nomultithread during a rolling upgrade as the older controllers do: on nodes
+// with one thread per core.
+func restrictToPlainCores(spec *core.JobSpec) {
+	if on := spec.Terms; on != nil && on.Layout == (core.CPULayout{ThreadsPerCore: 1}) {
+		on.Layout, on.Constraint = core.CPULayout{}, core.JoinConstraints(on.Constraint, core.LabelThreads+"=1")
 	}
-	return append(notes, "warning: "+why+"; the job cannot start until such nodes join the cluster"), nil
 }

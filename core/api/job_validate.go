@@ -1,0 +1,44 @@
+package api
+
+import (
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+// checkDeadline refuses a job that could not finish by its deadline even if it started as early as it may.
+func checkDeadline(spec *core.JobSpec, now time.Time) error {
+	latest, limited := (&core.Job{Spec: spec}).Latest()
+	if !limited || !latest.Before(now) && !latest.Before(spec.On().Begin) {
+		return nil
+	}
+	return core.Errorf(core.Invalid, "Requested time limit is invalid: the job cannot finish by its deadline, %s; "+
+		"give a later --deadline, a shorter --time or an earlier --begin", spec.On().End.UTC().Format(time.RFC3339))
+}
+
+// checkFeasible adds a warning to notes if no registered nodes could ever run a job. In strict mode it refuses the job.
+func checkFeasible(view *state.View, spec *core.JobSpec, notes []string) ([]string, error) {
+	why := view.Rules().Infeasible(*spec, view.Nodes())
+	switch {
+	case why == "":
+		return notes, nil
+	case view.Rules().Spec().Slurm.Strict:
+		return nil, core.Errorf(core.Invalid, "%s", why)
+	}
+	return append(notes, "warning: "+why+"; the job cannot start until such nodes join the cluster"), nil
+}
+
+// checkShards refuses a job that requests both GPUs and shards, unless "shard" is an ordinary resource in this cluster.
+func checkShards(view *state.View, spec *core.JobSpec) error {
+	all := spec.Gres.Plus(spec.On().GresPerTask).Plus(spec.On().GresPerJob)
+	if all.Count(core.GresShard) == 0 || all.Count(core.GresGPU) == 0 {
+		return nil
+	}
+	for node := range view.Nodes() {
+		if node.Capacity.Shards != "" {
+			return core.Errorf(core.Invalid, "Invalid generic resource (gres) specification: request either GPUs or shards, not both")
+		}
+	}
+	return nil
+}
