@@ -24,6 +24,7 @@ type ClusterSpec struct {
 	Plugins      []PluginUse   `json:"plugins,omitempty" hcl:"plugin"` // cluster-wide plugins, in call order
 	Slurm        SlurmSettings `json:"slurm,omitzero"`
 	DrainLimit   DrainLimit    `json:"drain_limit,omitzero"`
+	LostHardware LostHardware  `json:"lost_hardware,omitzero"`
 
 	// FallbackQOS, if set, is for jobs without a default QOS that they may use, unless they may use only one. Feature level 5.
 	FallbackQOS string `json:"fallback_qos,omitempty"`
@@ -222,6 +223,12 @@ type NodeSpec struct {
 	Cloud CloudNode `json:"cloud,omitzero"` // feature level 5
 }
 
+// LostHardware says when a node that registers with fewer resources than before is drained. It requires feature level 6.
+type LostHardware struct {
+	Drain         *bool   `json:"drain,omitempty"`          // true if unset; false: the leader only logs a warning
+	MemoryPercent *uint32 `json:"memory_percent,omitempty"` // the loss of memory that is tolerated; 2 if unset
+}
+
 // PriorityRules holds the weights of the multifactor priority. Each factor is between 0 and 1, and a job's
 // priority is their weighted sum minus its nice value. If all weights are 0, the order is first come, first
 // served.
@@ -237,6 +244,10 @@ type PriorityRules struct {
 	MaxAge   Duration `json:"max_age,omitempty"`   // the wait at which the age factor reaches 1; 0: 7 days
 	HalfLife Duration `json:"half_life,omitempty"` // half-life of usage decay; 0: 7 days
 	Billing  Billing  `json:"billing,omitzero"`
+
+	// ProrateShards bills a shard without a weight as its part of a GPU; otherwise it is free. Unset, it is false only in
+	// strict mode. It applies to the weights of partitions too, and requires feature level 6.
+	ProrateShards *bool `json:"prorate_shards,omitempty"`
 }
 
 // Billing holds the fair-share weight of one second of each resource, in thousandths. If all are 0, a CPU
@@ -246,7 +257,7 @@ type Billing struct {
 	GiB uint32 `json:"gib,omitempty"`
 	GPU uint32 `json:"gpu,omitempty"`
 
-	// Shard requires feature level 5. Without it a shard counts as its part of a GPU, and in strict mode as nothing.
+	// Shard requires feature level 5. For 0, see PriorityRules.ProrateShards.
 	Shard uint32 `json:"shard,omitempty"`
 }
 

@@ -72,6 +72,7 @@ func (s *ClusterSpec) checkAt(level uint32) []SpecProblem {
 	c.duration("priority.half_life", s.Priority.HalfLife)
 	c.checkPlugins("plugin", s.Plugins)
 	c.checkDrainLimit(s.DrainLimit)
+	c.between("lost_hardware.memory_percent", s.LostHardware.MemoryPercent, 0, 100)
 	c.checkSlurm(s.Slurm)
 	c.checkJobRules("jobs", &s.Jobs)
 	if s.FallbackQOS != "" {
@@ -120,6 +121,12 @@ func (c *specChecker) known(at, kind string, in map[string]bool, refs ...string)
 func (c *specChecker) duration(at string, d Duration) {
 	if d < 0 || time.Duration(d) > MaxTimeLimit || time.Duration(d)%time.Second != 0 {
 		c.addf(at, "invalid duration %v: use whole seconds from one second to ten years", d)
+	}
+}
+
+func (c *specChecker) between(at string, value *uint32, least, most uint32) {
+	if value != nil && (*value < least || *value > most) {
+		c.addf(at, "must be between %d and %d, not %d", least, most, *value)
 	}
 }
 

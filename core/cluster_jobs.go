@@ -1,6 +1,10 @@
 package core
 
-import "cmp"
+import (
+	"cmp"
+	"math"
+	"time"
+)
 
 // JobRules holds the defaults and limits for requests, of the cluster or of one partition. A partition inherits what
 // it leaves unset. They require feature level 5.
@@ -26,6 +30,17 @@ type JobRules struct {
 	MaxMemory     MemoryRule `json:"max_memory,omitzero"`     // the most that a job may request
 
 	Oversubscribe Oversubscribe `json:"oversubscribe,omitzero"` // jobs share CPUs if none are idle
+
+	// These require feature level 6. Unset, they are true only in strict mode.
+	ZeroMeansAllMemory      *bool `json:"zero_means_all_memory,omitempty"`     // --mem=0 takes all the memory of its nodes
+	PreferMostNodes         *bool `json:"prefer_most_nodes,omitempty"`         // --nodes=2-4 takes as many as are free
+	RefuseInfeasible        *bool `json:"refuse_infeasible,omitempty"`         // no job waits for nodes that do not exist
+	RequeueFinishedElements *bool `json:"requeue_finished_elements,omitempty"` // also of an array that has unfinished ones
+
+	// These require feature level 6. JobRulesOf has their defaults.
+	MaxFailedStarts *uint32   `json:"max_failed_starts,omitempty"` // a job is held after so many starts of which nothing ran
+	MaxPeerRestarts *uint32   `json:"max_peer_restarts,omitempty"` // peers no longer preempt a job after so many restarts
+	RecoveryGrace   *Duration `json:"recovery_grace,omitempty"`    // a job keeps its nodes after a node failure, for automations
 }
 
 // Oversubscribe lets the jobs of a partition share CPUs. Memory and generic resources are never shared.
@@ -53,9 +68,12 @@ func (m MemoryRule) inheriting(from MemoryRule) MemoryRule {
 	return m
 }
 
-// JobRulesOf returns the rules in effect in a partition.
+// JobRulesOf returns the rules in effect in a partition. It resolves strict mode, and sets every pointer of feature level 6.
 func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
-	own, all := p.Jobs, &s.Jobs
+	own, all, strict := p.Jobs, &s.Jobs, new(s.Slurm.Strict)
+	if *strict {
+		own.Requeue = cmp.Or(own.Requeue, all.Requeue, strict)
+	}
 	own.DefaultMemory.PerCPU = cmp.Or(own.DefaultMemory.PerCPU, p.MemPerCPU)
 	return JobRules{
 		Requeue:         cmp.Or(own.Requeue, all.Requeue),
@@ -71,7 +89,20 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		DefaultMemory:   own.DefaultMemory.inheriting(all.DefaultMemory),
 		MaxMemory:       own.MaxMemory.inheriting(all.MaxMemory),
 		Oversubscribe:   cmp.Or(own.Oversubscribe, all.Oversubscribe),
+
+		ZeroMeansAllMemory:      cmp.Or(own.ZeroMeansAllMemory, all.ZeroMeansAllMemory, strict),
+		PreferMostNodes:         cmp.Or(own.PreferMostNodes, all.PreferMostNodes, strict),
+		RefuseInfeasible:        cmp.Or(own.RefuseInfeasible, all.RefuseInfeasible, strict),
+		RequeueFinishedElements: cmp.Or(own.RequeueFinishedElements, all.RequeueFinishedElements, strict),
+		MaxFailedStarts:         cmp.Or(own.MaxFailedStarts, all.MaxFailedStarts, new(uint32(3))),
+		MaxPeerRestarts:         cmp.Or(own.MaxPeerRestarts, all.MaxPeerRestarts, new(uint32(5))),
+		RecoveryGrace:           cmp.Or(own.RecoveryGrace, all.RecoveryGrace, new(Duration(2*time.Second))),
 	}
+}
+
+// ProratesShards returns PriorityRules.ProrateShards, with strict mode resolved.
+func (s *ClusterSpec) ProratesShards() bool {
+	return *cmp.Or(s.Priority.ProrateShards, new(!s.Slurm.Strict))
 }
 
 // GivesWholeNodes reports whether every job is exclusive.
@@ -86,6 +117,11 @@ func (r *JobRules) CountsMemory() bool { return r.CountMemory == nil || *r.Count
 func (c *specChecker) checkJobRules(at string, r *JobRules) {
 	c.duration(at+".min_run_time", r.MinRunTime)
 	c.duration(at+".max_requeue_delay", r.MaxRequeueDelay)
+	c.between(at+".max_failed_starts", r.MaxFailedStarts, 1, math.MaxUint8) // see Job.FailedStarts
+	c.between(at+".max_peer_restarts", r.MaxPeerRestarts, 1, AttemptsBetweenRestores/2)
+	if r.RecoveryGrace != nil {
+		c.duration(at+".recovery_grace", *r.RecoveryGrace)
+	}
 	if r.CPUsPerGPU > MaxCPUsPerTask {
 		c.addf(at+".cpus_per_gpu", "%d exceeds the maximum for a node", r.CPUsPerGPU)
 	}

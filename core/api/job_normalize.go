@@ -1,10 +1,48 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
+
+// normalize returns the command of a request, with its jobs as the admission rules see them: owned by the caller, and in
+// one form whatever the client's spelling.
+func (d drafter) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ error) {
+	if command.RequestKey = q.GetRequestKey(); command.RequestKey == "" {
+		command.RequestKey = NewRequestKey()
+	}
+	for i, submission := range q.GetJobs() {
+		job, err := wire.ToSubmission(submission)
+		if err != nil {
+			return command, core.Errorf(core.Invalid, "job %d of the request: %w", i+1, err)
+		}
+		if i < len(q.GetOptions()) {
+			job.Options = append([]string{}, q.GetOptions()[i].GetNames()...)
+		}
+		if err := d.server.sign(d.caller, &job.Spec); err != nil {
+			return command, err
+		}
+		d.normalizeJob(&job)
+		command.Jobs = append(command.Jobs, job)
+	}
+	return command, nil
+}
+
+func (d drafter) normalizeJob(job *core.Submission) {
+	spec, rules := &job.Spec, d.view.Rules()
+	rules.FoldNames(&spec.Account, &spec.QOS)
+	spec.SetOmitted(0) // a client must not hide a second request from the admission rules
+	normalizeMemory(job)
+	if *rules.JobRules(cmp.Or(spec.Partition, rules.Default().Name)).PreferMostNodes {
+		preferMostNodes(job)
+	}
+	if d.view.Level() < levelOfCPULayout {
+		restrictToPlainCores(spec)
+	}
+}
 
 // preferMostNodes makes a job with a node range, such as --nodes=2-4, take as many nodes as are free. It does not
 // apply to the range that follows from --ntasks alone.
@@ -27,12 +65,15 @@ func preferMostNodes(job *core.Submission) {
 	spec.Terms = &terms
 }
 
-// noteAllMemory records an explicit request for 0 memory, which the amounts cannot tell from no request.
-func noteAllMemory(job *core.Submission) {
+// normalizeMemory records an explicit request for 0 memory, which the amounts cannot tell from no request.
+func normalizeMemory(job *core.Submission) {
 	given := slices.Contains(job.Options, "mem") || slices.Contains(job.Options, "mem-per-cpu")
 	if given && !job.Spec.RequestsMemory() {
 		terms := *job.Spec.On()
 		terms.AllMemory, job.Spec.Terms = true, &terms
+	}
+	if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
+		job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
 	}
 }
 

@@ -48,3 +48,30 @@ func TestStrictModeWidensNodeRanges(t *testing.T) {
 		t.Errorf("6 tasks get %+v on each of 3 nodes", got)
 	}
 }
+
+func TestKeysOverrideTheModeOfASubmission(t *testing.T) {
+	for _, strict := range []bool{false, true} {
+		r := alone(t, false)
+		spec := core.ClusterSpec{Slurm: core.SlurmSettings{Strict: strict}, Partitions: []core.Partition{
+			{Name: "main", Default: true},
+			{Name: "other", Jobs: core.JobRules{PreferMostNodes: new(!strict), RefuseInfeasible: new(!strict)}},
+		}}
+		r.must(core.ReplaceSpec{Spec: spec, By: "root"})
+		r.must(core.RegisterNode{Name: "n1", Agent: "a", Capacity: core.Resources{CPUs: 4}})
+		for partition, want := range map[string]bool{"": strict, "other": !strict} {
+			job := sleepJob(uint32(os.Getuid()))
+			job.Spec.Partition, job.Spec.MaxNodes, job.Options = partition, 2, []string{"nodes"}
+			submitted, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := r.store.View().Job(submitted.Jobs[0]).Spec.On().Spread; got != want {
+				t.Errorf("strict %v, partition %q: widened %v", strict, partition, got)
+			}
+			job.Spec.CPUsPerTask = 5
+			if _, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job}); (err != nil) != want {
+				t.Errorf("strict %v, partition %q: an infeasible job gives %v", strict, partition, err)
+			}
+		}
+	}
+}

@@ -1,11 +1,49 @@
 package api
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
 )
+
+// validate makes the checks that precede the admission rules. Apply checks the jobs' own fields and the limits.
+func (d drafter) validate(command core.SubmitJobs) error {
+	for i := range command.Jobs {
+		job := &command.Jobs[i]
+		err := cmp.Or(checkRecipients(&job.Spec), checkDeadline(&job.Spec, time.Now()), checkShards(d.view, &job.Spec),
+			checkOperatorFields(d.caller, &job.Spec), checkScriptSize(job, d.server.config.MaxScriptBytes))
+		if err != nil {
+			return err
+		}
+	}
+	return d.view.CheckCost(command) // admission expands node lists too
+}
+
+func checkRecipients(spec *core.JobSpec) (err error) {
+	if spec.On().MailOn != "" {
+		_, err = spec.Recipients()
+	}
+	return err
+}
+
+func checkOperatorFields(caller identity, spec *core.JobSpec) error {
+	switch {
+	case spec.On().Priority > 0 && caller.Role < core.RoleOperator:
+		return core.Errorf(core.Denied, "permission denied: setting a job's priority requires the operator role; use --nice to lower it")
+	case spec.On().AdminComment != "":
+		return errAdminComment
+	}
+	return nil
+}
+
+func checkScriptSize(job *core.Submission, limit int) error {
+	if size := len(job.Payload.Script); size > limit {
+		return core.Errorf(core.Exhausted, "script too large: %d bytes, the limit is %d; move data into files", size, limit)
+	}
+	return nil
+}
 
 // checkDeadline refuses a job that could not finish by its deadline even if it started as early as it may.
 func checkDeadline(spec *core.JobSpec, now time.Time) error {
@@ -17,13 +55,13 @@ func checkDeadline(spec *core.JobSpec, now time.Time) error {
 		"give a later --deadline, a shorter --time or an earlier --begin", spec.On().End.UTC().Format(time.RFC3339))
 }
 
-// checkFeasible adds a warning to notes if no registered nodes could ever run a job. In strict mode it refuses the job.
+// checkFeasible adds a warning to notes if no registered nodes could ever run a job, or refuses the job.
 func checkFeasible(view *state.View, spec *core.JobSpec, notes []string) ([]string, error) {
 	why := view.Rules().Infeasible(*spec, view.Nodes())
 	switch {
 	case why == "":
 		return notes, nil
-	case view.Rules().Spec().Slurm.Strict:
+	case *view.Rules().JobRules(spec.Partition).RefuseInfeasible:
 		return nil, core.Errorf(core.Invalid, "%s", why)
 	}
 	return append(notes, "warning: "+why+"; the job cannot start until such nodes join the cluster"), nil

@@ -45,7 +45,8 @@ func (r *Rules) Billing(job *core.JobSpec, held *Demand) (size uint64, weighted 
 		price.CPU = 1000
 	}
 	gpus := uint64(held.Gres.Count("gpu"))
-	if size = uint64(held.Gres.Count(core.GresShard)) * uint64(price.Shard); price.Shard == 0 && !r.spec.Slurm.Strict {
+	size = uint64(held.Gres.Count(core.GresShard)) * uint64(price.Shard)
+	if price.Shard == 0 && r.proratesShards {
 		size = held.SharedMilliGPUs * uint64(price.GPU) / 1000
 	}
 	return size + held.CPUs*uint64(price.CPU) + held.MemoryMiB*uint64(price.GiB)/1024 + gpus*uint64(price.GPU), weighted

@@ -45,17 +45,17 @@ func (r *Rules) Complete(job *core.JobSpec) {
 func (p *Partition) complete(job *core.JobSpec) {
 	job.RestoreRequest()
 	if requeue := p.jobs.Requeue; job.Omits(core.OmittedRequeue) {
-		job.Requeue, job.NoRequeue = requeue == nil && p.strict || requeue != nil && *requeue, requeue != nil && !*requeue
+		job.Requeue, job.NoRequeue = requeue != nil && *requeue, requeue != nil && !*requeue
 	}
 	zero, standard, most := job.On().AllMemory, p.jobs.DefaultMemory, p.jobs.MaxMemory
-	counted := p.jobs.CountsMemory()
+	counted, zeroIsAll := p.jobs.CountsMemory(), *p.jobs.ZeroMeansAllMemory
 	if !zero {
 		giveMemory(job, standard)
-	} else if p.strict && counted && most.PerCPU > 0 && !job.RequestsMemory() {
+	} else if zeroIsAll && counted && most.PerCPU > 0 && !job.RequestsMemory() {
 		job.Exclusive, most.PerCPU = true, 0 // all memory comes with all CPUs
 	}
 	giveMemory(job, most) // else it would have no limit
-	all := counted && !job.RequestsMemory() && (standard.All || zero && p.strict)
+	all := counted && !job.RequestsMemory() && (standard.All || zero && zeroIsAll)
 	if on := job.On(); on.NodeMemory != all || on.UncountedMemory == counted || on.ExactMemory || on.Layout.WholeCores {
 		on = editTerms(job)
 		on.NodeMemory, on.UncountedMemory, on.ExactMemory, on.Layout.WholeCores = all, !counted, false, false

@@ -45,17 +45,19 @@ func TestJobRulesShapeRequests(t *testing.T) {
 		options            []string
 		want               string // CPUs, MiB and exclusiveness, or a part of the refusal
 	}{
-		"inherited":             {cluster: standard(perCPU), job: plain, want: "1 100 false"},
-		"replaced":              {cluster: standard(perCPU), partition: standard(perNode), job: plain, want: "1 500 false"},
-		"per GPU":               {partition: standard(perNode), job: gpus, want: "1 600 false"},
-		"requested":             {partition: standard(perNode), job: memory(7), want: "1 7 false"},
-		"zero":                  {cluster: standard(perCPU), job: all, want: "1 0 false"},
-		"zero, strict":          {cluster: standard(perCPU), strict: true, job: all, want: "1 8000 false"},
-		"zero, maximum per CPU": {cluster: bound(perCPU), strict: true, job: all, want: "16 8000 true"},
-		"all by default":        {cluster: standard(core.MemoryRule{All: true}), job: plain, want: "1 8000 false"},
-		"all, but not here":     {cluster: standard(core.MemoryRule{All: true}), partition: standard(perCPU), job: plain, want: "1 100 false"},
-		"whole cores":           {cluster: core.JobRules{WholeCores: most(true), DefaultMemory: perCPU}, job: plain, want: "2 200 false"},
-		"uncounted":             {cluster: core.JobRules{CountMemory: most(false)}, job: memory(7), want: "1 0 false"},
+		"inherited":                 {cluster: standard(perCPU), job: plain, want: "1 100 false"},
+		"replaced":                  {cluster: standard(perCPU), partition: standard(perNode), job: plain, want: "1 500 false"},
+		"per GPU":                   {partition: standard(perNode), job: gpus, want: "1 600 false"},
+		"requested":                 {partition: standard(perNode), job: memory(7), want: "1 7 false"},
+		"zero":                      {cluster: standard(perCPU), job: all, want: "1 0 false"},
+		"zero, strict":              {cluster: standard(perCPU), strict: true, job: all, want: "1 8000 false"},
+		"zero, maximum per CPU":     {cluster: bound(perCPU), strict: true, job: all, want: "16 8000 true"},
+		"zero, by its key":          {cluster: core.JobRules{ZeroMeansAllMemory: most(true)}, job: all, want: "1 8000 false"},
+		"zero, strict but not here": {partition: core.JobRules{ZeroMeansAllMemory: most(false)}, strict: true, job: all, want: "1 0 false"},
+		"all by default":            {cluster: standard(core.MemoryRule{All: true}), job: plain, want: "1 8000 false"},
+		"all, but not here":         {cluster: standard(core.MemoryRule{All: true}), partition: standard(perCPU), job: plain, want: "1 100 false"},
+		"whole cores":               {cluster: core.JobRules{WholeCores: most(true), DefaultMemory: perCPU}, job: plain, want: "2 200 false"},
+		"uncounted":                 {cluster: core.JobRules{CountMemory: most(false)}, job: memory(7), want: "1 0 false"},
 		"a client's own rules": {
 			job: func(j *core.JobSpec) { j.MemoryMiB, j.Terms = 7, &core.Terms{UncountedMemory: true} }, want: "1 7 false",
 		},
@@ -149,6 +151,22 @@ func TestPartitionHasItsOwnBillingWeights(t *testing.T) {
 	for partition, want := range map[string]uint64{"cpu": 10, "gpu": 21} {
 		if got := rules.Rate(&core.JobSpec{Partition: partition}, &Demand{CPUs: 2, Gres: "gpu:3"}); got != want {
 			t.Errorf("%s: rate %d, want %d", partition, got, want)
+		}
+	}
+}
+
+func TestShardWithoutAWeightIsProratedOrFree(t *testing.T) {
+	for _, test := range []struct {
+		strict bool
+		key    *bool
+		want   uint64
+	}{{false, nil, 250}, {true, nil, 0}, {true, most(true), 250}, {false, most(false), 0}} {
+		rules := rulesOf(t, core.ClusterSpec{
+			Priority: core.PriorityRules{Billing: core.Billing{GPU: 1000}, ProrateShards: test.key},
+			Slurm:    core.SlurmSettings{Strict: test.strict},
+		})
+		if got := rules.Rate(&core.JobSpec{}, &Demand{Gres: "shard:1", SharedMilliGPUs: 250}); got != test.want {
+			t.Errorf("%+v: rate %d", test, got)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -66,10 +67,7 @@ func (r *Rules) PreemptsByQOS(qos string) bool { return r.reaches[qos] != nil }
 
 // MaxRequeueDelay returns the longest wait of a partition's jobs after a requeue.
 func (r *Rules) MaxRequeueDelay(partition string) time.Duration {
-	if p := r.partitions[partition]; p != nil && p.jobs.MaxRequeueDelay > 0 {
-		return time.Duration(p.jobs.MaxRequeueDelay)
-	}
-	return core.DefaultMaxRequeueDelay
+	return cmp.Or(time.Duration(r.JobRules(partition).MaxRequeueDelay), core.DefaultMaxRequeueDelay)
 }
 
 // Levelled reports whether there may be jobs of different levels.

@@ -10,10 +10,9 @@ import (
 // Partition is a partition with its nodes made out.
 type Partition struct {
 	*core.Partition
-	jobs   core.JobRules // with what it inherits
-	strict bool          // --mem=0 asks for all memory
-	hosts  map[string]struct{}
-	test   core.FeatureTest
+	jobs  core.JobRules // with what it inherits
+	hosts map[string]struct{}
+	test  core.FeatureTest
 
 	allowedUsers, deniedUsers map[string]struct{}
 }

@@ -2,10 +2,6 @@ package cluster
 
 import "github.com/rowelhq/rowel/core"
 
-// maxPeerRestarts is the number of restarts after which peers can no longer preempt a job. It ends a preemption
-// loop whatever the policy does.
-const maxPeerRestarts = 5
-
 // PeerGroup returns a number that identifies the partition if it sets preempt_peers, and otherwise 0.
 func (r *Rules) PeerGroup(partition string) uint32 {
 	for i := range r.spec.Partitions {
@@ -16,10 +12,11 @@ func (r *Rules) PeerGroup(partition string) uint32 {
 	return 0
 }
 
-// VictimGroup returns the PeerGroup whose jobs may preempt a running job of the given level, or 0.
+// VictimGroup returns the PeerGroup whose jobs may preempt a running job of the given level, or 0. The limit on
+// restarts ends a preemption loop whatever the policy does.
 func (r *Rules) VictimGroup(job *core.Job, level Level) uint32 {
 	ends := level.Preempt == core.PreemptRequeue || level.Preempt == core.PreemptCancel
-	if !ends || job.Attempt%core.AttemptsBetweenRestores > maxPeerRestarts {
+	if !ends || job.Attempt%core.AttemptsBetweenRestores > *r.JobRules(job.Spec.Partition).MaxPeerRestarts {
 		return 0
 	}
 	return r.PeerGroup(job.Spec.Partition)

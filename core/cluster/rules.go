@@ -21,6 +21,9 @@ type Rules struct {
 	nodes      map[string]*standing // what the specification says of nodes
 	trust      map[string]NodeTrust // of login and admin nodes
 
+	jobs           core.JobRules // of the cluster
+	proratesShards bool
+
 	reservations []reservation // by name
 
 	reaches map[string]func() *reach // by QOS; see Preempts
@@ -43,12 +46,11 @@ func New(spec *core.ClusterSpec) *Rules {
 		spec: spec, partitions: make(map[string]*Partition, len(spec.Partitions)), qos: make(map[string]*core.QOS, len(spec.QOS)),
 		accounts: make(map[string]*account, len(spec.Accounts)),
 		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations, sets),
-		trust: trustedNodes(&spec.Rights),
+		trust: trustedNodes(&spec.Rights), jobs: spec.JobRulesOf(&core.Partition{}), proratesShards: spec.ProratesShards(),
 	}
 	for i := range spec.Partitions {
 		p := newPartition(&spec.Partitions[i], sets)
 		p.jobs = spec.JobRulesOf(p.Partition)
-		p.strict = spec.Slurm.Strict
 		r.partitions[p.Name] = p
 		r.highest.partition = max(r.highest.partition, p.Priority)
 		if p.Default {
@@ -80,6 +82,14 @@ func (r *Rules) Partition(name string) (*Partition, error) {
 		return p, nil
 	}
 	return nil, core.Errorf(core.Invalid, "partition %.80q does not exist; this cluster has: %s", name, r.listed.partitions)
+}
+
+// JobRules returns [core.ClusterSpec.JobRulesOf] a partition, or of the cluster if it does not exist. Do not change them.
+func (r *Rules) JobRules(partition string) *core.JobRules {
+	if p := r.partitions[partition]; p != nil {
+		return &p.jobs
+	}
+	return &r.jobs
 }
 
 // Default returns the partition where jobs go that name none.

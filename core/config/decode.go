@@ -110,9 +110,6 @@ func assign(target reflect.Value, value cty.Value) error {
 		}
 		*field = value.True()
 		return nil
-	case **bool:
-		*field = new(bool)
-		return assign(target.Elem(), value)
 	case *int:
 		return assignInt(field, value)
 	case *time.Duration:
@@ -139,15 +136,15 @@ func assign(target reflect.Value, value cty.Value) error {
 	case encoding.TextUnmarshaler:
 		return assignText(field, value)
 	}
+	if target.Kind() == reflect.Pointer {
+		target.Set(reflect.New(target.Type().Elem()))
+		return assign(target.Elem(), value)
+	}
 	return assignCount(target, value)
 }
 
-// assignCount takes a whole number for an unsigned field, or a pointer to one.
+// assignCount takes a whole number for an unsigned field.
 func assignCount(target reflect.Value, value cty.Value) error {
-	if target.Kind() == reflect.Pointer {
-		target.Set(reflect.New(target.Type().Elem()))
-		target = target.Elem()
-	}
 	if !target.CanUint() {
 		panic(fmt.Sprintf("config: no decoding for a field of type %v", target.Type()))
 	}
@@ -156,7 +153,7 @@ func assignCount(target reflect.Value, value cty.Value) error {
 	}
 	number := value.AsBigFloat()
 	n, accuracy := number.Uint64()
-	if accuracy != 0 || target.OverflowUint(n) {
+	if !number.IsInt() || accuracy != 0 || target.OverflowUint(n) {
 		return fmt.Errorf("must be %s, not %s", wholeNumber, number.Text('g', 12))
 	}
 	target.SetUint(n)

@@ -165,3 +165,28 @@ func TestLargeSpecIsParsedInParts(t *testing.T) {
 		}
 	}
 }
+
+func TestKeysWithDefaultsAreCheckedAndKeepExplicitZeros(t *testing.T) {
+	for text, want := range map[string]string{
+		`jobs { max_failed_starts = 0 }`:         "jobs.max_failed_starts: must be between 1 and 255, not 0",
+		`jobs { max_failed_starts = 256 }`:       "between 1 and 255, not 256",
+		`jobs { max_peer_restarts = 0 }`:         "jobs.max_peer_restarts: must be between 1 and 500",
+		`jobs { recovery_grace = "500ms" }`:      "whole seconds",
+		`jobs { recovery_grace = 2 }`:            "in quotes",
+		`jobs { prefer_most_nodes = "yes" }`:     "true or false",
+		`lost_hardware { memory_percent = 101 }`: "between 0 and 100",
+		`lost_hardware { memory_percent = 2.5 }`: "whole number",
+		`lost_hardware { memory_percent = 0 }`:   "memory_percent = 0",
+		`jobs { recovery_grace = "0s" }`:         `recovery_grace = "0s"`,
+		`priority { prorate_shards = false }`:    "prorate_shards = false",
+	} {
+		spec, err := ParseSpec("spec.hcl", []byte(text))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = string(FormatSpec(spec))
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}

@@ -272,8 +272,8 @@ type agent struct {
 	ended chan error // what Serve returned
 }
 
-// dial opens a stream and says hello, and does not wait for an answer.
-func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agent {
+// open returns the stream of an agent that has yet to say hello.
+func (r *room) open(node string) *agent {
 	a := &agent{stream: newStream(), t: r.t, node: node, ended: make(chan error, 1)}
 	go func() {
 		err := r.Serve(context.Background(), "192.0.2.7:40000", a.stream)
@@ -281,6 +281,12 @@ func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agen
 		a.ended <- err
 		close(a.ended)
 	}()
+	return a
+}
+
+// dial opens a stream and says hello, and does not wait for an answer.
+func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agent {
+	a := r.open(node)
 	hello := registration(node, incarnation)
 	hello.BootID = r.bootID
 	hello.Capacity = hello.Capacity.Plus(core.Resources{Gres: r.gres}).Divided()

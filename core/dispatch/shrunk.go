@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -9,13 +10,14 @@ import (
 
 // drainIfShrunk drains a node that registers with less than it had, because that is how lost hardware shows.
 func (t *tenure) drainIfShrunk(ctx context.Context, registration core.RegisterNode) error {
-	node := t.view().Node(registration.Name)
-	if node == nil || !hasShrunk(node.Capacity, registration.Capacity) {
+	view := t.view()
+	node, rule := view.Node(registration.Name), view.Rules().Spec().LostHardware
+	if node == nil || !hasShrunk(node.Capacity, registration.Capacity, rule) {
 		return nil
 	}
 	t.logger.Warn("node registers with fewer resources than before", "node", node.Name,
 		"before", node.Capacity.String(), "now", registration.Capacity.String())
-	if node.Drain { // its reason stays
+	if node.Drain || rule.Drain != nil && !*rule.Drain { // a drained node keeps its reason
 		return nil
 	}
 	reason := fmt.Sprintf("resources shrank from %v to %v: resume the node if that is intended",
@@ -24,9 +26,9 @@ func (t *tenure) drainIfShrunk(ctx context.Context, registration core.RegisterNo
 	return err
 }
 
-// hasShrunk allows a loss of 2% of the memory, which the kernel's own share can cause, and renamed types.
+// hasShrunk allows a small loss of memory, which the kernel's own share can cause, and renamed types.
 // Shards of GPUs are configuration, not hardware.
-func hasShrunk(before, now core.Resources) bool {
+func hasShrunk(before, now core.Resources, rule core.LostHardware) bool {
 	for _, item := range before.Gres.Items() {
 		if item.Name == core.GresShard && (before.Shards != "" || now.Shards != "") {
 			continue
@@ -35,5 +37,6 @@ func hasShrunk(before, now core.Resources) bool {
 			return true
 		}
 	}
-	return now.CPUs < before.CPUs || now.MemoryMiB < before.MemoryMiB-before.MemoryMiB/50
+	tolerated := before.MemoryMiB * uint64(*cmp.Or(rule.MemoryPercent, new(uint32(2)))) / 100
+	return now.CPUs < before.CPUs || now.MemoryMiB < before.MemoryMiB-tolerated
 }

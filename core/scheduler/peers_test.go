@@ -21,14 +21,17 @@ func TestPeerPreemptionIsOptInAndCannotLoop(t *testing.T) {
 		allowed bool
 		policy  scheduler.Policy
 		want    int
+		limit   *uint32
 	}{
-		"partition only": {true, greedy, 0},
-		"policy only":    {false, withPeers{greedy}, 0},
-		"both":           {true, withPeers{greedy}, 5},
+		"partition only": {true, greedy, 0, nil},
+		"policy only":    {false, withPeers{greedy}, 0, nil},
+		"both":           {true, withPeers{greedy}, 5, nil},
+		"with a limit":   {true, withPeers{greedy}, 2, new(uint32(2))},
 	} {
 		c := newCluster(t, size(1, 1000))
 		c.specify(func(s *core.ClusterSpec) {
 			s.Partitions = []core.Partition{{Name: "main", Default: true, Preempt: core.PreemptRequeue, PreemptPeers: test.allowed}}
+			s.Jobs.MaxPeerRestarts = test.limit
 		})
 		victim, preempted := c.submit(1), 0
 		c.submit(1)

@@ -10,12 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-const (
-	aheadPriority = math.MaxUint32 - 1
-
-	// recoveryGrace is how long a job keeps its nodes after a node failure, for an automation to decide.
-	recoveryGrace = 2 * time.Second
-)
+const aheadPriority = math.MaxUint32 - 1
 
 func (e *entry) actOnJob(by *actor, a *core.Action) error {
 	job := e.job(a.Job)
@@ -109,7 +104,8 @@ func (e *entry) requeueAfterFault(by *actor, a *core.Action, job *core.Job, sele
 func (e *entry) recoveryOf(job *core.Job, end core.JobState) core.Recovery {
 	recovery := job.Paused().Recovery
 	if end == core.JobNodeFail && recovery.Nodes == "" && granted(e.txn, core.ActionRequeue) {
-		recovery.Nodes, recovery.Until = hostsOf(job.Placements), e.at.Add(recoveryGrace)
+		grace := *e.rules.JobRules(job.Spec.Partition).RecoveryGrace
+		recovery.Nodes, recovery.Until = hostsOf(job.Placements), e.at.Add(time.Duration(grace))
 	}
 	return recovery
 }

@@ -150,3 +150,27 @@ func TestRandomActionsKeepTheStateSound(t *testing.T) {
 		}
 	}
 }
+
+func TestAutomationReleasesOnlyItsOwnHolds(t *testing.T) {
+	r := newReplica(t)
+	r.automate("mender")
+	r.automate("mend")
+	ids := r.submit(job(), job(), job(), job())
+	own, others, operators := ids[0], ids[1], ids[2]
+	act := func(name, kind string, id core.JobID) {
+		r.accepted(actions(r.View(), name, core.Action{Kind: kind, Job: id, Reason: "over budget"}))
+	}
+	act("mend", core.ActionHold, own)
+	act("mender", core.ActionHold, others)
+	selection := core.JobSelection{Refs: []core.JobRef{{ID: operators}}}
+	one[core.Controlled](r, core.HoldJobs{JobSelection: selection, Hold: core.HeldByOperator, By: "root"})
+	want(t, "before", r.View().Job(own).Held, core.HeldByOperator)
+	var holds []core.Hold
+	for _, id := range ids {
+		act("mend", core.ActionRelease, id)
+		holds = append(holds, r.View().Job(id).Held)
+	}
+	want(t, "holds", holds, []core.Hold{core.NotHeld, core.HeldByOperator, core.HeldByOperator, core.NotHeld})
+	r.addNode("n1", 1, 0)
+	r.mustStart(own, "n1")
+}

@@ -10,7 +10,7 @@ import (
 func TestNodeFaultsNeverHoldAJob(t *testing.T) {
 	r := newReplica(t)
 	id := r.submit(job())[0]
-	for i := range uint32(maxUnstarted + 1) {
+	for i := range *r.View().Rules().JobRules("").MaxFailedStarts + 1 {
 		node := fmt.Sprint("n", i)
 		r.addNode(node, 8, 0)
 		r.mustStart(id, node)

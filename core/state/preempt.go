@@ -34,7 +34,8 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 	reclaimed := e.reclaimedLicenses(job, p.Victims)
 	e.giveBack(reclaimed)
 	err := e.permits(job, p.Start)
-	if e.account.take(reclaimed); err != nil {
+	e.account.take(reclaimed)
+	if err != nil {
 		return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 	}
 	for _, id := range p.Victims {

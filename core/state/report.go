@@ -90,11 +90,6 @@ func (e *entry) drainAsReported(name, reason string) {
 	node.Drain, node.DrainReason, node.DrainedBy, node.ChangedAt = true, shorten(reason, maxMessageBytes), "agent", e.at
 }
 
-// maxUnstarted is how often a job is started before it is held when nothing of it runs.
-// What keeps it from running may be of its own making, and take one node after the other
-// out of service.
-const maxUnstarted = 3
-
 // levelOfStartCounts is the feature level from which the attempt numbers that a restore skips do not count as starts.
 const levelOfStartCounts = 4
 
@@ -146,7 +141,8 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 		switch {
 		case report.Unstarted && !job.Spec.NoRequeue:
 			job.RequeuedBy = "agent"
-			if report.FaultyNode == "" && e.startsOf(job) >= maxUnstarted {
+			// The job itself may be the cause, and would take one node after the other out of service.
+			if report.FaultyNode == "" && e.startsOf(job) >= *e.rules.JobRules(job.Spec.Partition).MaxFailedStarts {
 				job.Held = core.HeldByOperator
 			}
 		case report.State == core.JobNodeFail && job.Spec.Requeue:

@@ -15,7 +15,7 @@ func (e *entry) requeueJobs(c core.RequeueJobs) (core.Controlled, error) {
 	return e.controlJobs(c.JobSelection, by, control{
 		begin: func(jobs []*core.Job) {
 			active := func(job *core.Job) bool { return !job.State.Terminal() }
-			finished = c.Finished && (e.rules.Spec().Slurm.Strict || !slices.ContainsFunc(jobs, active))
+			finished = c.Finished && (*e.rules.JobRules(jobs[0].Spec.Partition).RequeueFinishedElements || !slices.ContainsFunc(jobs, active))
 		},
 		refuse: func(job *core.Job) error {
 			if finished && job.State.Terminal() {

@@ -2,6 +2,8 @@ package slurmimport
 
 import (
 	"cmp"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -35,7 +37,30 @@ func (im *importer) convertJobRules() {
 			im.note(Unsupported, parameters, "%s is left out: Rowel preempts as few jobs as it needs, lowest priority first", item)
 		}
 	}
+	if s := im.take(im.global, "maxbatchrequeue"); s != nil {
+		asked := im.number(s)
+		rules.MaxFailedStarts = new(min(max(asked, 1), math.MaxUint8))
+		if *rules.MaxFailedStarts != asked {
+			im.note(Changed, s, "imported as %d, the nearest value of jobs.max_failed_starts", *rules.MaxFailedStarts)
+		}
+	}
 	im.spec.Jobs = rules
+}
+
+// convertLostHardware converts the options that let a node register with less than slurm.conf gives it.
+func (im *importer) convertLostHardware() {
+	if slices.Contains(split(lower(im.global["slurmdparameters"])), "config_overrides") {
+		im.spec.LostHardware.Drain = new(false)
+	}
+	s := im.global["slurmctldparameters"]
+	for _, item := range split(lower(s)) {
+		value, found := strings.CutPrefix(item, "node_reg_mem_percent=")
+		if percent, err := strconv.ParseFloat(value, 64); found && err == nil && percent >= 0 && percent <= 100 {
+			im.spec.LostHardware.MemoryPercent = new(uint32(100 - percent))
+		} else if found {
+			im.note(Unsupported, s, "%s is left out: write a percentage from 0 to 100", item)
+		}
+	}
 }
 
 // defaultResources is what select/cons_tres allocates without SelectTypeParameters.

@@ -69,6 +69,7 @@ func (im *importer) convertPolicy() {
 		im.use(core.PluginUse{Name: "limits", Version: limitsVersion}, im.limits)
 	}
 	im.convertHealthCheck()
+	im.convertLostHardware()
 	im.convertAutomations()
 	im.rest(im.global, globalRules(), Unsupported)
 }

@@ -66,7 +66,7 @@ func globalRules() []rule {
 			"debugflags logtimeformat proctracktype launchtype communicationparameters messagetimeout tcptimeout " +
 			"eiotimeout epilogmsgtime batchstarttimeout getenvtimeout groupupdate* cachegroups fastschedule treewidth " +
 			"routeplugin srunportrange reconfigflags schedulerport schedulerauth schedulerrootfilter keepalivetime " +
-			"maxbatchrequeue memlimitenforce dataparserparameters httpparsertype urlparsertype serializer* slurmstepd*", "", "concerns Slurm's own daemons"},
+			"memlimitenforce dataparserparameters httpparsertype urlparsertype serializer* slurmstepd*", "", "concerns Slurm's own daemons"},
 	}...)
 }
 

@@ -60,7 +60,7 @@ WaitTime = 0 sec`
 
 // settings returns the values of Slurm's configuration keys.
 func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
-	spec, weights := v.spec, v.spec.Priority
+	spec, weights, rules := v.spec, v.spec.Priority, v.spec.JobRulesOf(&core.Partition{})
 	week := core.Duration(7 * 24 * time.Hour)
 	either := func(condition bool, yes, no string) string { return map[bool]string{true: yes, false: no}[condition] }
 	gres, tres := []string{}, []string{"cpu", "mem", "node", "billing"}
@@ -77,7 +77,8 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"MinJobAge":         fmt.Sprintf("%.0f sec", slurmjob.MinAge(status, spec.Slurm.Strict).Seconds()),
 		"TopologyPlugin":    either(status.GetPolicy().GetName() == "topology", "topology/tree", "topology/default"),
 		"MaxJobCount":       cmp.Or(status.GetMaxQueuedJobs(), math.MaxInt32), // scripts calculate with it
-		"JobRequeue":        either(*cmp.Or(spec.Jobs.Requeue, &spec.Slurm.Strict), "1", "0"),
+		"JobRequeue":        either(rules.Requeue != nil && *rules.Requeue, "1", "0"),
+		"MaxBatchRequeue":   *rules.MaxFailedStarts,
 		"PreemptExemptTime": notation.Duration(time.Duration(spec.Jobs.MinRunTime)),
 		// Older controllers do not report it: assume its default.
 		"SlurmdTimeout": fmt.Sprintf("%d sec", cmp.Or(status.GetNodeDownAfterSeconds(), 60)),
