@@ -17,6 +17,9 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
+// levelOfSpecEdits is the feature level of the first clients that edit blocks. They do not state it.
+const levelOfSpecEdits = 5
+
 // specEditService answers rowel.v1.SpecEditService; see core/wire/spec.proto for the contract.
 type specEditService struct{ server *Server }
 
@@ -68,6 +71,9 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 	before, after := current.Blocks(sent.Keys...), sent.Blocks.Blocks(sent.Keys...)
 	if ignored := sent.Blocks.EditTo(&after).Keys; len(ignored) > 0 {
 		return nil, core.Errorf(core.Invalid, "invalid edit: %.100s is out of order, or missing from the keys", ignored[0])
+	}
+	if after, err = wire.SpecFromClient(after, before, cmp.Or(q.GetFeatureLevel(), levelOfSpecEdits)); err != nil {
+		return nil, err
 	}
 	command := core.EditSpec{SpecEdit: before.EditTo(&after), Seen: index, By: id.User}
 	if len(command.Keys) == 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func member(user, account string) core.User {
@@ -95,5 +96,28 @@ func TestConcurrentEditsAreAllKeptAndAudited(t *testing.T) {
 	events := view.AuditEvents(99, func(e *core.AuditEvent) bool { return e.Target == "user bob, user z3" && e.Refused == "" })
 	if users := view.Rules().Spec().Users; len(users) != 11 || users[1].Accounts[0].Shares != 8 || len(events) != 1 {
 		t.Errorf("users %v, events %v", users, events)
+	}
+}
+
+func TestEditOfAnOlderClientKeepsNewerKeys(t *testing.T) {
+	r := alone(t, true)
+	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{
+		Partitions: []core.Partition{{Name: "main", Jobs: core.JobRules{MaxFailedStarts: new(uint32(9))}}},
+	}})
+	var admin identity
+	admin.User, admin.Role = "root", core.RoleAdmin
+	for _, level := range []uint32{0, wire.FeatureLevel} {
+		_, seen := r.server.config.View().Spec()
+		edit, err := wire.FromSpecEdit(&core.SpecEdit{
+			Keys:   []core.BlockKey{{Kind: core.BlockPartition, Name: "main"}},
+			Blocks: core.ClusterSpec{Partitions: []core.Partition{{Name: "main", Default: true, Tier: 3}}},
+		})
+		if err == nil {
+			_, err = specEditService{r.server}.edit(t.Context(), admin, &wire.EditSpecRequest{Edit: edit, Seen: seen, FeatureLevel: level})
+		}
+		got := r.server.config.View().Rules().Default()
+		if err != nil || got.Tier != 3 || (got.Jobs.MaxFailedStarts != nil) != (level == 0) {
+			t.Errorf("client of level %d: %+v, %v", level, got.Partition, err)
+		}
 	}
 }

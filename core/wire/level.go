@@ -132,7 +132,7 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 	switch {
 	case name == "rowel.v1.ReplaceSpec.spec" && known.level < 5 && len(value.Bytes()) > maxSpecBytesBefore5:
 		err = notKnown("specifications over 4 MiB")
-	case name == "rowel.v1.ReplaceSpec.spec":
+	case name == "rowel.v1.ReplaceSpec.spec", name == "rowel.v1.SpecEdit.blocks":
 		err = known.checkSpec(value.Bytes())
 	case name == "rowel.v1.ActivatePlugin.config":
 		err = known.checkConfigSize(len(value.String()))

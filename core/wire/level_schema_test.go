@@ -122,8 +122,14 @@ func TestUnreleasedKeysAndValuesAreRefused(t *testing.T) {
 		`spec.partitions.preempt = "gang"`: {3, replace(core.ClusterSpec{Partitions: []core.Partition{{}, {Preempt: "gang"}}})},
 		"spec.partitions.preempt_peers":    {3, replace(core.ClusterSpec{Partitions: []core.Partition{{PreemptPeers: true}}})},
 		"spec.slurm":                       {3, replace(core.ClusterSpec{Slurm: core.SlurmSettings{Strict: true}})},
-		`Routine.when = "boot"`:            {3, core.ActivatePlugin{Routine: core.Routine{When: "boot"}}},
-		`HoldJobs.hold = "9"`:              {3, core.HoldJobs{Hold: 9}},
+		"spec.lost_hardware":               {5, replace(core.ClusterSpec{LostHardware: core.LostHardware{Drain: new(true)}})},
+		"spec.priority.prorate_shards":     {5, replace(core.ClusterSpec{Priority: core.PriorityRules{ProrateShards: new(false)}})},
+		"spec.jobs.prefer_most_nodes":      {5, replace(core.ClusterSpec{Jobs: core.JobRules{PreferMostNodes: new(false)}})},
+		"spec.partitions.jobs.recovery_grace": {5, core.EditSpec{SpecEdit: core.SpecEdit{Blocks: core.ClusterSpec{
+			Partitions: []core.Partition{{Jobs: core.JobRules{RecoveryGrace: new(core.Duration(0))}}},
+		}}}},
+		`Routine.when = "boot"`: {3, core.ActivatePlugin{Routine: core.Routine{When: "boot"}}},
+		`HoldJobs.hold = "9"`:   {3, core.HoldJobs{Hold: 9}},
 	} {
 		if _, err := EncodeCommandFor(c.command, c.level); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a conflict about %s", err, want)

@@ -299,7 +299,8 @@ func (x *SpecEdit) GetBlocks() []byte {
 type EditSpecRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Edit          *SpecEdit              `protobuf:"bytes,1,opt,name=edit,proto3" json:"edit,omitempty"`
-	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"` // index of the specification that the change is based on
+	Seen          uint64                 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"`                                     // index of the specification that the change is based on
+	FeatureLevel  uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the client's; newer keys that it does not send keep their values. 0 counts as 5
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -344,6 +345,13 @@ func (x *EditSpecRequest) GetEdit() *SpecEdit {
 func (x *EditSpecRequest) GetSeen() uint64 {
 	if x != nil {
 		return x.Seen
+	}
+	return 0
+}
+
+func (x *EditSpecRequest) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
 	}
 	return 0
 }
@@ -1151,10 +1159,11 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"J\n" +
 	"\bSpecEdit\x12&\n" +
 	"\x04keys\x18\x01 \x03(\v2\x12.rowel.v1.BlockKeyR\x04keys\x12\x16\n" +
-	"\x06blocks\x18\x02 \x01(\fR\x06blocks\"M\n" +
+	"\x06blocks\x18\x02 \x01(\fR\x06blocks\"r\n" +
 	"\x0fEditSpecRequest\x12&\n" +
 	"\x04edit\x18\x01 \x01(\v2\x12.rowel.v1.SpecEditR\x04edit\x12\x12\n" +
-	"\x04seen\x18\x02 \x01(\x04R\x04seen\"D\n" +
+	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12#\n" +
+	"\rfeature_level\x18\x03 \x01(\rR\ffeatureLevel\"D\n" +
 	"\x10EditSpecResponse\x12\x1a\n" +
 	"\boutdated\x18\x01 \x01(\bR\boutdated\x12\x14\n" +
 	"\x05notes\x18\x02 \x03(\tR\x05notes\"i\n" +

@@ -72,7 +72,8 @@ func (c *Client) EditSpec(ctx context.Context, f SpecFilter, change func(*core.C
 		}
 		outdated := false
 		err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-			response, err := e.SpecEdit().Edit(ctx, connect.NewRequest(&wire.EditSpecRequest{Edit: edit, Seen: seen}))
+			request := &wire.EditSpecRequest{Edit: edit, Seen: seen, FeatureLevel: wire.FeatureLevel}
+			response, err := e.SpecEdit().Edit(ctx, connect.NewRequest(request))
 			if err == nil {
 				outdated, notes = response.Msg.GetOutdated(), response.Msg.GetNotes()
 			}
