@@ -29,6 +29,9 @@ type Start struct {
 	Nodes  []string // rank order
 	Shares []Share  // on each node; nil: even. Feature level 5
 
+	// GPUs has the GPU for the job's shards on each node, or is nil. It requires feature level 6.
+	GPUs []SharedGPU
+
 	Partition string        // the one chosen, if the job names several; empty: its own
 	TimeLimit time.Duration // a reduced limit in whole seconds, if the job accepts one; 0: its own
 }

@@ -19,13 +19,13 @@ func (r Resources) FitsIn(free Resources) bool {
 	if r.Gres == "" {
 		return true
 	}
-	_, ok := r.takeGres(free)
+	_, ok := r.takeGres(free, SharedGPU{})
 	return ok
 }
 
 // From returns the concrete resources that the request r takes from free. The request must fit.
 func (r Resources) From(free Resources) Resources {
-	r, _ = r.takeGres(free)
+	r, _ = r.takeGres(free, SharedGPU{})
 	return r
 }
 

@@ -29,6 +29,13 @@ type ShardItem struct {
 	Count  int
 }
 
+// SharedGPU names the GPU of a node on which a job's shards lie. If no job shares a GPU under the number Device, the job
+// takes an idle GPU of the type, which gets that number. The zero value names the fullest GPU that has room.
+type SharedGPU struct {
+	Type   string
+	Device uint16 // ShardItem.Device
+}
+
 // Items returns the items, sorted by type and device.
 func (s Shards) Items() (items []ShardItem) {
 	for rest := string(s); rest != ""; {
@@ -133,7 +140,7 @@ func (r Resources) UsableGres() Gres {
 	if r.Shards == "" {
 		return r.Gres
 	}
-	rest, offers := r.shardOffers()
+	rest, offers := r.shardOffers(SharedGPU{})
 	most := map[string]int{}
 	for _, offer := range offers {
 		if more := offer.Count - most[offer.Type]; more > 0 {
@@ -144,12 +151,9 @@ func (r Resources) UsableGres() Gres {
 }
 
 // shardOffers splits free resources into what lies outside shared GPUs, and the free shards of each GPU in the order of
-// use: shared GPUs from the fullest on, then an idle one of each type.
-func (r Resources) shardOffers() (rest []GresItem, offers []ShardItem) {
-	rest, items, unused := r.Gres.Items(), r.Shards.Items(), 1
-	for slices.ContainsFunc(items, func(item ShardItem) bool { return item.Device == unused }) {
-		unused++
-	}
+// use: shared GPUs from the fullest on, then an idle one of each type. If chosen is set, only that GPU offers shards.
+func (r Resources) shardOffers(chosen SharedGPU) (rest []GresItem, offers []ShardItem) {
+	rest, items, unused := r.Gres.Items(), r.Shards.Items(), r.Shards.UnusedDevice(int(chosen.Device))
 	for _, item := range items {
 		for i := range rest {
 			switch own := &rest[i]; {
@@ -172,17 +176,35 @@ func (r Resources) shardOffers() (rest []GresItem, offers []ShardItem) {
 			offers = append(offers, ShardItem{item.Type, item.PerGPU, unused, item.PerGPU})
 		}
 	}
+	if chosen != (SharedGPU{}) {
+		offers = slices.DeleteFunc(offers, func(o ShardItem) bool { return o.Type != chosen.Type || o.Device != int(chosen.Device) })
+	}
 	return rest, offers
+}
+
+// UnusedDevice returns the first number that no shared GPU has, not below from.
+func (s Shards) UnusedDevice(from int) int {
+	items, unused := s.Items(), max(from, 1)
+	for slices.ContainsFunc(items, func(item ShardItem) bool { return item.Device == unused }) {
+		unused++
+	}
+	return unused
+}
+
+// OnGPU is From with a choice of the GPU for the request's shards. It reports whether the request fits there.
+func (r Resources) OnGPU(gpu SharedGPU, free Resources) (_ Resources, ok bool) {
+	r, ok = r.takeGres(free, gpu)
+	return r, ok && (gpu == SharedGPU{} || r.Shards != "")
 }
 
 // takeGres returns the request r with the concrete generic resources that it takes from free, and false if free has too
 // few. Shards lie on one GPU, and do not go together with whole GPUs.
-func (r Resources) takeGres(free Resources) (_ Resources, ok bool) {
+func (r Resources) takeGres(free Resources, gpu SharedGPU) (_ Resources, ok bool) {
 	if free.Shards == "" || r.Gres == "" {
 		r.Gres, ok = r.Gres.From(free.Gres)
 		return r, ok
 	}
-	rest, offers := free.shardOffers()
+	rest, offers := free.shardOffers(gpu)
 	if shards := r.Gres.Count(GresShard); shards > 0 && r.Gres.Count(GresGPU) == 0 {
 		for _, offer := range offers {
 			if offer.Count < int(shards) {

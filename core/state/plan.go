@@ -70,6 +70,12 @@ func (e *entry) admits(start core.Start) error {
 		if err := e.nodeAdmits(start.Nodes[i], need, job.Spec.StartsAlone()); err != nil {
 			return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
 		}
+		if start.GPUs == nil {
+			continue
+		}
+		if _, fits := need.OnGPU(start.GPUs[i], e.node(start.Nodes[i]).Free()); !fits {
+			return core.Errorf(core.Conflict, "job %s does not fit on the chosen GPU of node %s", job.DisplayID(), start.Nodes[i])
+		}
 	}
 	if err := e.permits(job, start); err != nil {
 		return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
@@ -98,6 +104,9 @@ func (e *entry) mayStart(start core.Start) error {
 	}
 	if twice, ok := repeated(start.Nodes); ok {
 		return core.Errorf(core.Invalid, "job %s is given node %q twice", job.DisplayID(), twice)
+	}
+	if start.GPUs != nil && (len(start.GPUs) != len(start.Nodes) || job.Spec.Exclusive) {
+		return core.Errorf(core.Invalid, "job %s is given GPUs that are not its request", job.DisplayID())
 	}
 	if start.Shares != nil {
 		split, flexible := cluster.SplitOf(job.Spec)
@@ -232,7 +241,13 @@ func (e *entry) placements(spec *core.JobSpec, start core.Start) []core.Placemen
 	count := uint32(len(start.Nodes))
 	placements, uneven := make([]core.Placement, count), spec.TasksPerGres() > 0
 	for i, need := range e.needs(spec, start) {
-		placements[i] = core.Placement{Node: start.Nodes[i], Resources: spec.Takes(need, e.node(start.Nodes[i]).Free())}
+		free := e.node(start.Nodes[i]).Free()
+		placements[i] = core.Placement{Node: start.Nodes[i], Resources: spec.Takes(need, free)}
+		if start.GPUs != nil {
+			if chosen, fits := need.OnGPU(start.GPUs[i], free); fits {
+				placements[i].Gres, placements[i].Shards = chosen.Gres, chosen.Shards
+			}
+		}
 		uneven = uneven || start.Shares != nil && start.Shares[i].Tasks != spec.EvenShare(uint32(i), count).Tasks
 	}
 	for i := uint32(0); uneven && i < count; i++ {

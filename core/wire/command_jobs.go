@@ -112,7 +112,7 @@ func ToPromise(m *Promise) (core.Promise, error) {
 func fromStart(s core.Start) *Start {
 	return &Start{
 		Job: uint64(s.Job), Nodes: s.Nodes, Partition: s.Partition, TimeLimitSeconds: fromTimeLimit(s.TimeLimit),
-		Shares: fromShares(s.Shares),
+		Shares: fromShares(s.Shares), Gpus: convertAll(s.GPUs, fromSharedGPU),
 	}
 }
 
@@ -120,8 +120,16 @@ func toStart(m *Start) (core.Start, error) {
 	limit, err := toTimeLimit(m.GetTimeLimitSeconds())
 	return core.Start{
 		Job: core.JobID(m.GetJob()), Nodes: m.GetNodes(), Partition: m.GetPartition(), TimeLimit: limit,
-		Shares: toShares(m.GetShares()),
+		Shares: toShares(m.GetShares()), GPUs: convertAll(m.GetGpus(), toSharedGPU),
 	}, err
+}
+
+func fromSharedGPU(g core.SharedGPU) *SharedGPU {
+	return &SharedGPU{Type: g.Type, Device: uint32(g.Device)}
+}
+
+func toSharedGPU(m *SharedGPU) core.SharedGPU {
+	return core.SharedGPU{Type: m.GetType(), Device: uint16(m.GetDevice())}
 }
 
 func fromShares(shares []core.Share) (messages []*NodeShare) {

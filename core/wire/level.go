@@ -76,6 +76,7 @@ var dispensable = map[protoreflect.FullName]bool{
 
 	"rowel.v1.ApplyPlan.promises": true, // each leader makes its own
 	"rowel.v1.ApplyPlan.state":    true, // the policy of plugins.policy, which needs no install, runs without state
+	"rowel.v1.Start.gpus":         true, // shards go to the fullest GPU
 }
 
 // EncodeCommandFor is EncodeCommand for a cluster at a feature level. A command that takes a

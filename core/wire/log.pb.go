@@ -2341,6 +2341,7 @@ type Start struct {
 	Partition        string                 `protobuf:"bytes,3,opt,name=partition,proto3" json:"partition,omitempty"`                                          // chosen among the job's eligible partitions; empty: its current one
 	TimeLimitSeconds uint64                 `protobuf:"varint,4,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: the job's own limit
 	Shares           []*NodeShare           `protobuf:"bytes,5,rep,name=shares,proto3" json:"shares,omitempty"`                                                // on each node; none: even
+	Gpus             []*SharedGPU           `protobuf:"bytes,6,rep,name=gpus,proto3" json:"gpus,omitempty"`                                                    // on each node; none: the fullest that has room
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2410,6 +2411,66 @@ func (x *Start) GetShares() []*NodeShare {
 	return nil
 }
 
+func (x *Start) GetGpus() []*SharedGPU {
+	if x != nil {
+		return x.Gpus
+	}
+	return nil
+}
+
+// The GPU on which a job's shards lie; see core.SharedGPU.
+type SharedGPU struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	Device        uint32                 `protobuf:"varint,2,opt,name=device,proto3" json:"device,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SharedGPU) Reset() {
+	*x = SharedGPU{}
+	mi := &file_core_wire_log_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SharedGPU) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SharedGPU) ProtoMessage() {}
+
+func (x *SharedGPU) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SharedGPU.ProtoReflect.Descriptor instead.
+func (*SharedGPU) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *SharedGPU) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *SharedGPU) GetDevice() uint32 {
+	if x != nil {
+		return x.Device
+	}
+	return 0
+}
+
 // A job's part on one node.
 type NodeShare struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2421,7 +2482,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2494,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2507,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -2474,7 +2535,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2547,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2560,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -2532,7 +2593,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2605,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2618,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -2590,7 +2651,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2602,7 +2663,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2615,7 +2676,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -2733,7 +2794,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2745,7 +2806,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2758,7 +2819,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -2784,7 +2845,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2796,7 +2857,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2809,7 +2870,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -2832,7 +2893,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2844,7 +2905,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2857,7 +2918,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -2905,7 +2966,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2917,7 +2978,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2930,7 +2991,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -3006,7 +3067,7 @@ type JobAttempt struct {
 
 func (x *JobAttempt) Reset() {
 	*x = JobAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3018,7 +3079,7 @@ func (x *JobAttempt) String() string {
 func (*JobAttempt) ProtoMessage() {}
 
 func (x *JobAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3031,7 +3092,7 @@ func (x *JobAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
 func (*JobAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *JobAttempt) GetJob() uint64 {
@@ -3061,7 +3122,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +3134,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +3147,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DrainNode) GetName() string {
@@ -3133,7 +3194,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3145,7 +3206,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3158,7 +3219,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -3180,7 +3241,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3253,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3266,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *NodeMark) GetName() string {
@@ -3245,7 +3306,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3257,7 +3318,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3270,7 +3331,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -3293,7 +3354,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3305,7 +3366,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3318,7 +3379,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Judgement) GetNode() string {
@@ -3366,7 +3427,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3378,7 +3439,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3391,7 +3452,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -3418,7 +3479,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3430,7 +3491,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3443,7 +3504,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -3469,7 +3530,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3481,7 +3542,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3494,7 +3555,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -3516,7 +3577,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3528,7 +3589,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3541,7 +3602,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -3584,7 +3645,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3596,7 +3657,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3609,7 +3670,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -3656,7 +3717,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3729,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3742,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -3778,7 +3839,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3790,7 +3851,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3803,7 +3864,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -4312,7 +4373,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4324,7 +4385,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4398,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -4404,7 +4465,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4416,7 +4477,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4429,7 +4490,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -4488,7 +4549,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4500,7 +4561,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4513,7 +4574,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -4562,7 +4623,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4574,7 +4635,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4587,7 +4648,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -4616,7 +4677,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4628,7 +4689,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4641,7 +4702,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -4678,7 +4739,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4690,7 +4751,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4703,7 +4764,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -4748,7 +4809,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +4821,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +4834,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -4823,7 +4884,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4835,7 +4896,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4848,7 +4909,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -4883,7 +4944,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4895,7 +4956,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4908,7 +4969,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -4943,7 +5004,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4955,7 +5016,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4968,7 +5029,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -4989,7 +5050,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5062,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5075,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -5051,7 +5112,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5063,7 +5124,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5076,7 +5137,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -5117,7 +5178,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5129,7 +5190,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5142,7 +5203,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -5347,13 +5408,17 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\"J\n" +
 	"\aPreempt\x12%\n" +
 	"\x05start\x18\x01 \x01(\v2\x0f.rowel.v1.StartR\x05start\x12\x18\n" +
-	"\avictims\x18\x02 \x03(\x04R\avictims\"\xa8\x01\n" +
+	"\avictims\x18\x02 \x03(\x04R\avictims\"\xd1\x01\n" +
 	"\x05Start\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\tR\tpartition\x12,\n" +
 	"\x12time_limit_seconds\x18\x04 \x01(\x04R\x10timeLimitSeconds\x12+\n" +
-	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\"5\n" +
+	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\x12'\n" +
+	"\x04gpus\x18\x06 \x03(\v2\x13.rowel.v1.SharedGPUR\x04gpus\"7\n" +
+	"\tSharedGPU\x12\x12\n" +
+	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
+	"\x06device\x18\x02 \x01(\rR\x06device\"5\n" +
 	"\tNodeShare\x12\x14\n" +
 	"\x05tasks\x18\x01 \x01(\rR\x05tasks\x12\x12\n" +
 	"\x04gres\x18\x02 \x01(\rR\x04gres\"J\n" +
@@ -5583,7 +5648,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -5610,94 +5675,95 @@ var (
 		(*Promise)(nil),               // 22: rowel.v1.Promise
 		(*Preempt)(nil),               // 23: rowel.v1.Preempt
 		(*Start)(nil),                 // 24: rowel.v1.Start
-		(*NodeShare)(nil),             // 25: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 26: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 27: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 28: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 29: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 30: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 31: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 32: rowel.v1.RegisterNode
-		(*JobAttempt)(nil),            // 33: rowel.v1.JobAttempt
-		(*DrainNode)(nil),             // 34: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 35: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 36: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 37: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 38: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 39: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 40: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 41: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 42: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 43: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 44: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 45: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 46: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 47: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 48: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 49: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 50: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 51: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 52: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 53: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 54: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 55: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 56: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 57: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 58: rowel.v1.ResetUsage
-		nil,                           // 59: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 60: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 61: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 62: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 63: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 64: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 65: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 66: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 67: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 68: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 69: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 70: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 71: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 72: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 73: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 74: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 75: rowel.v1.WantNodes
-		(*AuditEvent)(nil),            // 76: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 77: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 78: rowel.v1.Token
-		(*Certificate)(nil),           // 79: rowel.v1.Certificate
-		(*Revocation)(nil),            // 80: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 81: rowel.v1.JobSpec
-		(*Payload)(nil),               // 82: rowel.v1.Payload
-		(*StateChange)(nil),           // 83: rowel.v1.StateChange
-		(*JobRef)(nil),                // 84: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 85: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 86: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 87: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 88: google.protobuf.Timestamp
-		JobState(0),                   // 89: rowel.v1.JobState
-		(*Usage)(nil),                 // 90: rowel.v1.Usage
-		(*StepRecord)(nil),            // 91: rowel.v1.StepRecord
-		(*Resources)(nil),             // 92: rowel.v1.Resources
-		(*Member)(nil),                // 93: rowel.v1.Member
-		(*Node)(nil),                  // 94: rowel.v1.Node
-		(*Job)(nil),                   // 95: rowel.v1.Job
-		(*Plugin)(nil),                // 96: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 97: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 98: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 99: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 100: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 101: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 102: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 103: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 104: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 105: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 106: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 107: rowel.v1.Allowance
-		(*Outage)(nil),                // 108: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 109: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 110: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 111: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 112: rowel.v1.EditedBlock
+		(*SharedGPU)(nil),             // 25: rowel.v1.SharedGPU
+		(*NodeShare)(nil),             // 26: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 27: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 28: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 29: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 30: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 31: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 32: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 33: rowel.v1.RegisterNode
+		(*JobAttempt)(nil),            // 34: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 35: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 36: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 37: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 38: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 39: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 40: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 41: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 42: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 43: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 44: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 45: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 46: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 47: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 48: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 49: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 50: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 51: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 52: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 53: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 54: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 55: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 56: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 57: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 58: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 59: rowel.v1.ResetUsage
+		nil,                           // 60: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 61: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 62: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 63: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 64: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 65: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 66: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 67: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 68: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 69: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 70: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 71: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 72: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 73: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 74: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 75: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 76: rowel.v1.WantNodes
+		(*AuditEvent)(nil),            // 77: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 78: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 79: rowel.v1.Token
+		(*Certificate)(nil),           // 80: rowel.v1.Certificate
+		(*Revocation)(nil),            // 81: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 82: rowel.v1.JobSpec
+		(*Payload)(nil),               // 83: rowel.v1.Payload
+		(*StateChange)(nil),           // 84: rowel.v1.StateChange
+		(*JobRef)(nil),                // 85: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 86: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 87: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 88: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 89: google.protobuf.Timestamp
+		JobState(0),                   // 90: rowel.v1.JobState
+		(*Usage)(nil),                 // 91: rowel.v1.Usage
+		(*StepRecord)(nil),            // 92: rowel.v1.StepRecord
+		(*Resources)(nil),             // 93: rowel.v1.Resources
+		(*Member)(nil),                // 94: rowel.v1.Member
+		(*Node)(nil),                  // 95: rowel.v1.Node
+		(*Job)(nil),                   // 96: rowel.v1.Job
+		(*Plugin)(nil),                // 97: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 98: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 99: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 100: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 101: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 102: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 103: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 104: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 105: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 106: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 107: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 108: rowel.v1.Allowance
+		(*Outage)(nil),                // 109: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 110: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 111: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 112: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 113: rowel.v1.EditedBlock
 	}
 )
 
@@ -5705,141 +5771,142 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	11,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
 	13,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
 	21,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	27,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	32,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	34,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	35,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	40,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	41,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	28,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	33,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	35,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	36,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	41,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	42,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	14,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	15,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	16,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	19,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	60,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	61,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	62,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	63,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	64,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	65,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	66,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	67,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	68,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	69,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	70,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	71,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	42,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	43,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	61,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	62,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	63,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	64,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	65,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	66,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	67,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	68,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	69,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	70,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	71,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	72,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	43,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	44,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	17,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	18,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	37,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	39,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	38,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	40,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	2,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	3,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	4,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	9,   // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	30,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	29,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	31,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	30,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	5,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	72,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	73,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	74,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	75,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	56,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	58,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	76,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	77,  // 48: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	78,  // 49: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	79,  // 50: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	79,  // 51: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	79,  // 52: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	80,  // 53: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	76,  // 54: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	81,  // 55: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	82,  // 56: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	73,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	74,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	75,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	76,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	57,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	59,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	77,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	78,  // 48: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	79,  // 49: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	80,  // 50: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	80,  // 51: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	80,  // 52: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	81,  // 53: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	77,  // 54: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	82,  // 55: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	83,  // 56: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	10,  // 57: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
 	12,  // 58: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	83,  // 59: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	84,  // 60: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	85,  // 61: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	86,  // 62: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	86,  // 63: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	86,  // 64: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	86,  // 65: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	86,  // 66: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 67: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	86,  // 68: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	87,  // 69: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	84,  // 59: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	85,  // 60: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	86,  // 61: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	87,  // 62: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	87,  // 63: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	87,  // 64: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	87,  // 65: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	87,  // 66: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 67: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	87,  // 68: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	88,  // 69: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
 	20,  // 70: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
 	24,  // 71: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	26,  // 72: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	27,  // 72: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
 	23,  // 73: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
 	22,  // 74: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	83,  // 75: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	88,  // 76: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	25,  // 77: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	84,  // 75: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	89,  // 76: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	26,  // 77: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
 	24,  // 78: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	25,  // 79: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	28,  // 80: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	89,  // 81: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	88,  // 82: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	90,  // 83: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	91,  // 84: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	31,  // 85: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	90,  // 86: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	59,  // 87: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	92,  // 88: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	33,  // 89: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	36,  // 90: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	88,  // 91: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	38,  // 92: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	88,  // 93: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	93,  // 94: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	46,  // 95: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	93,  // 96: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	47,  // 97: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	51,  // 98: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	94,  // 99: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	95,  // 100: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	95,  // 101: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	52,  // 102: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	54,  // 103: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	96,  // 104: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	97,  // 105: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	98,  // 106: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	99,  // 107: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	100, // 108: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	78,  // 109: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	76,  // 110: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	22,  // 111: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	101, // 112: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	102, // 113: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	103, // 114: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	50,  // 115: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	48,  // 116: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	80,  // 117: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	49,  // 118: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	104, // 119: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	105, // 120: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	106, // 121: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	107, // 122: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	57,  // 123: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	108, // 124: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	109, // 125: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	55,  // 126: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	79,  // 127: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	110, // 128: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	82,  // 129: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	53,  // 130: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	111, // 131: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	112, // 132: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	133, // [133:133] is the sub-list for method output_type
-	133, // [133:133] is the sub-list for method input_type
-	133, // [133:133] is the sub-list for extension type_name
-	133, // [133:133] is the sub-list for extension extendee
-	0,   // [0:133] is the sub-list for field type_name
+	26,  // 79: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	25,  // 80: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	29,  // 81: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	90,  // 82: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	89,  // 83: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	91,  // 84: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	92,  // 85: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	32,  // 86: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	91,  // 87: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	60,  // 88: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	93,  // 89: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	34,  // 90: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	37,  // 91: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	89,  // 92: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	39,  // 93: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	89,  // 94: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	94,  // 95: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	47,  // 96: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	94,  // 97: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	48,  // 98: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	52,  // 99: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	95,  // 100: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	96,  // 101: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	96,  // 102: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	53,  // 103: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	55,  // 104: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	97,  // 105: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	98,  // 106: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	99,  // 107: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	100, // 108: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	101, // 109: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	79,  // 110: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	77,  // 111: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	22,  // 112: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	102, // 113: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	103, // 114: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	104, // 115: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	51,  // 116: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	49,  // 117: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	81,  // 118: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	50,  // 119: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	105, // 120: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	106, // 121: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	107, // 122: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	108, // 123: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	58,  // 124: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	109, // 125: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	110, // 126: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	56,  // 127: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	80,  // 128: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	111, // 129: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	83,  // 130: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	54,  // 131: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	112, // 132: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	113, // 133: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	134, // [134:134] is the sub-list for method output_type
+	134, // [134:134] is the sub-list for method input_type
+	134, // [134:134] is the sub-list for extension type_name
+	134, // [134:134] is the sub-list for extension extendee
+	0,   // [0:134] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5906,7 +5973,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_ResetUsage)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[13].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[45].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[46].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -5946,7 +6013,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   60,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -128,7 +128,7 @@ func fill(r *rand.Rand, v reflect.Value) {
 		v.SetString(randomText(r))
 	case reflect.Bool:
 		v.SetBool(r.IntN(2) == 0)
-	case reflect.Uint8, reflect.Uint32, reflect.Uint64:
+	case reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		v.SetUint(r.Uint64() >> (64 - v.Type().Bits()) >> r.IntN(v.Type().Bits()))
 	case reflect.Int32:
 		v.SetInt(int64(int32(r.Uint32())))
