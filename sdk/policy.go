@@ -54,6 +54,15 @@ type Policy struct {
 	// PeerVictims is Victims for jobs of the same partition. It requires abi.InputPeers.
 	PeerVictims func(c *Cycle, job uint32, search backfill.VictimSearch) (nodes, victims []uint32)
 
+	// GPUScore ranks the GPUs of a node that have room for a job's shards, highest first; gpu is an index into
+	// Cycle.GPUs(node).Free. The default is the fullest GPU. That is also used in a tie, and on a node whose
+	// GPUs are reserved for a pending job.
+	GPUScore func(c *Cycle, job, node uint32, gpu int) int64
+
+	// LicenseVictimScore ranks the running rows that a job may preempt for licenses, highest first. Ties go to the lowest
+	// priority, then to the youngest job.
+	LicenseVictimScore func(c *Cycle, job, row uint32) int64
+
 	// Schedule replaces the whole algorithm; the other scheduling functions are then ignored. It can call
 	// backfill.Schedule, whose Options have those functions and more.
 	Schedule Schedule
@@ -69,6 +78,7 @@ func (p Policy) Run(picture *abi.Picture) *abi.Plan {
 		backfill.Schedule(c, backfill.Options{
 			Defer: p.Defer, Priority: p.Priority, Filter: p.Filter, Score: p.Score, Victims: p.Victims,
 			BackfillPriority: p.BackfillPriority, Estimate: p.Estimate, Select: p.Select, PeerVictims: p.PeerVictims,
+			GPUScore: p.GPUScore, LicenseVictimScore: p.LicenseVictimScore,
 		})
 	}, picture)
 }

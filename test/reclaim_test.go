@@ -17,7 +17,7 @@ func TestFairPolicyReclaimsABorrowedQuota(t *testing.T) {
 	c.install(t, testguest.File(t, "plugins/policy/fair"))
 	for _, args := range [][]string{
 		{"apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec, 0o644)},
-		{"plugin", "activate", "fair@0.2.0", "--config", writeFile(t, c.dir, "fair.json", quotas, 0o644)},
+		{"plugin", "activate", "fair@0.3.0", "--config", writeFile(t, c.dir, "fair.json", quotas, 0o644)},
 	} {
 		if _, stderr, code := cli(t, c, "", args...); code != 0 {
 			t.Fatalf("rowel %v: %s", args, stderr)

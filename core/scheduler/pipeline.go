@@ -59,7 +59,7 @@ func (p *pipeline) windowOptions(maxJobs int) window.Options {
 }
 
 func (p *pipeline) check(plan *abi.Plan) error {
-	return p.validator.Check(&p.window, &p.input.Picture, plan)
+	return p.validator.Check(&p.window, &p.input, plan)
 }
 
 // reservations returns the backfill reservations of the last plan, and those that jobs keep while they lack licenses.

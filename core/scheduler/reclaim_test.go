@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/backfill"
 )
 
@@ -15,20 +16,25 @@ func TestPreemptionForLicenses(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		off     bool
+		first   []int // the policy prefers these holders
 		mode    string
 		urgent  []request
 		victims []int // among holders of 2, 1 and 1 of the 5 licenses, each with one of the 8 CPUs
 		starts  int
 	}{
-		"not enabled":         {off: true, mode: core.PreemptRequeue, urgent: []request{{1, "lic:2"}}},
-		"suspension":          {mode: core.PreemptSuspend, urgent: []request{{1, "lic:2"}}},
-		"no room on nodes":    {mode: core.PreemptRequeue, urgent: []request{{9, "lic:2"}}},
-		"the youngest":        {mode: core.PreemptRequeue, urgent: []request{{1, "lic:2"}}, victims: []int{2}, starts: 1},
-		"only those needed":   {mode: core.PreemptCancel, urgent: []request{{1, "lic:4"}}, victims: []int{0, 2}, starts: 1},
-		"with unequal shares": {mode: core.PreemptRequeue, urgent: []request{{5, "lic:2"}}, victims: []int{2}, starts: 1},
-		"also for nodes":      {mode: core.PreemptRequeue, urgent: []request{{6, "lic:3"}}, victims: []int{1, 2}, starts: 1},
-		"two jobs":            {mode: core.PreemptRequeue, urgent: []request{{1, "lic:2"}, {1, "lic:1"}}, victims: []int{1, 2}, starts: 2},
-		"enough for one":      {mode: core.PreemptRequeue, urgent: []request{{1, "lic:3"}, {1, "lic:3"}}, victims: []int{1, 2}, starts: 1},
+		"not enabled":                 {off: true, mode: core.PreemptRequeue, urgent: []request{{1, "lic:2"}}},
+		"suspension":                  {mode: core.PreemptSuspend, urgent: []request{{1, "lic:2"}}},
+		"no room on nodes":            {mode: core.PreemptRequeue, urgent: []request{{9, "lic:2"}}},
+		"the youngest":                {mode: core.PreemptRequeue, urgent: []request{{1, "lic:2"}}, victims: []int{2}, starts: 1},
+		"only those needed":           {mode: core.PreemptCancel, urgent: []request{{1, "lic:4"}}, victims: []int{0, 2}, starts: 1},
+		"with unequal shares":         {mode: core.PreemptRequeue, urgent: []request{{5, "lic:2"}}, victims: []int{2}, starts: 1},
+		"also for nodes":              {mode: core.PreemptRequeue, urgent: []request{{6, "lic:3"}}, victims: []int{1, 2}, starts: 1},
+		"the policy's choice":         {first: []int{1}, mode: core.PreemptRequeue, urgent: []request{{1, "lic:2"}}, victims: []int{1}, starts: 1},
+		"one large holder":            {first: []int{0}, mode: core.PreemptCancel, urgent: []request{{1, "lic:3"}}, victims: []int{0}, starts: 1},
+		"a choice that is too little": {first: []int{1}, mode: core.PreemptCancel, urgent: []request{{1, "lic:3"}}, victims: []int{1, 2}, starts: 1},
+		"no choice of a suspension":   {first: []int{0}, mode: core.PreemptSuspend, urgent: []request{{1, "lic:2"}}},
+		"two jobs":                    {mode: core.PreemptRequeue, urgent: []request{{1, "lic:2"}, {1, "lic:1"}}, victims: []int{1, 2}, starts: 2},
+		"enough for one":              {mode: core.PreemptRequeue, urgent: []request{{1, "lic:3"}, {1, "lic:3"}}, victims: []int{1, 2}, starts: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, size(4, 1000), size(4, 1000))
@@ -45,7 +51,13 @@ func TestPreemptionForLicenses(t *testing.T) {
 				return ids
 			}
 			holders := submit("main", request{1, "lic:2"}, request{1, "lic:1"}, request{1, "lic:1"})
-			s := c.sharing(backfill.Options{})
+			var options backfill.Options
+			if test.first != nil {
+				options.LicenseVictimScore = func(c *sdk.Cycle, _, row uint32) int64 {
+					return int64(slices.Index(test.first, slices.Index(holders, core.JobID(c.Running.Job[row]))))
+				}
+			}
+			s := c.sharing(options)
 			c.runCycles(s)
 			urgent := submit("urgent", test.urgent...)
 			var victims []int

@@ -1,6 +1,7 @@
 package scheduler_test
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/sdk/json"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -21,7 +23,12 @@ func using(gres core.Gres, minutes int) func(*core.JobSpec) {
 }
 
 // planIn runs a cycle in which the controller must accept every proposed start, and returns the plan.
-func (c *cluster) planIn(mode backfill.Mode) (plan *abi.Plan) {
+func (c *cluster) planIn(mode backfill.Mode) *abi.Plan {
+	c.t.Helper()
+	return c.planWith(backfill.Options{Mode: mode})
+}
+
+func (c *cluster) planWith(options backfill.Options) (plan *abi.Plan) {
 	c.t.Helper()
 	plan = &abi.Plan{}
 	p := newPolicy("backfill@1.0.0", func(p *abi.Picture) (*abi.Plan, error) {
@@ -29,7 +36,7 @@ func (c *cluster) planIn(mode backfill.Mode) (plan *abi.Plan) {
 		p.Encode(encoded)
 		p, err := abi.OpenPicture(encoded)
 		if err == nil {
-			plan = sdk.Run(func(c *sdk.Cycle) { backfill.Schedule(c, backfill.Options{Mode: mode}) }, p)
+			plan = sdk.Run(func(c *sdk.Cycle) { backfill.Schedule(c, options) }, p)
 		}
 		return plan, err
 	})
@@ -74,6 +81,53 @@ func TestShardsDoNotDelayAJobThatWaitsForTheGPU(t *testing.T) {
 	}
 }
 
+func TestPolicyChoosesTheGPUOfShards(t *testing.T) {
+	config, _ := json.Parse([]byte(`{"shard_placement": "spread"}`))
+	c := newCluster(t, divided("gpu:3,shard:12"), divided("gpu:2,shard:8"))
+	first := c.submit(1, using("shard:2", 60), func(s *core.JobSpec) { s.Terms = &core.Terms{NodeList: "n2"} })
+	c.planIn(backfill.ModeEASY)
+	ids := []core.JobID{first}
+	for range 4 {
+		ids = append(ids, c.submit(1, using("shard:1", 60), onNodes(2)))
+	}
+	c.planWith(backfill.FromConfig(config))
+	var got []string
+	for _, id := range ids {
+		for _, placement := range c.job(id).Placements {
+			got = append(got, fmt.Sprint(placement.Node, "/", placement.Shards.Items()[0].Device))
+		}
+	}
+	if want := strings.Fields("n2/1 n1/1 n2/2 n1/2 n2/2 n1/3 n2/1 n1/1 n2/2"); !slices.Equal(got, want) {
+		t.Errorf("GPUs %v, want %v", got, want)
+	}
+}
+
+func TestWrongChoiceOfAGPUStartsNothingThere(t *testing.T) {
+	for name, test := range map[string]struct {
+		gres   core.Gres
+		device uint32
+		fault  bool
+	}{
+		"too full":     {gres: "shard:2", device: 0},
+		"no shards":    {gres: "gpu:1", device: 1},
+		"another node": {gres: "shard:1", device: 2, fault: true},
+		"no such GPU":  {gres: "shard:1", device: 4, fault: true},
+	} {
+		c := newCluster(t, divided("gpu:2,shard:8"), divided("gpu:2,shard:8"))
+		c.occupy("n1", 1, using("shard:3", 60))
+		c.submit(1, using(test.gres, 60))
+		wrong := newPolicy("wrong@1.0.0", func(p *abi.Picture) (*abi.Plan, error) {
+			plan := &abi.Plan{Cycle: p.Cycle, GPUs: []uint32{test.device}}
+			plan.Add(abi.Proposal{Kind: abi.Start}, 0)
+			return plan, nil
+		})
+		idle := newPolicy("idle@1.0.0", func(p *abi.Picture) (*abi.Plan, error) { return &abi.Plan{Cycle: p.Cycle}, nil })
+		if out := c.cycleWith(wrong, idle); out.Started+out.Refused > 0 || (out.Fault != nil) != test.fault {
+			t.Errorf("%s: %+v", name, out)
+		}
+	}
+}
+
 func TestPreemptionClearsOneGPU(t *testing.T) {
 	for gres, want := range map[core.Gres][]core.JobID{"gpu:1": {4, 5}, "shard:2": {4}, "gpu:2": {1, 2, 3, 4, 5}} {
 		c := newCluster(t, divided("gpu:2,shard:8"))
@@ -109,6 +163,10 @@ func TestPolicyAndControllerAgreeOnShards(t *testing.T) {
 		random, mode := rand.New(rand.NewPCG(seed, 0)), backfill.Mode(seed%3)
 		c := newCluster(t, divided("gpu:a:2,gpu:b:2,gpu:c:1,nic:2,shard:a:8,shard:b:12"), divided("gpu:3,shard:12"), divided("gpu:a:1"))
 		t.Log("seed", seed)
+		options := backfill.Options{Mode: mode}
+		if seed%2 == 1 { // any choice
+			options.GPUScore = func(c *sdk.Cycle, job, _ uint32, gpu int) int64 { return int64(c.Jobs.ID[job]) * int64(gpu+1) % 7 }
+		}
 		for step := 0; step < 60 || len(slices.Collect(c.store.View().Allocated())) > 0; step++ {
 			for i := 0; step < 60 && i < 3; i++ {
 				gres, kind := requests[random.IntN(len(requests))], random.IntN(12)
@@ -124,7 +182,7 @@ func TestPolicyAndControllerAgreeOnShards(t *testing.T) {
 				}
 			}
 			c.pass(time.Minute)
-			c.planIn(mode)
+			c.planWith(options)
 			for node := range c.store.View().Nodes() {
 				used := node.Allocated.Gres
 				for _, item := range node.Allocated.Shards.Items() {

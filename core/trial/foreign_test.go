@@ -28,7 +28,7 @@ func compileC(t testing.TB, name string) []byte {
 	if _, err := os.Stat("/usr/include/wasm32-wasi/stdlib.h"); err != nil {
 		testenv.Missing(t, "the WASI C library (Debian packages wasi-libc and libclang-rt-dev-wasm32)")
 	}
-	to := filepath.Join(t.TempDir(), name+".wasm")
+	to := filepath.Join(t.TempDir(), filepath.Base(name)+".wasm")
 	compile := exec.Command("clang", "--target=wasm32-wasi", "-O2", "-Wall", "-Wextra", "-Werror", "-mexec-model=reactor",
 		"-Wl,--strip-all", "-I", "../../sdk/c", "-o", to, "../../sdk/c/"+name+".c")
 	if said, err := compile.CombinedOutput(); err != nil {
@@ -51,9 +51,12 @@ func compileAssemblyScript(t *testing.T, name string) []byte {
 	if _, err := os.Stat(asc); err != nil {
 		testenv.Missing(t, "the AssemblyScript compiler (run npm ci in sdk/assemblyscript)")
 	}
-	to := filepath.Join(t.TempDir(), name+".wasm")
-	compile := exec.Command(asc, name+".ts", "-O3", "--runtime", "stub", "--use", "abort=rowel/failed", "-o", to)
-	compile.Dir = "../../sdk/assemblyscript"
+	dir := t.TempDir()
+	copyFile(t, "../../sdk/assemblyscript/rowel.ts", dir+"/rowel.ts")
+	copyFile(t, "../../sdk/assemblyscript/"+name+".ts", dir+"/plugin.ts")
+	to := dir + "/plugin.wasm"
+	compile := exec.Command(asc, "plugin.ts", "-O3", "--runtime", "stub", "--use", "abort=rowel/failed", "-o", to)
+	compile.Dir = dir
 	if said, err := compile.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, said)
 	}
@@ -77,6 +80,32 @@ func TestCheckInAssemblyScriptBreaksNoRule(t *testing.T) {
 func TestPolicyInCBreaksNoRuleAndPlansAsTheSameInGo(t *testing.T) {
 	testenv.Slow(t)
 	keepsOrder(t, compileC(t, "strict"))
+}
+
+func TestPoliciesInOtherLanguagesChooseGPUsAndVictims(t *testing.T) {
+	testenv.Slow(t)
+	const source = "../../core/trial/testdata/choices"
+	t.Run("C", func(t *testing.T) { makesChoices(t, compileC(t, source)) })
+	t.Run("AssemblyScript", func(t *testing.T) { makesChoices(t, compileAssemblyScript(t, source)) })
+}
+
+// makesChoices checks the plan of testdata/choices in any language.
+func makesChoices(t *testing.T, module []byte) {
+	t.Helper()
+	p, err := config(t).Host.Load(t.Context(), "choices.wasm", module, plugin.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close(context.Background())
+	got, err := p.Cycle(t.Context(), sdktest.New().Nodes(2, 8, 0).Offer("gpu:2,shard:8", 0, 1).
+		Run(sdktest.Job{ID: 7, Licenses: "lic:1"}, 0, 1).Run(sdktest.Job{ID: 8, Licenses: "lic:1"}, 0).
+		Queue(sdktest.Job{ID: 1}, sdktest.Job{ID: 2, Gres: "shard:1", LacksLicenses: true}).Picture())
+	want := &abi.Plan{Cycle: 1, GPUs: []uint32{abi.AnyGPU, 3}, VictimOrders: []abi.VictimOrder{{Job: 1, Holders: []uint32{0, 2}}}}
+	want.Add(abi.Proposal{Kind: abi.Start, Job: 0}, 0)
+	want.Add(abi.Proposal{Kind: abi.Start, Job: 1}, 1)
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Errorf("%v\n%s", err, diff)
+	}
 }
 
 // keepsOrder holds a policy in another language against strict in Go, plan by plan.

@@ -39,6 +39,7 @@ func TestRustPluginsInTheHost(t *testing.T) {
 		testCrate(t, crate, buildCrate(t, crate, from+"/src/lib.rs"))
 	}
 	mirrorsEveryField(t, buildCrate(t, crate, "testdata/mirror.rs"))
+	makesChoices(t, buildCrate(t, crate, "testdata/choices.rs"))
 	keepsOrder(t, buildCrate(t, crate, "../../sdk/rust/examples/strict.rs"))
 
 	tickets := buildCrate(t, crate, "../../sdk/rust/examples/tickets.rs")

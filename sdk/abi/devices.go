@@ -1,10 +1,12 @@
 package abi
 
+import "slices"
+
 // DeviceColumns has a row for each GPU of the nodes that divide GPUs into shards, sorted by node and kind. A GPU is idle,
 // held whole by one job, or shared. Since ABI 1.4.
 //
-// On these nodes GresColumns.Free has the idle GPUs, and the most shards that one job can get. A job's shards go to the
-// shared GPU with the fewest free ones that suffice, or else to the first idle GPU.
+// On these nodes GresColumns.Free has the idle GPUs, and the most shards that one job can get. Unless Plan.GPUs says
+// otherwise, a job's shards go to the shared GPU with the fewest free ones that suffice, or else to the first idle GPU.
 type DeviceColumns struct {
 	Node      []uint32
 	Kind      []uint32 // the row of GresColumns that counts it whole
@@ -21,6 +23,26 @@ type DeviceUseColumns struct {
 	Running []uint32 // row of RunningColumns
 	Device  []uint32 // row of DeviceColumns, on the same node
 	Shards  []uint32 // all of them if the job holds the GPU whole
+}
+
+// AnyGPU in Plan.GPUs leaves the choice to the controller.
+const AnyGPU = ^uint32(0)
+
+// GPUsOf returns the GPUs of a proposal, in the order of its nodes, or nil if it chooses none.
+func (p *Plan) GPUsOf(proposal Proposal) []uint32 {
+	first, end := uint64(proposal.FirstNode), uint64(proposal.FirstNode)+uint64(proposal.NodeCount)
+	if end > uint64(len(p.GPUs)) || !slices.ContainsFunc(p.GPUs[first:end], func(row uint32) bool { return row != AnyGPU }) {
+		return nil
+	}
+	return p.GPUs[first:end]
+}
+
+// SetGPU chooses a row of Devices for an element of Nodes. It fills GPUs up to the length of Nodes.
+func (p *Plan) SetGPU(element, device uint32) {
+	for len(p.GPUs) < len(p.Nodes) {
+		p.GPUs = append(p.GPUs, AnyGPU)
+	}
+	p.GPUs[element] = device
 }
 
 // checkDevices requires that the columns of each table are equally long.

@@ -15,6 +15,8 @@ const (
 	toString
 	toList
 	toUsage
+	toJob
+	toRunning
 )
 
 // inputColumns lists the columns of the optional inputs. Within one input, consecutive numbers form a table.
@@ -94,6 +96,8 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(186, -1, &p.DeviceUses.Running), "", toNothing},
 		{u32Column(187, -1, &p.DeviceUses.Device), "", toNothing},
 		{u32Column(188, -1, &p.DeviceUses.Shards), "", toNothing},
+		{u32Column(190, -1, &p.Reclaims.Job), "", toJob},
+		{u32Column(192, -1, &p.Reclaims.Holder), "", toRunning},
 	}
 }
 
@@ -101,7 +105,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
 		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len()+
-		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len() > 0
+		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len()+len(p.Reclaims.Job) > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {
@@ -113,7 +117,10 @@ func appendInputs(columns []column, inputs []inputColumn) []column {
 
 // checkInputs verifies that the columns of each table are equally long, and that their references are in range.
 func (p *Picture) checkInputs(columns []inputColumn) error {
-	sizes := [...]int{toString: len(p.StringEnds), toList: max(len(p.Pairs.End), 1), toUsage: p.Usage.Len()}
+	sizes := [...]int{
+		toString: len(p.StringEnds), toList: max(len(p.Pairs.End), 1), toUsage: p.Usage.Len(),
+		toJob: p.Jobs.Len(), toRunning: p.Running.Len(),
+	}
 	for i := range columns {
 		c, before := &columns[i], &columns[max(i-1, 0)]
 		if before.id+1 == c.id && before.input == c.input && before.len() != c.len() {

@@ -40,7 +40,7 @@ func namedColumns() (columns []namedColumn) {
 	counters := map[string]string{
 		"gresKind": "kinds", "demandWhole": "demands", "limitLeft": "limits", "levelTier": "levels", "promiseJob": "promises",
 		"usageAccount": "usages", "quotaScope": "quotas", "finishedJob": "finished",
-		"deviceNode": "devices", "deviceuseRunning": "deviceuses",
+		"deviceNode": "devices", "deviceuseRunning": "deviceuses", "reclaimJob": "reclaims", "reclaimHolder": "holders",
 	}
 	add := func(c inputColumn) {
 		name := cmp.Or(irregular[c.id], names[c.at])

@@ -61,10 +61,44 @@ func TestVectorsOfThePageMatchTheEncoder(t *testing.T) {
 	plan.Add(Proposal{Kind: Start}, 0)
 	answer := make([]byte, plan.Size())
 	plan.Encode(answer)
-	for file, encoded := range map[string][]byte{"testdata/input.hex": picture, "testdata/plan.hex": answer} {
-		got, err := os.ReadFile(file)
-		if want := hex.Dump(encoded); err != nil || string(got) != want {
-			t.Errorf("%s should contain (%v):\n%s", file, err, want)
+	wantVector(t, "input", picture)
+	wantVector(t, "plan", answer)
+
+	p.StringEnds, p.StringBytes = []uint32{2, 5, 8, 13}, []byte("n0adagpushard")
+	p.Gres = GresColumns{Kind: []uint32{2, 3}, Of: []uint32{0, 1}, Total: []uint32{2, 8}, Free: []uint32{2, 4}}
+	p.Demands, p.Jobs.Demand = DemandColumns{Whole: []uint8{0, 0}, Gres: []uint32{0, 0, 0, 1}}, []uint32{1}
+	p.Devices = DeviceColumns{[]uint32{0, 0}, []uint32{0, 0}, []uint32{1, 1}, []uint32{4, 4}, []uint32{4, 4}}
+	p.Nodes.CPUsFree = []uint32{6}
+	p.Running = RunningColumns{
+		Job: []uint64{5, 6}, Node: []uint32{0, 0}, CPUs: []uint32{1, 1}, Memory: []uint32{0, 0}, End: []int64{Never, Never},
+		Priority: []uint32{1, 2}, Level: []uint32{1, 1},
+	}
+	p.Levels = LevelColumns{Tier: []uint32{1, 0}, Preempt: []uint8{PreemptNever, PreemptRequeue}, Over: []uint64{2, 0}}
+	p.Reclaims = ReclaimColumns{Job: []uint32{0}, Holder: []uint32{0, 1}}
+	plan.GPUs, plan.VictimOrders = []uint32{1}, []VictimOrder{{Job: 0, Holders: []uint32{1, 0}}}
+	picture, answer = make([]byte, p.Size()), make([]byte, plan.Size())
+	p.Encode(picture)
+	plan.Encode(answer)
+	wantVector(t, "choices-input", picture)
+	wantVector(t, "choices-plan", answer)
+	opened, err := OpenPicture(picture)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := DecodePlan(answer, opened); err != nil || !cmp.Equal(got, plan) {
+		t.Errorf("decoded %+v, %v", got, err)
+	}
+}
+
+func wantVector(t *testing.T, name string, encoded []byte) {
+	t.Helper()
+	file, want := "testdata/"+name+".hex", hex.Dump(encoded)
+	if *update {
+		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
 		}
+	}
+	if got, err := os.ReadFile(file); err != nil || string(got) != want {
+		t.Errorf("%s should contain (%v):\n%s", file, err, want)
 	}
 }

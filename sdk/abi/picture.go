@@ -40,6 +40,7 @@ type Picture struct {
 
 	Devices    DeviceColumns // only if nodes divide GPUs into shards
 	DeviceUses DeviceUseColumns
+	Reclaims   ReclaimColumns
 
 	// Data holds the state and the feeds. It is not encoded: a guest reads it through host functions.
 	Data *Data

@@ -59,6 +59,11 @@ type Plan struct {
 	Reasons   []string // texts of pending reasons, shared by the proposals
 	Shares    []Share  // on the first elements of Nodes; Tasks is 0 for equal shares. It requires InputShares
 
+	// GPUs has, for the first elements of Nodes, the row of Devices that gets a start's shards, or AnyGPU. Since ABI 1.5.
+	GPUs []uint32
+	// VictimOrders has at most one order for each job of Picture.Reclaims. Since ABI 1.5.
+	VictimOrders []VictimOrder
+
 	// State holds the changes made through Picture.Data, sorted by key. It is not encoded.
 	State []Entry
 }
@@ -146,9 +151,6 @@ func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 		return nil, malformed("plan is for cycle #, expected cycle #", int(got), int(cycle))
 	}
 	p := &Plan{Cycle: cycle, Proposals: make([]Proposal, proposals), Nodes: make([]uint32, listed)}
-	if err := p.decodeSections(src[fixed:]); err != nil {
-		return nil, err
-	}
 	if victims > 0 {
 		p.Victims = make([]uint32, victims)
 	}
@@ -165,6 +167,9 @@ func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 	if at := beyond(p.Victims, picture.Running.Len()); at >= 0 {
 		return nil, malformed("plan names placement # of #", int(p.Victims[at]), picture.Running.Len())
 	}
+	if err := p.decodeSections(src[fixed:], picture); err != nil {
+		return nil, err
+	}
 	for i := range p.Proposals {
 		r := src[PlanHeaderSize+RecordSize*i:]
 		p.Proposals[i] = Proposal{
@@ -173,7 +178,8 @@ func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 			FirstVictim: le.Uint32(r[24:]), VictimCount: le.Uint32(r[28:]),
 		}
 		if text := le.Uint16(r[2:]); hasSections && text != 0 {
-			if p.Proposals[i].Text = text; int(text) > len(p.Reasons) {
+			p.Proposals[i].Text = text
+			if int(text) > len(p.Reasons) {
 				return nil, malformed("proposal # names reason # of #", i, int(text), len(p.Reasons))
 			}
 		}

@@ -9,7 +9,9 @@ const (
 
 	sectionReason = 1 // the next element of Plan.Reasons
 	sectionShares = 2 // from minor version 4: the next elements of Plan.Shares, each {tasks u32, gres u32}
-	shareSize     = 8
+	sectionGPUs   = 3 // from minor version 5: elements of Plan.GPUs, each {index u32, device u32}
+	sectionOrder  = 4 // from minor version 5: one of Plan.VictimOrders, as {job u32, holders u32...}
+	pairSize      = 8
 )
 
 // The limits of a plan's pending reasons.
@@ -18,34 +20,54 @@ const (
 	MaxReasonSize = 256 // bytes
 )
 
+// wordSections calls emit with the sections that consist of u32 values.
+func (p *Plan) wordSections(emit func(kind uint32, words []uint32)) {
+	var shares, gpus []uint32
+	for _, share := range p.Shares {
+		shares = append(shares, share.Tasks, share.Gres)
+	}
+	for i, device := range p.GPUs {
+		if device != AnyGPU {
+			gpus = append(gpus, uint32(i), device)
+		}
+	}
+	if shares != nil {
+		emit(sectionShares, shares)
+	}
+	if gpus != nil {
+		emit(sectionGPUs, gpus)
+	}
+	for _, order := range p.VictimOrders {
+		emit(sectionOrder, append([]uint32{order.Job}, order.Holders...))
+	}
+}
+
 func (p *Plan) sectionsSize() (size int) {
 	for _, reason := range p.Reasons {
 		size += sectionHeaderSize + len(reason)
 	}
-	if len(p.Shares) > 0 {
-		size += sectionHeaderSize + shareSize*len(p.Shares)
-	}
+	p.wordSections(func(_ uint32, words []uint32) { size += sectionHeaderSize + 4*len(words) })
 	return size
 }
 
 func (p *Plan) encodeSections(dst []byte) {
+	le := binary.LittleEndian
+	dst = dst[:0]
 	for _, reason := range p.Reasons {
-		binary.LittleEndian.PutUint32(dst, sectionReason)
-		binary.LittleEndian.PutUint32(dst[4:], uint32(len(reason)))
-		dst = dst[sectionHeaderSize+copy(dst[sectionHeaderSize:], reason):]
+		dst = append(le.AppendUint32(le.AppendUint32(dst, sectionReason), uint32(len(reason))), reason...)
 	}
-	if len(p.Shares) > 0 {
-		binary.LittleEndian.PutUint32(dst, sectionShares)
-		binary.LittleEndian.PutUint32(dst[4:], uint32(shareSize*len(p.Shares)))
-	}
-	for i, share := range p.Shares {
-		binary.LittleEndian.PutUint64(dst[sectionHeaderSize+shareSize*i:], uint64(share.Gres)<<32|uint64(share.Tasks))
-	}
+	p.wordSections(func(kind uint32, words []uint32) {
+		dst = le.AppendUint32(le.AppendUint32(dst, kind), uint32(4*len(words)))
+		for _, word := range words {
+			dst = le.AppendUint32(dst, word)
+		}
+	})
 }
 
-func (p *Plan) decodeSections(src []byte) error {
+// decodeSections requires that Nodes is decoded.
+func (p *Plan) decodeSections(src []byte, picture *Picture) (err error) {
 	le := binary.LittleEndian
-	for len(src) > 0 {
+	for len(src) > 0 && err == nil {
 		if len(src) < sectionHeaderSize || uint64(le.Uint32(src[4:])) > uint64(len(src)-sectionHeaderSize) {
 			return malformed("plan ends with an incomplete section of # bytes", len(src))
 		}
@@ -57,16 +79,47 @@ func (p *Plan) decodeSections(src []byte) error {
 			}
 			p.Reasons = append(p.Reasons, string(body))
 		case sectionShares:
-			if len(body)%shareSize != 0 || len(p.Shares)+len(body)/shareSize > len(p.Nodes) {
+			if len(body)%pairSize != 0 || len(p.Shares)+len(body)/pairSize > len(p.Nodes) {
 				return malformed("plan has # bytes of shares for # nodes", len(body), len(p.Nodes))
 			}
-			for at := 0; at < len(body); at += shareSize {
+			for at := 0; at < len(body); at += pairSize {
 				p.Shares = append(p.Shares, Share{le.Uint32(body[at:]), le.Uint32(body[at+4:])})
 			}
+		case sectionGPUs:
+			err = p.decodeGPUs(body, &picture.Devices)
+		case sectionOrder:
+			err = p.decodeVictimOrder(body, picture)
 		default:
 			return malformed("plan has a section of the unknown kind #", int(kind))
 		}
 		src = src[sectionHeaderSize+len(body):]
 	}
+	return err
+}
+
+func (p *Plan) decodeGPUs(body []byte, devices *DeviceColumns) error {
+	if len(body)%pairSize != 0 {
+		return malformed("plan has # bytes of GPUs, which is not a multiple of 8", len(body))
+	}
+	for ; len(body) > 0; body = body[pairSize:] {
+		i, row := binary.LittleEndian.Uint32(body), binary.LittleEndian.Uint32(body[4:])
+		if i >= uint32(len(p.Nodes)) || row >= uint32(devices.Len()) || devices.Node[row] != p.Nodes[i] {
+			return malformed("plan names GPU #, which is not on element # of its node list", int(row), int(i))
+		}
+		p.SetGPU(i, row)
+	}
+	return nil
+}
+
+func (p *Plan) decodeVictimOrder(body []byte, picture *Picture) error {
+	rows := make([]uint32, len(body)/4)
+	for i := range rows {
+		rows[i] = binary.LittleEndian.Uint32(body[4*i:])
+	}
+	if len(body) != 4*len(rows) || len(rows) == 0 || len(p.VictimOrders) == len(picture.Reclaims.Job) ||
+		rows[0] >= uint32(picture.Jobs.Len()) || beyond(rows[1:], picture.Running.Len()) >= 0 {
+		return malformed("victim order # has a row out of range, or fewer jobs lack licenses", len(p.VictimOrders))
+	}
+	p.VictimOrders = append(p.VictimOrders, VictimOrder{rows[0], rows[1:]})
 	return nil
 }

@@ -26,6 +26,46 @@ func answered(cycle uint64, nodes, jobs, running int) *abi.Picture {
 	return &abi.Picture{
 		Cycle: cycle, Nodes: abi.NodeColumns{CPUs: make([]uint32, nodes)}, Jobs: abi.JobColumns{ID: make([]uint64, jobs)},
 		Running: abi.RunningColumns{Node: make([]uint32, running)},
+		Devices: abi.DeviceColumns{Node: []uint32{0, 0, 2}}, Reclaims: abi.ReclaimColumns{Job: []uint32{1}},
+	}
+}
+
+// withSections returns smallPlan, followed by sections that are each a kind and its words.
+func withSections(sections ...[]uint32) []byte {
+	le, src := binary.LittleEndian, encodePlan(smallPlan())
+	for _, section := range sections {
+		src = le.AppendUint32(le.AppendUint32(src, section[0]), uint32(4*len(section[1:])))
+		for _, word := range section[1:] {
+			src = le.AppendUint32(src, word)
+		}
+	}
+	le.PutUint32(src[8:], uint32(len(src)))
+	return src
+}
+
+func TestChoicesOfAPlanAreChecked(t *testing.T) {
+	plan, err := abi.DecodePlan(withSections([]uint32{3, 1, 1}, []uint32{4, 1, 1, 0}), answered(7, 3, 3, 2))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := []any{plan.GPUsOf(plan.Proposals[0]), plan.GPUsOf(plan.Proposals[3]), plan.VictimOrders}
+	want := []any{[]uint32{abi.AnyGPU, 1}, []uint32(nil), []abi.VictimOrder{{Job: 1, Holders: []uint32{1, 0}}}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+	for name, sections := range map[string][][]uint32{
+		"half a pair":           {{3, 1}},
+		"outside the node list": {{3, 4, 0}},
+		"unknown GPU":           {{3, 1, 3}},
+		"GPU of another node":   {{3, 0, 0}},
+		"order without a job":   {{4}},
+		"unknown job":           {{4, 3, 0}},
+		"unknown holder":        {{4, 1, 2}},
+		"too many orders":       {{4, 1, 0}, {4, 1, 1}},
+	} {
+		if _, err := abi.DecodePlan(withSections(sections...), answered(7, 3, 3, 2)); err == nil {
+			t.Errorf("%s: accepted", name)
+		}
 	}
 }
 
@@ -86,6 +126,7 @@ func TestResultHoldsPointerAndSize(t *testing.T) {
 
 func FuzzDecodePlan(f *testing.F) {
 	f.Add(encodePlan(smallPlan()), uint64(7), uint16(3), uint16(3), uint16(2))
+	f.Add(withSections([]uint32{3, 1, 1, 0, 2}, []uint32{4, 1, 1, 0}), uint64(7), uint16(3), uint16(3), uint16(2))
 	f.Add(encodePlan(&abi.Plan{}), uint64(0), uint16(0), uint16(0), uint16(0))
 	f.Fuzz(func(t *testing.T, src []byte, cycle uint64, nodes, jobs, running uint16) {
 		picture := answered(cycle, int(nodes), int(jobs), int(running))

@@ -25,7 +25,7 @@ declare function hostLog(level: i32, pointer: usize, size: i32): void;
 
 // The result of rowel_abi_v1.
 // BEGIN GENERATED version: go test ./sdk/abi -update
-export const MINOR: i32 = 4;
+export const MINOR: i32 = 5;
 // END GENERATED
 
 export enum Level { Debug, Info, Warn, Error }
@@ -242,6 +242,8 @@ export class Picture {
   deviceuseRunning: Rows<u32> = new Rows<u32>(186);
   deviceuseDevice: Rows<u32> = new Rows<u32>(187);
   deviceuseShards: Rows<u32> = new Rows<u32>(188);
+  reclaimJob: Rows<u32> = new Rows<u32>(190);
+  reclaimHolder: Rows<u32> = new Rows<u32>(192);
   // END GENERATED
 
   /** The text for a value of a string column. */
@@ -344,6 +346,27 @@ export class Plan {
     const to = this.victims.atLeast(4 * (<usize>this.going + going));
     memory.copy(to + 4 * <usize>this.going, changetype<usize>(victims), 4 * <usize>going);
     this.going += going;
+  }
+
+  /** Follows start: on node i of that start, the job's shards go to this row of the devices. */
+  chooseGPU(i: u32, device: u32): void {
+    const first = load<u32>(this.proposals.at + 32 * (<usize>this.count - 1), 8);
+    store<u32>(this.section(3, first + i, 1), device);
+  }
+
+  /** Sets, once, the order in which a job of reclaimJob preempts rows of reclaimHolder for their licenses. */
+  orderLicenseVictims(job: u32, rows: Words, count: u32): void {
+    memory.copy(this.section(4, job, count), changetype<usize>(rows), 4 * <usize>count);
+  }
+
+  /** Appends a section that consists of one word and count more, and returns the address of those. */
+  private section(kind: u32, first: u32, count: u32): usize {
+    const at = this.sections.atLeast(this.sectionsSize + 12 + 4 * count) + this.sectionsSize;
+    store<u32>(at, kind);
+    store<u32>(at, 4 + 4 * count, 4);
+    store<u32>(at, first, 8);
+    this.sectionsSize += 12 + 4 * count;
+    return at + 12;
   }
 
   /** Leaves the job pending, with that reason. */

@@ -67,6 +67,15 @@ type Options struct {
 	// can neither start nor preempt by tier or QOS. nil: peers are never preempted.
 	PeerVictims func(c *cycle.Cycle, job uint32, search VictimSearch) (nodes, victims []uint32)
 
+	// GPUScore ranks the GPUs of a node that have room for a job's shards, highest first; gpu is an index into
+	// Cycle.GPUs(node).Free. nil: the fullest GPU. That is also used in a tie, and on a node whose
+	// GPUs are reserved for a pending job.
+	GPUScore func(c *cycle.Cycle, job, node uint32, gpu int) int64
+
+	// LicenseVictimScore ranks the running rows that a job may preempt for licenses, highest first. Ties go to the lowest
+	// priority, then to the youngest job.
+	LicenseVictimScore func(c *cycle.Cycle, job, row uint32) int64
+
 	Placement Placement
 	Mode      Mode
 

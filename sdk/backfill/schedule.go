@@ -23,6 +23,7 @@ func Schedule(c *cycle.Cycle, o Options) {
 		}
 		return
 	}
+	defer orderLicenseVictims(c, o)
 	s := newScheduler(c, o)
 	s.recall()
 	if o.Order != nil {
@@ -218,7 +219,7 @@ func (s *scheduler) start(job uint32, r request, passed int) bool {
 	for _, n := range d.nodes {
 		s.before = append(s.before, roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n]))
 	}
-	if len(d.nodes) == 0 || !s.c.StartShares(job, d.nodes, d.shares) {
+	if len(d.nodes) == 0 || !s.c.StartOnGPUs(job, d.nodes, d.shares, s.chooseGPUs(job, r, d)) {
 		return false
 	}
 	limit := s.c.Jobs.Limit[job]

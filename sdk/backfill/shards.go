@@ -3,6 +3,7 @@ package backfill
 import (
 	"slices"
 
+	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
@@ -65,6 +66,50 @@ func (b *bookings) appendStarts(edges []pair, n uint32, r request, duration int6
 		}
 	}
 	return edges
+}
+
+// chooseGPUs returns the GPUs for the shards of a job that starts now, as rows of Devices, or nil.
+func (s *scheduler) chooseGPUs(job uint32, r request, d division) (rows []uint32) {
+	if s.o.GPUScore == nil || s.c.Devices.Len() == 0 {
+		return nil
+	}
+	for i, n := range d.nodes {
+		rows = append(rows, s.chooseGPU(job, n, d.part(i, r).more))
+	}
+	return rows
+}
+
+func (s *scheduler) chooseGPU(job, n, demand uint32) uint32 {
+	g := s.c.GPUs(n)
+	if !g.Concerns(demand) {
+		return abi.AnyGPU
+	}
+	left, best := slices.Clone(g.Free), 0
+	g.Take(left, demand)
+	for best < len(left) && left[best] == g.Free[best] {
+		best++
+	}
+	if !g.HasRoom(best, demand) {
+		return abi.AnyGPU
+	}
+	if s.reservesGPUs(n) { // allStart has checked the reservations for Take's choice only
+		return uint32(g.First + best)
+	}
+	highest := s.o.GPUScore(s.c, job, n, best)
+	for gpu := range g.Free {
+		if !g.HasRoom(gpu, demand) {
+			continue
+		}
+		if score := s.o.GPUScore(s.c, job, n, gpu); score > highest {
+			best, highest = gpu, score
+		}
+	}
+	return uint32(g.First + best)
+}
+
+func (s *scheduler) reservesGPUs(n uint32) bool {
+	has := func(of *stock) bool { return of != nil && len(of.reserved[n]) > 0 }
+	return s.booked != nil && has(s.booked.stock) || slices.ContainsFunc(s.places.list, func(v reservation) bool { return has(v.stock) })
 }
 
 // gpuVictims returns few of the candidates, which are sorted from the most dispensable on, that free GPUs for a demand.

@@ -13,7 +13,7 @@
 #include <string.h>
 
 /* BEGIN GENERATED version: go test ./sdk/abi -update */
-#define ROWEL_MINOR 4
+#define ROWEL_MINOR 5
 /* END GENERATED */
 
 #define ROWEL_IMPORT(name) __attribute__((import_module("rowel"), import_name(#name)))
@@ -212,6 +212,10 @@ typedef struct {
 	const uint32_t *deviceuse_running; /* optional */
 	const uint32_t *deviceuse_device; /* optional */
 	const uint32_t *deviceuse_shards; /* optional */
+	uint32_t reclaims; /* rows */
+	const uint32_t *reclaim_job; /* optional */
+	uint32_t holders; /* rows */
+	const uint32_t *reclaim_holder; /* optional */
 	/* END GENERATED */
 } rowel_picture;
 
@@ -360,6 +364,8 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 186: p->deviceuse_running = at, p->deviceuses = length; break;
 		case 187: p->deviceuse_device = at; break;
 		case 188: p->deviceuse_shards = at; break;
+		case 190: p->reclaim_job = at, p->reclaims = length; break;
+		case 192: p->reclaim_holder = at, p->holders = length; break;
 		/* END GENERATED */
 		}
 	}
@@ -455,6 +461,24 @@ static inline void rowel_preempt(uint32_t job, const uint32_t *nodes, uint32_t c
 	rowel_plan.going += going;
 }
 
+/* Appends a section that consists of one word and a list of words. */
+static inline void rowel_section(uint32_t kind, uint32_t first, const uint32_t *words, uint32_t count) {
+	uint32_t header[3] = {kind, 4 + 4 * count, first};
+	rowel_plan.sections = rowel_grow(rowel_plan.sections, rowel_plan.sections_size + 12 + 4 * count);
+	memcpy(rowel_plan.sections + rowel_plan.sections_size, header, 12);
+	if (count)
+		memcpy(rowel_plan.sections + rowel_plan.sections_size + 12, words, 4 * count);
+	rowel_plan.sections_size += 12 + 4 * count;
+}
+
+/* Follows rowel_start: on node i of that start, the job's shards go to this row of the devices. */
+static inline void rowel_choose_gpu(uint32_t i, uint32_t device) {
+	rowel_section(3, rowel_plan.proposals[rowel_plan.count - 1].first + i, &device, 1);
+}
+
+/* Sets, once, the order in which a job of reclaim_job preempts rows of reclaim_holder for their licenses. */
+static inline void rowel_order_license_victims(uint32_t job, const uint32_t *rows, uint32_t count) { rowel_section(4, job, rows, count); }
+
 /* Leaves the job pending, with that reason. */
 static inline void rowel_skip(uint32_t job, uint8_t reason) { rowel_propose(4, reason, job, 0, NULL, 0); }
 
@@ -488,7 +512,7 @@ static inline uint64_t rowel_plan_end(const rowel_picture *p) {
 		memcpy(rowel_plan.answer + 32 + records, rowel_plan.nodes, lists);
 	if (rowel_plan.going)
 		memcpy(rowel_plan.answer + 32 + records + lists, rowel_plan.victims, 4 * rowel_plan.going);
-	if (rowel_plan.reasons)
+	if (rowel_plan.sections_size)
 		memcpy(rowel_plan.answer + size - rowel_plan.sections_size, rowel_plan.sections, rowel_plan.sections_size);
 	return rowel_result(rowel_plan.answer, size);
 }

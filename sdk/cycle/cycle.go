@@ -91,7 +91,7 @@ func (c *Cycle) Start(job uint32, nodes ...uint32) bool {
 	if demand != 0 || c.busy != nil || c.Jobs.Takes[job] != 0 {
 		c.takeLimits(job)
 		for _, n := range nodes {
-			c.takeDemand(job, n, demand)
+			c.takeDemand(job, n, demand, abi.AnyGPU)
 		}
 	}
 	c.left[job]--

@@ -125,6 +125,20 @@ func (g *GPUs) Take(free []uint32, demand uint32) bool {
 	return g.takeWhole(free, int(gpus), untyped)
 }
 
+// HasRoom reports whether a demand has shards, and they fit on the GPU with this index in Free. g may be nil.
+func (g *GPUs) HasRoom(gpu int, demand uint32) bool {
+	if g == nil || gpu < 0 || gpu >= len(g.Free) || g.c.Whole(demand) {
+		return false
+	}
+	whole, shard := g.kinds(gpu)
+	shards := g.shardsOf(gpu, demand)
+	return shard != whole && shards > 0 && shards <= g.Free[gpu] && !g.asksOtherType(g.asked(demand), shard)
+}
+
+func (g *GPUs) shardsOf(gpu int, demand uint32) uint32 {
+	return g.asked(demand)[g.c.Gres.Of[g.c.Devices.ShardKind[g.First+gpu]]]
+}
+
 func (g *GPUs) asksOtherType(asked []uint32, own uint32) bool {
 	for kind, count := range asked {
 		if count > 0 && g.c.Gres.Of[kind] == g.c.Gres.Of[own] && !g.includes(kind, own) {
@@ -148,13 +162,17 @@ func (g *GPUs) fits(demand uint32) bool {
 	return g.Take(append(room[:0], g.Free...), demand)
 }
 
-// start takes a demand that fits, and brings Free.Gres up to date.
-func (g *GPUs) start(demand, limit uint32) {
+// start takes a demand that fits, from a row of Devices or abi.AnyGPU, and brings Free.Gres up to date.
+func (g *GPUs) start(demand, limit, device uint32) {
 	before, end := slices.Clone(g.Free), abi.Never
 	if limit != abi.NoLimit {
 		end = g.c.Now + int64(limit)*1000
 	}
-	g.Take(g.Free, demand)
+	if gpu := int(device) - g.First; device != abi.AnyGPU {
+		g.Free[gpu] -= g.shardsOf(gpu, demand)
+	} else {
+		g.Take(g.Free, demand)
+	}
 	free := g.clearCounts()
 	for i, left := range g.Free {
 		if left < before[i] {

@@ -86,7 +86,7 @@ func (c *Cycle) takeLimits(job uint32) {
 }
 
 // takeDemand takes what a start needs of a node besides CPUs and memory.
-func (c *Cycle) takeDemand(job, n, demand uint32) {
+func (c *Cycle) takeDemand(job, n, demand, device uint32) {
 	if c.busy != nil {
 		c.busy[n] = true
 	}
@@ -99,7 +99,7 @@ func (c *Cycle) takeDemand(job, n, demand uint32) {
 		free[kind] -= c.Needs(demand, n, kind)
 	}
 	if g := c.GPUs(n); g.Concerns(demand) {
-		g.start(demand, c.Jobs.Limit[job])
+		g.start(demand, c.Jobs.Limit[job], device)
 	}
 	if c.Whole(demand) {
 		c.Free.CPUs[n], c.Free.Memory[n] = 0, 0

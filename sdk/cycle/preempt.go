@@ -174,6 +174,17 @@ func (c *Cycle) PreemptShares(job uint32, nodes []uint32, shares []abi.Share, vi
 	return true
 }
 
+// OrderLicenseVictims sets the order in which a job of Reclaims.Job preempts rows of Reclaims.Holder, if this plan starts
+// it. It returns false if the job lacks no license, or has an order already.
+func (c *Cycle) OrderLicenseVictims(job uint32, holders []uint32) bool {
+	_, lacks := slices.BinarySearch(c.Reclaims.Job, job)
+	if !lacks || slices.ContainsFunc(c.plan.VictimOrders, func(o abi.VictimOrder) bool { return o.Job == job }) {
+		return false
+	}
+	c.plan.VictimOrders = append(c.plan.VictimOrders, abi.VictimOrder{Job: job, Holders: slices.Clone(holders)})
+	return true
+}
+
 // roomSoon reports whether the nodes will have room for the needs.
 func (c *Cycle) roomSoon(nodes []uint32, needs []Need) bool {
 	for at, n := range nodes {

@@ -67,10 +67,17 @@ func (c *Cycle) evenNeed(job uint32) Need {
 
 // StartShares is Start with a share for each node, as the job's abi.Split allows. With nil shares it is Start.
 func (c *Cycle) StartShares(job uint32, nodes []uint32, shares []abi.Share) bool {
-	if shares == nil {
+	return c.StartOnGPUs(job, nodes, shares, nil)
+}
+
+// StartOnGPUs is StartShares with the GPU for the job's shards on each node: a row of Devices, or abi.AnyGPU. With nil
+// gpus it is StartShares. A plan that chooses for one start on a node must choose for all starts with shards there, or
+// the controller may confuse its idle GPUs.
+func (c *Cycle) StartOnGPUs(job uint32, nodes []uint32, shares []abi.Share, gpus []uint32) bool {
+	if shares == nil && gpus == nil {
 		return c.Start(job, nodes...)
 	}
-	if int(job) >= len(c.left) || c.left[job] == 0 || !c.Permits(job) {
+	if int(job) >= len(c.left) || c.left[job] == 0 || !c.Permits(job) || gpus != nil && len(gpus) != len(nodes) {
 		return false
 	}
 	needs := c.needsOf(job, len(nodes), shares)
@@ -81,15 +88,23 @@ func (c *Cycle) StartShares(job uint32, nodes []uint32, shares []abi.Share) bool
 		if c.Free.CPUs[n] < needs[i].CPUs || c.Free.Memory[n] < needs[i].Memory || !c.Suits(n, needs[i].Demand) {
 			return false
 		}
+		if g := c.GPUs(n); gpus != nil && gpus[i] != abi.AnyGPU && (g == nil || !g.HasRoom(int(gpus[i])-g.First, needs[i].Demand)) {
+			return false
+		}
 	}
 	c.takeLimits(job)
-	for i, n := range nodes {
-		c.Free.CPUs[n] -= needs[i].CPUs
-		c.Free.Memory[n] -= needs[i].Memory
-		c.takeDemand(job, n, needs[i].Demand)
-	}
 	c.left[job]--
 	c.plan.AddShares(abi.Proposal{Kind: abi.Start, Job: job}, nodes, shares)
+	for i, n := range nodes {
+		device := abi.AnyGPU
+		if gpus != nil {
+			device = gpus[i]
+			c.plan.SetGPU(uint32(len(c.plan.Nodes)-len(nodes)+i), device)
+		}
+		c.Free.CPUs[n] -= needs[i].CPUs
+		c.Free.Memory[n] -= needs[i].Memory
+		c.takeDemand(job, n, needs[i].Demand, device)
+	}
 	return true
 }
 

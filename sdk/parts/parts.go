@@ -27,6 +27,7 @@ type Apply func(c *sdk.Cycle, o *backfill.Options)
 
 const commonProperties = `
 "placement": {"enum": ["best-fit", "worst-fit", "least-waste"]},
+"shard_placement": {"enum": ["pack", "spread"]},
 "backfill": {"enum": ["easy", "conservative", "none"]},
 "reservations": {"type": "integer", "minimum": 1, "maximum": 1000}`
 

@@ -25,7 +25,7 @@ func besideIdle(p *abi.Picture, plan *abi.Plan, withExplained bool) (jobs []uint
 	explained := make([]bool, p.Jobs.Len())
 	for _, proposal := range plan.Proposals {
 		if proposal.Kind == abi.Start {
-			a.StartShares(proposal.Job, plan.NodesOf(proposal), plan.SharesOf(proposal))
+			a.StartOnGPUs(proposal.Job, plan.NodesOf(proposal), plan.SharesOf(proposal), plan.GPUsOf(proposal))
 		}
 		if proposal.Kind == abi.Preempt || proposal.Reason == abi.BecausePolicy && plan.ReasonOf(proposal) != "" {
 			explained[proposal.Job] = true

@@ -48,8 +48,8 @@ func propose(t testing.TB, p *abi.Picture, policy sdk.Policy, config string) *Re
 	}
 	account := cycle.New(p)
 	for _, proposal := range plan.Proposals {
-		if proposal.Kind == abi.Start && !account.StartShares(proposal.Job, plan.NodesOf(proposal), plan.SharesOf(proposal)) {
-			t.Fatalf("the controller would drop the start of job %d: it lacks generic resources or exclusive nodes, or exceeds a limit", p.Jobs.ID[proposal.Job])
+		if proposal.Kind == abi.Start && !account.StartOnGPUs(proposal.Job, plan.NodesOf(proposal), plan.SharesOf(proposal), plan.GPUsOf(proposal)) {
+			t.Fatalf("the controller would drop the start of job %d: it lacks generic resources, room on its GPU or exclusive nodes, or exceeds a limit", p.Jobs.ID[proposal.Job])
 		}
 	}
 	plan.State = changes
@@ -77,6 +77,40 @@ func (r *Result) Starts(id uint64, nodes ...uint32) *Result {
 	}
 	if got := r.Plan.NodesOf(starts[0]); len(nodes) > 0 && !slices.Equal(sorted(got), sorted(nodes)) {
 		r.t.Errorf("job %d starts on nodes %d, not on %d", id, got, nodes)
+	}
+	return r
+}
+
+// StartsOnGPUs asserts that the policy chooses these GPUs for the job's shards: an index among the GPUs of each node.
+func (r *Result) StartsOnGPUs(id uint64, gpus ...int) *Result {
+	r.t.Helper()
+	var got []int
+	for _, start := range r.of(abi.Start, id) {
+		for i, row := range r.Plan.GPUsOf(start) {
+			if row != abi.AnyGPU {
+				got = append(got, int(row)-slices.Index(r.Picture.Devices.Node, r.Plan.NodesOf(start)[i]))
+			}
+		}
+	}
+	if !slices.Equal(got, gpus) {
+		r.t.Errorf("job %d starts on the GPUs %d, not on %d", id, got, gpus)
+	}
+	return r
+}
+
+// OrdersLicenseVictims asserts the order in which the job preempts running jobs for licenses.
+func (r *Result) OrdersLicenseVictims(id uint64, holders ...uint64) *Result {
+	r.t.Helper()
+	var got []uint64
+	for _, order := range r.Plan.VictimOrders {
+		for _, row := range order.Holders {
+			if r.Picture.Jobs.ID[order.Job] == id {
+				got = append(got, r.Picture.Running.Job[row])
+			}
+		}
+	}
+	if !slices.Equal(got, holders) {
+		r.t.Errorf("job %d preempts for licenses in the order %d, not %d", id, got, holders)
 	}
 	return r
 }

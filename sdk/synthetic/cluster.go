@@ -54,6 +54,8 @@ type Job struct {
 	Hints    map[string]string
 	Licenses string        // such as "matlab:2"
 	Elapsed  time.Duration // the run time of a running or finished job
+
+	LacksLicenses bool // the pending job must preempt running jobs that have Licenses
 }
 
 // New returns a cluster without nodes.
@@ -153,6 +155,7 @@ func (c *Cluster) Picture() *abi.Picture {
 	c.addLevels(&p)
 	c.addInputs(&p)
 	c.addSplits(&p)
+	c.addReclaims(&p)
 	words := p.SetWords()
 	p.Sets = make([]uint64, len(c.sets)*words)
 	for i, set := range c.sets {

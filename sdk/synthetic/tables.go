@@ -125,6 +125,19 @@ func (c *Cluster) addTakes(p *abi.Picture) {
 	})
 }
 
+func (c *Cluster) addReclaims(p *abi.Picture) {
+	for row, j := range c.pending {
+		if j.LacksLicenses {
+			p.Reclaims.Job = append(p.Reclaims.Job, uint32(row))
+		}
+	}
+	for row, j := range c.running {
+		if p.Reclaims.Job != nil && j.Licenses != "" && slices.Index(p.Running.Job, j.ID) == row {
+			p.Reclaims.Holder = append(p.Reclaims.Holder, uint32(row))
+		}
+	}
+}
+
 func (c *Cluster) addLevels(p *abi.Picture) {
 	type level struct {
 		tier    uint32

@@ -33,7 +33,7 @@ var settings struct {
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "budget", Version: "0.1.0", ConfigSchema: schema,
+		Name: "budget", Version: "0.1.1", ConfigSchema: schema,
 		Description: "Limits the CPU, GPU and billing hours of accounts in each period.",
 	},
 	Inputs: []string{abi.InputJobEnds, abi.InputAllowances, abi.InputState}, Grants: []string{"action:allow"},

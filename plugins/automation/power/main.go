@@ -25,7 +25,7 @@ var settings struct {
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "power", Version: "0.1.0", ConfigSchema: schema,
+		Name: "power", Version: "0.1.1", ConfigSchema: schema,
 		Description: "Powers idle nodes down, and powers nodes up for waiting jobs.",
 	},
 	Inputs:    []string{abi.InputNodes, abi.InputNodeEvents},

@@ -14,17 +14,17 @@ import (
 //go:embed schema.json
 var schema string
 
-// placement is what Configure was given.
-var placement backfill.Placement
+// options is what Configure was given.
+var options backfill.Options
 
 var policy = sdk.Policy{
 	Info: sdk.Info{
-		Name: "fifo", Version: "0.2.0", ConfigSchema: schema,
+		Name: "fifo", Version: "0.3.0", ConfigSchema: schema,
 		Description: "First submitted, first started: no job overtakes another.",
 	},
 	Inputs: []string{abi.InputShares},
 	Configure: func(v json.Value) error {
-		placement = backfill.FromConfig(v).Placement
+		options = backfill.FromConfig(v)
 		return nil
 	},
 	Schedule: schedule,
@@ -35,7 +35,9 @@ func init() { sdk.Register(policy) }
 func main() {}
 
 func schedule(c *sdk.Cycle) {
-	backfill.Schedule(c, backfill.Options{Priority: earlier, Placement: placement, Mode: backfill.ModeStrict})
+	backfill.Schedule(c, backfill.Options{
+		Priority: earlier, Placement: options.Placement, GPUScore: options.GPUScore, Mode: backfill.ModeStrict,
+	})
 }
 
 func earlier(c *sdk.Cycle, job uint32) int64 { return -c.Jobs.Submitted[job] }

@@ -1,7 +1,7 @@
 //! The columns of the scheduling input: number, name, type and type code.
 
 // BEGIN GENERATED columns: go test ./sdk/abi -update
-pub const MINOR: u16 = 4;
+pub const MINOR: u16 = 5;
 
 crate::picture::columns! {
     1 node_cpus: u32 = 3,
@@ -189,5 +189,7 @@ crate::picture::columns! {
     186 deviceuse_running: u32 = 3,
     187 deviceuse_device: u32 = 3,
     188 deviceuse_shards: u32 = 3,
+    190 reclaim_job: u32 = 3,
+    192 reclaim_holder: u32 = 3,
 }
 // END GENERATED

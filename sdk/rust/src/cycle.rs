@@ -1,6 +1,7 @@
 //! Building a plan that the controller accepts.
 
 use crate::picture::{contains, span};
+use crate::plan::Choices;
 use crate::{truncate, Action, Because, Picture, Plan};
 use std::collections::BTreeSet;
 
@@ -20,6 +21,7 @@ pub struct Cycle<'a> {
     busy: Vec<bool>,
     preempted: BTreeSet<u64>,
     pub(crate) plan: Plan,
+    pub(crate) choices: Choices,
 }
 
 impl<'a> Cycle<'a> {
@@ -38,6 +40,7 @@ impl<'a> Cycle<'a> {
             busy,
             preempted: BTreeSet::new(),
             plan: Plan::default(),
+            choices: Choices::default(),
         }
     }
 
@@ -74,6 +77,27 @@ impl<'a> Cycle<'a> {
         self.allocate(job, nodes);
         self.plan.add(Action::Start, job, nodes, None);
         true
+    }
+
+    /// Is `start` with the device row for the job's shards on each node. The controller drops the start if a GPU has too
+    /// few shards left, which this does not track.
+    pub fn start_on_gpus(&mut self, job: usize, nodes: &[usize], gpus: &[usize]) -> bool {
+        let located = gpus.iter().map(|&row| self.picture.device_node.get(row).map(|&node| node as usize));
+        let started = located.eq(nodes.iter().copied().map(Some)) && self.start(job, nodes);
+        if started {
+            self.choices.gpus.insert(self.plan.proposals.len() - 1, gpus.into());
+        }
+        started
+    }
+
+    /// Sets the order in which a job of `reclaim_job` preempts rows of `reclaim_holder` for their licenses. It returns
+    /// false if the job lacks no license.
+    pub fn order_license_victims(&mut self, job: usize, rows: &[usize]) -> bool {
+        let lacks = self.picture.reclaim_job.contains(&(job as u32));
+        if lacks {
+            self.choices.license_victims.insert(job, rows.into());
+        }
+        lacks
     }
 
     /// Reports whether a pending job may preempt the job of a running row.

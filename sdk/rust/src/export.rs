@@ -152,7 +152,7 @@ pub fn schedule<P: Policy>(plugin: &mut P, request: &[u8]) -> Vec<u8> {
     let picture = Picture::decode(request);
     let mut cycle = Cycle::new(&picture);
     plugin.schedule(&mut cycle);
-    cycle.plan.encode(picture.cycle)
+    cycle.plan.encode(picture.cycle, &cycle.choices)
 }
 
 pub fn check<P: Check>(plugin: &mut P, request: &[u8]) -> Vec<u8> {

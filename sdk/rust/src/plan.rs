@@ -41,7 +41,18 @@ pub struct Plan {
     pub proposals: Vec<Proposal>,
 }
 
+/// The parts of a plan that only its encoding shows.
+#[derive(Default)]
+pub(crate) struct Choices {
+    /// Device rows, by the index of a proposal.
+    pub gpus: BTreeMap<usize, Vec<usize>>,
+    /// Running rows, by job.
+    pub license_victims: BTreeMap<usize, Vec<usize>>,
+}
+
 const REASON_SECTION: usize = 1;
+const GPU_SECTION: usize = 3;
+const ORDER_SECTION: usize = 4;
 
 /// Appends u32 values.
 pub(crate) fn put(bytes: &mut Vec<u8>, words: &[usize]) {
@@ -75,7 +86,7 @@ impl Plan {
         self.proposals.last_mut().unwrap()
     }
 
-    pub(crate) fn encode(&self, cycle: u64) -> Vec<u8> {
+    pub(crate) fn encode(&self, cycle: u64, choices: &Choices) -> Vec<u8> {
         let [mut records, mut nodes, mut victims, mut sections]: [Vec<u8>; 4] = Default::default();
         let mut reasons = BTreeMap::from([("", 0)]);
         let append = |list: &mut Vec<u8>, rows: &[usize]| {
@@ -83,7 +94,14 @@ impl Plan {
             put(list, rows);
             [first, rows.len()]
         };
-        for p in &self.proposals {
+        for (&job, rows) in &choices.license_victims {
+            put(&mut sections, &[ORDER_SECTION, 4 + 4 * rows.len(), job]);
+            put(&mut sections, rows);
+        }
+        for (index, p) in self.proposals.iter().enumerate() {
+            for (i, &device) in choices.gpus.get(&index).into_iter().flatten().enumerate() {
+                put(&mut sections, &[GPU_SECTION, 8, nodes.len() / 4 + i, device]);
+            }
             if !reasons.contains_key(&*p.reason) && reasons.len() <= u16::MAX.into() {
                 reasons.insert(&p.reason, reasons.len());
                 put(&mut sections, &[REASON_SECTION, p.reason.len()]);

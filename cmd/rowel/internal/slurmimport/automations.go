@@ -11,9 +11,9 @@ import (
 
 // The versions of the shipped automations that an imported specification can name.
 const (
-	budgetVersion = "0.1.0"
-	exportVersion = "0.1.0"
-	powerVersion  = "0.1.0"
+	budgetVersion = "0.1.1"
+	exportVersion = "0.1.1"
+	powerVersion  = "0.1.1"
 )
 
 // command is a command block.

@@ -162,6 +162,7 @@ func TestConversions(t *testing.T) {
 				`partition "p" { default = true tier = 1 priority = 1 preempt = "suspend" }`,
 		},
 		{conf: "SchedulerType=sched/builtin SelectTypeParameters=CR_LLN" + partition, want: `backfill = "none" placement = "worst-fit"`},
+		{conf: "SelectTypeParameters=CR_Core,LL_SHARED_GRES" + partition, want: `shard_placement = "spread"`},
 		{conf: "PriorityType=priority/basic\nPriorityWeightAge=5" + partition, want: "has no effect with PriorityType"},
 		{conf: partition + " MaxTime=9999-0", want: `max_time = "87600h"`},
 		{conf: partition + " TRESBillingWeights=mem=0.001", want: "gib = 1024"},

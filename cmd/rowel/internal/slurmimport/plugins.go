@@ -13,10 +13,10 @@ import (
 
 // The versions of the shipped plugins that an imported specification can name.
 const (
-	backfillVersion = "0.3.0"
-	commandVersion  = "0.2.0"
-	limitsVersion   = "0.2.0"
-	topologyVersion = "0.2.0"
+	backfillVersion = "0.4.0"
+	commandVersion  = "0.2.1"
+	limitsVersion   = "0.2.1"
+	topologyVersion = "0.3.0"
 )
 
 // limitsConfig is the configuration of the admission rule "limits".
@@ -30,6 +30,7 @@ type limitsConfig struct {
 type policyConfig struct {
 	Backfill  string  `json:"backfill,omitempty"`
 	Placement string  `json:"placement,omitempty"`
+	Shards    string  `json:"shard_placement,omitempty"`
 	Conf      string  `json:"conf,omitempty"`
 	MaxWait   *uint32 `json:"max_switch_wait_seconds,omitempty"`
 }
@@ -79,6 +80,8 @@ func (im *importer) selectParameters(policy *policyConfig, s *setting) {
 		switch {
 		case item == "cr_lln":
 			policy.Placement = "worst-fit"
+		case item == "ll_shared_gres":
+			policy.Shards = "spread"
 		case !inList(resourceParameters, item):
 			im.note(Unsupported, s, "Rowel has no %s", strings.ToUpper(item))
 		case strings.HasPrefix(item, "cr_socket"):

@@ -10,7 +10,7 @@ import (
 )
 
 // With reclaim_licenses, a policy sees a job as if it needed only the licenses that are free, provided that it may
-// preempt for the rest. Once the policy has found it nodes, package validate adds those victims.
+// preempt for the rest. Once the policy has found it nodes, package validate adds those victims, in the policy's order.
 
 // licenseHolder is a job that holds licenses.
 type licenseHolder struct {
@@ -19,7 +19,7 @@ type licenseHolder struct {
 	level cluster.Level
 }
 
-// licenseHolders returns the holders in the order of preemption: lowest priority first, then the youngest.
+// licenseHolders returns the holders in the default order of preemption: lowest priority first, then the youngest.
 func (l *Limits) licenseHolders() []licenseHolder {
 	if l.holders != nil {
 		return l.holders
@@ -51,7 +51,7 @@ func (a *Assessor) reclaiming(r Request) Request {
 			shown.Takes = append(shown.Takes, take)
 		}
 	}
-	if _, enough := new(Reclaimed).Victims(&a.Limits, &shown, nil); !enough || !a.Limits.Usage.Allows(shown.Takes) {
+	if _, enough := new(Reclaimed).Victims(&a.Limits, &shown, nil, nil); !enough || !a.Limits.Usage.Allows(shown.Takes) {
 		return r
 	}
 	shown.Count, shown.reached = 1, nil
@@ -83,8 +83,8 @@ func (b balance) covers(takes []cluster.Take) bool {
 }
 
 // Victims adds to a request's victims those that it needs for its missing licenses, and books these. The jobs that are
-// ending count first. It books nothing if all possible victims are not enough.
-func (c *Reclaimed) Victims(l *Limits, r *Request, victims []core.JobID) (all []core.JobID, enough bool) {
+// ending count first, then those with the highest preference. It books nothing if all possible victims are not enough.
+func (c *Reclaimed) Victims(l *Limits, r *Request, victims []core.JobID, preference map[core.JobID]int) (all []core.JobID, enough bool) {
 	taken, level := balance{}, l.Level(r.Spec)
 	maps.Copy(taken, c.taken)
 	taken.add(r.Missing, 1)
@@ -106,8 +106,10 @@ func (c *Reclaimed) Victims(l *Limits, r *Request, victims []core.JobID) (all []
 	if !owed.covers(r.Missing) {
 		return nil, false
 	}
+	slices.SortStableFunc(candidates, func(a, b licenseHolder) int { return cmp.Compare(preference[b.ID], preference[a.ID]) })
 	for _, h := range slices.Backward(candidates) { // spare each that the others make unnecessary
-		if owed.add(h.takes, 1); !owed.covers(r.Missing) {
+		owed.add(h.takes, 1)
+		if !owed.covers(r.Missing) {
 			owed.add(h.takes, -1)
 			victims = append(victims, h.ID)
 		}

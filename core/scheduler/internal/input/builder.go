@@ -117,6 +117,7 @@ func (b *Builder) addJobs(w *window.Window) {
 	p.Sets, b.sets = p.Sets[:0], buffer.Zeroed(b.sets, q.Match.Sets.Len())
 	b.associations = buffer.Zeroed(b.associations, q.Associations())
 	b.limits.reset(&p.Limits)
+	p.Reclaims = abi.ReclaimColumns{}
 	for i, job := range w.Jobs {
 		shared := &b.associations[job.Association]
 		if !shared.known {
@@ -132,6 +133,9 @@ func (b *Builder) addJobs(w *window.Window) {
 		c.User[i], c.Level[i] = shared.user, shared.level
 		c.Demand[i] = b.gres.demandRow(&p.Demands, demand{job.Need.Gres, job.Whole})
 		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
+		if job.Missing != nil {
+			p.Reclaims.Job = append(p.Reclaims.Job, uint32(i))
+		}
 	}
 }
 
@@ -160,6 +164,7 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 		if job.State == core.JobCompleting {
 			end, ending = soon, 1
 		}
+		first := c.Len()
 		for i, row := range b.placed.of(job) {
 			if row == unknownNode {
 				continue
@@ -171,6 +176,9 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 			c.Demand = append(c.Demand, b.gres.demandRow(&b.Picture.Demands, demand{gres: held.Gres}))
 			c.Level, c.Ending = append(c.Level, level), append(c.Ending, ending)
 			b.devices.add(&b.Picture, row, &job.Placements[i].Resources, &b.gres)
+		}
+		if r := &b.Picture.Reclaims; r.Job != nil && c.Len() > first && job.Spec.On().Licenses != "" {
+			r.Holder = append(r.Holder, uint32(first))
 		}
 	}
 }

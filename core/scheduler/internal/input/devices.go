@@ -28,6 +28,12 @@ type cached[T any] struct {
 type device struct {
 	kind, shardKind, shards uint32
 	number                  int // core.ShardItem.Device if it is shared
+	gpuType                 string
+}
+
+// SharedGPU returns the GPU of a row of Picture.Devices. Its Device is 0 unless jobs share it.
+func (b *Builder) SharedGPU(row uint32) core.SharedGPU {
+	return core.SharedGPU{Type: b.devices.rows[row].gpuType, Device: uint16(b.devices.rows[row].number)}
 }
 
 // deviceUse is a placement's shards of one GPU or, with number 0, one whole GPU.
@@ -81,7 +87,7 @@ func (t *deviceTable) layout(node *core.Node, gres *gresTable) []device {
 			continue
 		}
 		kind, _ := gres.find(core.GresGPU, gpus.Type)
-		idle, numbers := device{kind: uint32(kind), shardKind: uint32(kind), shards: 1}, []int(nil)
+		idle, numbers := device{kind: uint32(kind), shardKind: uint32(kind), shards: 1, gpuType: gpus.Type}, []int(nil)
 		for _, item := range node.Capacity.Plus(node.Allocated).Shards.Items() {
 			if shardKind, _ := gres.find(core.GresShard, item.Type); item.Type == gpus.Type && item.Device == 0 {
 				idle.shardKind, idle.shards = uint32(shardKind), uint32(item.PerGPU)
@@ -90,7 +96,8 @@ func (t *deviceTable) layout(node *core.Node, gres *gresTable) []device {
 			}
 		}
 		for i := range int(gpus.Count) {
-			if list = append(list, idle); i < len(numbers) {
+			list = append(list, idle)
+			if i < len(numbers) {
 				list[len(list)-1].number = numbers[i]
 			}
 		}

@@ -14,6 +14,7 @@ type allocation struct {
 	rows   []uint32
 	shares []core.Share     // nil: even
 	needs  []core.Resources // likewise
+	gpus   []core.SharedGPU // nil: the policy chose none
 }
 
 // allocationOf checks the node count and the shares of a proposal.
@@ -45,6 +46,34 @@ func (v *Validator) allocationOf(proposal abi.Proposal) (allocation, error) {
 	return a, nil
 }
 
+// gpusOf returns the GPUs that a start chooses on its nodes, which must exist. An idle GPU gets an unused number.
+func (v *Validator) gpusOf(proposal abi.Proposal) (gpus []core.SharedGPU, _ error) {
+	devices, nodes := &v.input.Devices, v.plan.NodesOf(proposal)
+	for i, row := range v.plan.GPUsOf(proposal) {
+		gpu, opened := v.opened[row]
+		switch {
+		case row == abi.AnyGPU:
+		case uint64(row) >= uint64(devices.Len()) || devices.Node[row] != nodes[i]:
+			return nil, violationf(wrongNodes, "GPU %d is not on node %d", row, nodes[i])
+		case !opened:
+			gpu = v.built.SharedGPU(row)
+			if gpu.Device == 0 {
+				gpu.Device = uint16(v.nodes.free[nodes[i]].Shards.UnusedDevice(1))
+			}
+		}
+		gpus = append(gpus, gpu)
+	}
+	return gpus, nil
+}
+
+// gpu returns the choice on node i of the allocation.
+func (a *allocation) gpu(i int) core.SharedGPU {
+	if a.gpus == nil {
+		return core.SharedGPU{}
+	}
+	return a.gpus[i]
+}
+
 // need returns what the policy must count on node i of the allocation.
 func (a *allocation) need(i int) core.Resources {
 	if a.needs == nil {
@@ -53,22 +82,22 @@ func (a *allocation) need(i int) core.Resources {
 	return a.needs[i]
 }
 
-// inHostOrder sorts nodes as host lists name them, and their shares with them. So a job's script and its rank 0 run on
+// inHostOrder sorts nodes as host lists name them, and a value for each with them. So a job's script and its rank 0 run on
 // the first node of every list.
-func inHostOrder(nodes []string, shares []core.Share) ([]string, []core.Share) {
+func inHostOrder[T any](nodes []string, values []T) ([]string, []T) {
 	if len(nodes) < 2 {
-		return nodes, shares
+		return nodes, values
 	}
 	sorted, err := core.ExpandHosts(core.FoldHosts(nodes))
 	if err != nil || len(sorted) != len(nodes) {
-		return nodes, shares
+		return nodes, values
 	}
-	if shares == nil || slices.Equal(sorted, nodes) {
-		return sorted, shares
+	if values == nil || slices.Equal(sorted, nodes) {
+		return sorted, values
 	}
-	of, moved := make(map[string]core.Share, len(nodes)), make([]core.Share, len(nodes))
+	of, moved := make(map[string]T, len(nodes)), make([]T, len(nodes))
 	for i, name := range nodes {
-		of[name] = shares[i]
+		of[name] = values[i]
 	}
 	for i, name := range sorted {
 		moved[i] = of[name]
@@ -79,8 +108,12 @@ func inHostOrder(nodes []string, shares []core.Share) ([]string, []core.Share) {
 // startOf returns the start of an allocation. It leaves out even shares, which Apply derives.
 func (v *Validator) startOf(a *allocation) core.Start {
 	start := core.Start{Job: a.ID, Partition: a.OtherPartition()}
-	nodes, shares := inHostOrder(v.window.Queue.Nodes.Names(a.rows), a.shares)
+	names := v.window.Queue.Nodes.Names(a.rows)
+	nodes, shares := inHostOrder(names, a.shares)
 	start.Nodes = nodes
+	if a.gpus != nil {
+		_, start.GPUs = inHostOrder(names, a.gpus)
+	}
 	for i, share := range shares {
 		if share != a.Spec.EvenShare(uint32(i), uint32(len(shares))) {
 			start.Shares = shares

@@ -55,6 +55,15 @@ func (n *nodeAccounts) fits(c *eligible.Candidate, need core.Resources, row int)
 	return !n.closed[row] && (!c.Whole || node.Jobs == 0 && free == node.Capacity) && need.FitsIn(free)
 }
 
+// fitsGPU reports whether a job's shards fit on the GPU that the policy chose on node i of the allocation, if any.
+func (n *nodeAccounts) fitsGPU(a *allocation, i int) bool {
+	if a.gpus == nil {
+		return true
+	}
+	_, fits := a.need(i).OnGPU(a.gpus[i], n.free[a.rows[i]])
+	return fits && !a.Whole
+}
+
 // enoughFit reports whether a job could still start.
 func (n *nodeAccounts) enoughFit(c *eligible.Candidate) bool {
 	missing := c.Nodes
@@ -70,6 +79,7 @@ func (n *nodeAccounts) enoughFit(c *eligible.Candidate) bool {
 
 func (n *nodeAccounts) allocate(a *allocation) {
 	for i, row := range a.rows {
-		n.free[row], n.closed[row] = n.free[row].Minus(a.need(i).From(n.free[row])), a.Whole
+		held, _ := a.need(i).OnGPU(a.gpu(i), n.free[row])
+		n.free[row], n.closed[row] = n.free[row].Minus(held), a.Whole
 	}
 }

@@ -79,7 +79,8 @@ func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
 	}
 	rows := o.find(c)
 	if rows != nil {
-		start.Nodes, start.Shares = inHostOrder(o.queue.Nodes.Names(rows), nil)
+		start.Nodes, start.Shares = inHostOrder(o.queue.Nodes.Names(rows), []core.Share(nil))
+		start.GPUs = nil
 	} else {
 		for _, name := range start.Nodes {
 			row := o.queue.Nodes.Rows[name]

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/input"
 	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -27,12 +28,14 @@ type Validator struct {
 	Usage    eligible.Usage       // of limits, with the starts; reused by the next Check
 
 	window *window.Window
+	built  *input.Builder
 	input  *abi.Picture
 	plan   *abi.Plan
 	nodes  nodeAccounts
 	jobs   jobAccounts
 
 	reclaimed eligible.Reclaimed
+	opened    map[uint32]core.SharedGPU // by device row: the idle GPUs that the plan has given shards
 }
 
 // jobAccounts is the effect of a plan on the window's jobs. Slices and uint32 keys are by job row.
@@ -50,18 +53,19 @@ func (j *jobAccounts) note(row uint32, reason core.Reason) {
 	j.reasons[row] = cmp.Or(j.reasons[row], reason)
 }
 
-// Check validates the proposals of a plan in their order. input must have been built from w.
-func (v *Validator) Check(w *window.Window, input *abi.Picture, plan *abi.Plan) error {
+// Check validates the proposals of a plan in their order. built must have been built from w.
+func (v *Validator) Check(w *window.Window, built *input.Builder, plan *abi.Plan) error {
 	*v = Validator{
-		Usage: append(v.Usage[:0], w.Queue.Limits.Usage...), window: w, input: input, plan: plan, nodes: v.nodes,
+		Usage: append(v.Usage[:0], w.Queue.Limits.Usage...), window: w, built: built, input: &built.Picture, plan: plan,
+		nodes: v.nodes, opened: map[uint32]core.SharedGPU{},
 		jobs: jobAccounts{
 			started: buffer.Zeroed(v.jobs.started, len(w.Jobs)), reasons: buffer.Zeroed(v.jobs.reasons, len(w.Jobs)),
 			texts: map[uint32]string{}, limited: map[uint32]cluster.Verdict{}, flexible: map[core.JobID]*eligible.Candidate{},
 		},
 	}
 	v.nodes.reset(w.Queue)
-	if plan == nil || plan.Cycle != input.Cycle {
-		return violationf(malformed, "the plan is not for cycle %d", input.Cycle)
+	if plan == nil || plan.Cycle != v.input.Cycle {
+		return violationf(malformed, "the plan is not for cycle %d", v.input.Cycle)
 	}
 	for i, proposal := range plan.Proposals {
 		if err := v.checkProposal(i, proposal); err != nil {
@@ -104,11 +108,14 @@ func (v *Validator) start(proposal abi.Proposal) error {
 	if err == nil {
 		err = v.nodes.checkCapacity(&a)
 	}
+	if err == nil {
+		a.gpus, err = v.gpusOf(proposal)
+	}
 	if err != nil {
 		return err
 	}
 	for i, node := range a.rows {
-		if !v.nodes.fits(c, a.need(i), int(node)) {
+		if !v.nodes.fits(c, a.need(i), int(node)) || !v.nodes.fitsGPU(&a, i) {
 			v.jobs.note(row, core.ReasonResources)
 			return nil
 		}
@@ -124,7 +131,11 @@ func (v *Validator) start(proposal abi.Proposal) error {
 	if v.atLimit(row, takes) {
 		return nil
 	}
-	if v.nodes.allocate(&a); c.Missing != nil {
+	v.nodes.allocate(&a)
+	for i, device := range v.plan.GPUsOf(proposal) {
+		v.opened[device] = a.gpus[i]
+	}
+	if c.Missing != nil {
 		v.addPreemption(row, &a, nil)
 		return nil
 	}
@@ -224,7 +235,7 @@ func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobI
 	if a.Missing != nil {
 		var enough bool
 		v.jobs.limited[row] = a.Missing[0].Verdict()
-		if victims, enough = v.reclaimed.Victims(&v.window.Queue.Limits, &a.Request, victims); !enough {
+		if victims, enough = v.reclaimed.Victims(&v.window.Queue.Limits, &a.Request, victims, v.preferredVictims(row)); !enough {
 			return
 		}
 	}
@@ -233,6 +244,20 @@ func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobI
 	if len(victims) > 0 { // else they are already ending
 		v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(a), Victims: victims})
 	}
+}
+
+// preferredVictims returns a positive number for each job of a row's victim order, the highest for the first.
+func (v *Validator) preferredVictims(row uint32) map[core.JobID]int {
+	preference, running := map[core.JobID]int{}, v.input.Running.Job
+	if at := slices.IndexFunc(v.plan.VictimOrders, func(o abi.VictimOrder) bool { return o.Job == row }); at >= 0 {
+		holders := v.plan.VictimOrders[at].Holders
+		for i, holder := range slices.Backward(holders) {
+			if uint64(holder) < uint64(len(running)) {
+				preference[core.JobID(running[holder])] = len(holders) - i
+			}
+		}
+	}
+	return preference
 }
 
 // mayPreempt reports whether the input lets a job preempt that of a placement.

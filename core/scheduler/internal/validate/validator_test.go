@@ -33,7 +33,7 @@ func TestCheckCountsTheEarlierStartsOfAPlan(t *testing.T) {
 		for _, start := range c.starts {
 			plan.Add(abi.Proposal{Kind: abi.Start, Job: start[0]}, start[1:]...)
 		}
-		if err := v.Check(w, &b.Picture, plan); call.KindOf(err) != c.kind || err == nil && len(v.Starts) != len(c.starts) {
+		if err := v.Check(w, b, plan); call.KindOf(err) != c.kind || err == nil && len(v.Starts) != len(c.starts) {
 			t.Errorf("starts %v: error %v and %d accepted, want the kind %q", c.starts, err, len(v.Starts), c.kind)
 		}
 	}
