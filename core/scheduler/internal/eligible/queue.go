@@ -1,9 +1,7 @@
 package eligible
 
 import (
-	"cmp"
 	"math"
-	"sort"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -97,17 +95,6 @@ func (q *Queue) cacheSize() int {
 	return q.Match.CacheSize() + q.Associations() + len(q.Groups.Kinds) + len(q.grounds)
 }
 
-// allocate saves a new leader from growing its buffers step by step to the length of the queue.
-func (q *Queue) allocate() {
-	n := 0
-	for job := range q.Source.Pending() {
-		if q.Partitions == nil || q.Has(job.Spec) {
-			n++
-		}
-	}
-	q.records.list = make([]record, 0, n+n/12)
-}
-
 // visit brings a record and its bits in its block up to date, and returns its entry.
 func (q *Queue) visit(record uint32, arrays *arrayCounts) Entry {
 	r := &q.records.list[record]
@@ -193,27 +180,6 @@ func (q *Queue) WakeAt(at time.Time) {
 	if q.Next.IsZero() || at.Before(q.Next) {
 		q.Next = at
 	}
-}
-
-// Find returns the record of a job, or where it would be. A job that is no longer pending may still have one.
-func (q *Queue) Find(id core.JobID) (record uint32, found bool) {
-	list := q.records.list
-	at, found := sort.Find(len(list), func(at int) int { return cmp.Compare(id, list[at].id) })
-	return uint32(at), found
-}
-
-// JobsByAssociation returns the number of eligible jobs in each association. The caller must not change it.
-func (q *Queue) JobsByAssociation() []uint32 { return q.associations.jobs }
-
-// Associations returns the number of associations.
-func (q *Queue) Associations() int { return len(q.associations.all) }
-
-// ID returns the ID of an entry's job.
-func (q *Queue) ID(e *Entry) core.JobID { return q.records.list[e.Record].id }
-
-// Takes returns the amounts by which one start of an eligible job uses each limit.
-func (q *Queue) Takes(record uint32) []cluster.Take {
-	return q.records.list[record].cohort.request.Takes
 }
 
 // Expand fills c with the job of an entry. A backfill reservation may move it to a partition of another tier.

@@ -28,12 +28,6 @@ func HasQueueReason(job *core.Job) bool {
 		job.Reason == core.ReasonResources && !strings.HasPrefix(job.Message, match.NoNodes)
 }
 
-// Withhold notes that a gate keeps the job of a record pending in this cycle, so that it keeps the gate's reason.
-func (q *Queue) Withhold(record uint32) {
-	q.records.list[record].withheld = true
-	q.markDirty(record)
-}
-
 // SetBacklogReasons sets the reasons of ready jobs outside the window, newest first, and reports whether it stopped
 // early. inWindow is indexed by Entry.Record and 0 for these jobs. usage includes the cycle's starts.
 func (q *Queue) SetBacklogReasons(inWindow []uint32, usage Usage) (more bool) {

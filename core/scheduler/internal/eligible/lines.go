@@ -2,18 +2,11 @@ package eligible
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/rowelhq/rowel/core/scheduler/internal/order"
 )
-
-// Entry is an eligible job. The zero value stands for a job that is not eligible.
-type Entry struct {
-	Record      uint32 // the job's position in Queue.Entries
-	Priority    uint32 // current after Queue.Lines, and after Update for a job that was removed or withheld
-	Kind        uint32 // in Groups; never 0 for an eligible job
-	Association uint32
-}
 
 // Line is the eligible jobs in one order.
 type Line = order.Line[Entry]
@@ -29,43 +22,6 @@ type lines struct {
 	moves                     []Entry // the former entries of the records in block.moved
 
 	sorter order.Sorter
-}
-
-// Len returns the number of eligible jobs.
-func (q *Queue) Len() int { return q.listed }
-
-// setEntry replaces the entry of a record.
-func (q *Queue) setEntry(record uint32, e Entry) {
-	old := q.Entries[record]
-	if old == e {
-		return
-	}
-	if q.Entries[record] = e; regroups(old, e) {
-		q.Unchanged = false
-		q.count(old, -1)
-		q.count(e, 1)
-	}
-	if b, bit := q.blockOf(record); q.lines.prioritySorted && b.moved&bit == 0 {
-		old.Record = record
-		b.moved, q.lines.moves = b.moved|bit, append(q.lines.moves, old)
-	}
-}
-
-// regroups reports whether two entries of a record differ in more than their priority.
-func regroups(old, e Entry) bool { return old.Kind != e.Kind || old.Association != e.Association }
-
-func (q *Queue) count(e Entry, change int) {
-	if e.Kind != 0 {
-		q.listed += change
-		q.Groups.Jobs[e.Kind] += uint32(change)
-		q.associations.jobs[e.Association] += uint32(change)
-	}
-}
-
-// Remove makes a job ineligible until the next Update.
-func (q *Queue) Remove(record uint32) {
-	q.setEntry(record, Entry{})
-	q.markDirty(record)
 }
 
 // ByPriority compares entries by tier, priority and ID.
@@ -183,4 +139,31 @@ func sameOrder(a, b Line) bool {
 		}
 	}
 	return true
+}
+
+// reprice applies the current age and fair-share factors to the entries that Update has not visited.
+func (q *Queue) reprice() {
+	as, now := &q.associations, q.Now.UnixNano()
+	shifted := slices.Contains(as.shifted, true)
+	for i := range q.blocks {
+		b := &q.blocks[i]
+		aged := b.aging <= now
+		if aged {
+			b.aging = math.MaxInt64
+		} else if !shifted {
+			continue
+		}
+		for at, owner := range q.owners[i*blockSize : min((i+1)*blockSize, len(q.owners))] {
+			record := uint32(i*blockSize + at)
+			if !aged && !as.shifted[owner] || q.Entries[record].Kind == 0 {
+				continue
+			}
+			e, weight := q.Entries[record], q.records.list[record].weight
+			e.Priority = q.Priorities.At(weight, as.all[owner].priority)
+			if q.setEntry(record, e); aged {
+				b.aging = min(b.aging, q.Priorities.AgesAt(weight))
+			}
+		}
+	}
+	clear(as.shifted)
 }
