@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/state"
 )
 
 // allowances is the part of a Source that automations set. A synthetic cluster lacks it.
@@ -15,6 +16,8 @@ type allowances interface {
 	AllowancesOf(account string) []*core.Allowance
 }
 
+var _ allowances = (*state.View)(nil)
+
 // checkAllowances reads the allowances, and marks all records if any has changed.
 func (q *Queue) checkAllowances() {
 	var current []*core.Allowance
@@ -22,8 +25,8 @@ func (q *Queue) checkAllowances() {
 		current = slices.Collect(view.Allowances())
 	}
 	if !slices.Equal(current, q.allowances) {
-		q.allowances = current
-		q.markAll()
+		q.allowances, q.Unchanged = current, false
+		q.records.markAll()
 	}
 }
 

@@ -34,8 +34,8 @@ func (r Rank) compare(other Rank) int {
 }
 
 // outlasts reports whether a job that starts now may still run at a time in Unix milliseconds.
-func (q *Queue) outlasts(timeLimit uint32, at int64) bool {
-	return timeLimit == abi.NoLimit || q.Now.UnixMilli()+int64(timeLimit)*1000 > at
+func (s *Scope) outlasts(timeLimit uint32, at int64) bool {
+	return timeLimit == abi.NoLimit || s.Now.UnixMilli()+int64(timeLimit)*1000 > at
 }
 
 func (c *Claim) at() int64 {
@@ -60,12 +60,12 @@ func newClaims(lists ...[]Claim) claims {
 	return claims{list[:min(len(list), maxClaims)], map[[2]uint64]uint32{}}
 }
 
-// avoidClaims removes from a candidate's set the nodes on which it could delay a claim.
-func (q *Queue) avoidClaims(c *Candidate) {
+// avoid removes from a candidate's set the nodes on which it could delay a claim.
+func (cs *claims) avoid(a *Assessor, c *Candidate) {
 	var binding uint64
-	for i := range q.claims.list {
-		claim := &q.claims.list[i]
-		if claim.Job != c.ID && claim.Rank.compare(c.Rank()) < 0 && q.outlasts(c.TimeLimit, claim.at()) {
+	for i := range cs.list {
+		claim := &cs.list[i]
+		if claim.Job != c.ID && claim.Rank.compare(c.Rank()) < 0 && a.outlasts(c.TimeLimit, claim.at()) {
 			binding |= 1 << i
 		}
 	}
@@ -73,34 +73,34 @@ func (q *Queue) avoidClaims(c *Candidate) {
 		return
 	}
 	key := [2]uint64{uint64(c.Set), binding}
-	set, known := q.claims.sets[key]
+	set, known := cs.sets[key]
 	if !known {
-		set = q.withoutClaimed(c.Set, binding)
-		q.claims.sets[key] = set
+		set = a.without(c.Set, cs.nodesOf(a, binding))
+		cs.sets[key] = set
 	}
 	c.Set = set
 }
 
-func (q *Queue) withoutClaimed(set uint32, binding uint64) uint32 {
-	claimed := q.Nodes.NewSet()
+func (cs *claims) nodesOf(a *Assessor, binding uint64) inventory.Set {
+	claimed := a.Nodes.NewSet()
 	for i := range (inventory.Set{binding}).All() {
-		for _, name := range q.claims.list[i].Nodes {
-			if row, known := q.Nodes.Rows[name]; known {
+		for _, name := range cs.list[i].Nodes {
+			if row, known := a.Nodes.Rows[name]; known {
 				claimed.Insert(int(row))
 			}
 		}
 	}
-	return q.without(set, claimed)
+	return claimed
 }
 
 // without returns the number of a node set less the claimed nodes.
-func (q *Queue) without(set uint32, claimed inventory.Set) uint32 {
-	if !claimed.Overlaps(q.Match.Sets.Nodes(set)) {
+func (a *Assessor) without(set uint32, claimed inventory.Set) uint32 {
+	if !claimed.Overlaps(a.Match.Sets.Nodes(set)) {
 		return set
 	}
-	left := q.Nodes.NewSet()
-	left.AddExcept(q.Match.Sets.Nodes(set), claimed)
-	return q.Match.Sets.AddRows(slices.Collect(left.All()))
+	left := a.Nodes.NewSet()
+	left.AddExcept(a.Match.Sets.Nodes(set), claimed)
+	return a.Match.Sets.AddRows(slices.Collect(left.All()))
 }
 
 // keepNodes claims the nodes of a job's last attempt, for as long as its recovery says.

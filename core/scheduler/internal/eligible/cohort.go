@@ -141,7 +141,8 @@ func (q *Queue) reassess(c *cohort) {
 		c.version++
 	}
 	if next.Spec != nil {
-		if next.Association = c.association; next.Spec.Partition != c.submitted.Partition {
+		next.Association = c.association
+		if next.Spec.Partition != c.submitted.Partition {
 			next.Association = q.associations.of(next.Spec, q.Priorities)
 		}
 		k := q.Groups.Kinds[c.entry.Kind]
@@ -150,14 +151,15 @@ func (q *Queue) reassess(c *cohort) {
 			k.Footprint, k.Bucket = q.Groups.of(&next, q.Limits.Level(next.Spec))
 		}
 		k.Tier, k.Set, k.Memory, k.TimeLimit = next.Tier, next.Set, MiB(next.least().MemoryMiB), next.TimeLimit
-		if c.entry.Association = next.Association; c.entry.Kind == 0 || k != q.Groups.Kinds[c.entry.Kind] {
+		c.entry.Association = next.Association
+		if c.entry.Kind == 0 || k != q.Groups.Kinds[c.entry.Kind] {
 			c.entry.Kind = q.Groups.number(k)
 		}
 	}
 	c.limited = len(next.Takes) > 0
 	c.licensed = slices.ContainsFunc(next.Takes, func(t cluster.Take) bool { return t.Scope == cluster.OfLicense })
 	if !q.volatile {
-		q.watchLimits(c.association, next.Takes)
+		q.watches.add(&q.associations, c.association, next.Takes, q.Limits.Usage)
 	}
 	c.request, c.refusal, c.volatile, c.generation = next, refusal, q.volatile, q.generation
 }

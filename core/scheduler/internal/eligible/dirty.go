@@ -5,6 +5,8 @@ import (
 	"math/bits"
 	"slices"
 	"time"
+
+	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
 )
 
 // An Update visits only the dirty records. A record becomes dirty when its job changes, when its begin time or deadline
@@ -25,60 +27,110 @@ type block struct {
 	aging int64      // no age factor changes before this time, in Unix nanoseconds
 }
 
-func (q *Queue) blockOf(record uint32) (_ *block, bit uint64) {
-	return &q.blocks[record/blockSize], 1 << (record % blockSize)
+// marks are the bits of a block that follow from a record's assessment.
+type marks struct{ dirty, reserved, backlog bool }
+
+func (r *records) blockOf(record uint32) (_ *block, bit uint64) {
+	return &r.blocks[record/blockSize], 1 << (record % blockSize)
 }
 
-func (q *Queue) markDirty(record uint32) {
-	b, bit := q.blockOf(record)
+func (r *records) markDirty(record uint32) {
+	b, bit := r.blockOf(record)
 	b.dirty |= bit
 }
 
-func (q *Queue) markAll() {
-	q.Unchanged = false
-	for i := range q.blocks {
-		q.blocks[i].dirty = math.MaxUint64
+func (r *records) markAll() {
+	for i := range r.blocks {
+		r.blocks[i].dirty = math.MaxUint64
 	}
 }
 
-// markAssociations marks the records of the associations that have changed.
-func (q *Queue) markAssociations() {
-	changed := q.associations.changed
+// markOwners marks the records of the associations that have changed, and clears their flags.
+func (r *records) markOwners(changed []bool) {
 	if !slices.Contains(changed, true) {
 		return
 	}
-	for record, association := range q.owners {
+	for record, association := range r.owners {
 		if changed[association] {
-			q.markDirty(uint32(record))
+			r.markDirty(uint32(record))
 		}
 	}
 	clear(changed)
 }
 
-// visitDirty visits the dirty records by ID.
-func (q *Queue) visitDirty() {
-	arrays := arrayCounts{source: q.Source}
-	for i := range q.blocks {
-		b, first := &q.blocks[i], i*blockSize
-		if b.until != nil && !q.Now.Before(*b.until) {
+// resetBlocks gives the list new blocks, with all records dirty.
+func (r *records) resetBlocks() {
+	r.owners = buffer.Zeroed(slices.Grow(r.owners[:0], cap(r.list)), len(r.list))
+	r.blocks = buffer.Resize(r.blocks, (len(r.list)+blockSize-1)/blockSize)
+	for i := range r.blocks {
+		r.blocks[i] = block{dirty: math.MaxUint64, aging: math.MaxInt64}
+	}
+}
+
+// noteAging notes when the age factor of a record next changes, in Unix nanoseconds.
+func (r *records) noteAging(record uint32, at int64) {
+	b, _ := r.blockOf(record)
+	b.aging = min(b.aging, at)
+}
+
+// visitDirty visits the dirty and the expired records by ID. It returns when the next record expires, or the zero time,
+// and whether any is reserved.
+func (r *records) visitDirty(now time.Time, visit func(record uint32) marks) (next time.Time, reserved bool) {
+	for i := range r.blocks {
+		b := &r.blocks[i]
+		if b.until != nil && !now.Before(*b.until) {
 			b.dirty |= b.timed
 		}
 		if b.dirty != 0 {
-			dirty := b.dirty & (1<<min(len(q.Entries)-first, blockSize) - 1)
-			b.dirty, b.timed, b.backlog, b.until = 0, b.timed&^dirty, b.backlog&^dirty, nil
-			b.reserved &^= dirty
-			for ; dirty != 0; dirty &= dirty - 1 {
-				record := uint32(first + bits.TrailingZeros64(dirty))
-				q.setEntry(record, q.visit(record, &arrays))
-			}
-			for timed := b.timed; timed != 0; timed &= timed - 1 {
-				if until := q.records.list[first+bits.TrailingZeros64(timed)].until; b.until == nil || until.Before(*b.until) {
-					b.until = until
-				}
-			}
+			r.visitBlock(b, i*blockSize, visit)
 		}
-		if q.Timed = q.Timed || b.reserved != 0; b.until != nil {
-			q.WakeAt(*b.until)
+		if b.until != nil && (next.IsZero() || b.until.Before(next)) {
+			next = *b.until
+		}
+		reserved = reserved || b.reserved != 0
+	}
+	return next, reserved
+}
+
+func (r *records) visitBlock(b *block, first int, visit func(record uint32) marks) {
+	dirty := b.dirty & (1<<min(len(r.list)-first, blockSize) - 1)
+	b.dirty, b.timed, b.reserved, b.backlog, b.until = 0, b.timed&^dirty, b.reserved&^dirty, b.backlog&^dirty, nil
+	for ; dirty != 0; dirty &= dirty - 1 {
+		at := bits.TrailingZeros64(dirty)
+		m := visit(uint32(first + at))
+		b.dirty |= bitIf(m.dirty, at)
+		b.reserved |= bitIf(m.reserved, at)
+		b.backlog |= bitIf(m.backlog, at)
+		b.timed |= bitIf(r.list[first+at].until != nil, at)
+	}
+	for timed := b.timed; timed != 0; timed &= timed - 1 {
+		if until := r.list[first+bits.TrailingZeros64(timed)].until; b.until == nil || until.Before(*b.until) {
+			b.until = until
 		}
 	}
+}
+
+func bitIf(set bool, at int) uint64 {
+	if set {
+		return 1 << at
+	}
+	return 0
+}
+
+// backlog yields the records with that mark, the newest first.
+func (r *records) backlog(yield func(record uint32) bool) {
+	for i := len(r.blocks) - 1; i >= 0; i-- {
+		for left := r.blocks[i].backlog; left != 0; {
+			at := bits.Len64(left) - 1
+			left &^= 1 << at
+			if !yield(uint32(i*blockSize + at)) {
+				return
+			}
+		}
+	}
+}
+
+func (r *records) clearBacklog(record uint32) {
+	b, bit := r.blockOf(record)
+	b.backlog &^= bit
 }

@@ -4,5 +4,11 @@
 //
 // Few jobs of a long queue change between two cycles, so the Queue caches at three levels. A record holds the facts
 // about one job, a cohort those about all jobs with the same owner and request, and an association the priority shared
-// by one user in one account, partition and QOS. An update visits only the records that may have changed; see dirty.go.
+// by one user in one account, partition and QOS. An update visits only the records that may have changed.
+//
+// The Queue combines these types:
+//
+//   - Assessor decides where and how often one request may start.
+//   - Table holds the records and the entries of eligible jobs, in order. Its records track which must be visited.
+//   - claims, freed and licenseClaims keep nodes and licenses for jobs that the policy cannot reserve for.
 package eligible

@@ -83,7 +83,7 @@ type associations struct {
 	all     []association
 	jobs    []uint32 // how many are eligible
 	changed []bool   // its records must be visited
-	shifted []bool   // its priority has changed since the last Queue.reprice
+	shifted []bool   // its priority has changed since the last Table.reprice
 }
 
 func (as *associations) reset() { *as = associations{numbers: map[cluster.Key]uint32{}} }

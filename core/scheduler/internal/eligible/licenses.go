@@ -21,12 +21,18 @@ type LicenseWait struct {
 
 // Claimants returns the claimants among the queue's own jobs, for the other policies.
 func (q *Queue) Claimants() (waits []LicenseWait) {
-	for _, claim := range q.licenses {
+	for _, claim := range q.licenses.list {
 		if !claim.foreign {
 			waits = append(waits, claim.LicenseWait)
 		}
 	}
 	return waits
+}
+
+// licenseClaims holds the claims of one cycle.
+type licenseClaims struct {
+	list   []licenseClaim
+	takers []uint32 // the eligible records that take licenses
 }
 
 // licenseClaim is the first job that waits for a license.
@@ -41,51 +47,51 @@ type licenseClaim struct {
 }
 
 // noteWaiting considers a job that lacks licenses as the claimant of each that it needs.
-func (q *Queue) noteWaiting(job LicenseWait, takes []cluster.Take, foreign bool) {
+func (l *licenseClaims) noteWaiting(job LicenseWait, takes []cluster.Take, foreign bool) {
 	for _, take := range takes {
 		if take.Scope != cluster.OfLicense {
 			continue
 		}
 		claim := licenseClaim{Take: take, LicenseWait: job, takes: takes, foreign: foreign}
-		if at := q.licenseClaimOf(take); at < 0 {
-			q.licenses = append(q.licenses, claim)
-		} else if job.Rank.compare(q.licenses[at].Rank) < 0 {
-			q.licenses[at] = claim
+		if at := l.indexOf(take); at < 0 {
+			l.list = append(l.list, claim)
+		} else if job.Rank.compare(l.list[at].Rank) < 0 {
+			l.list[at] = claim
 		}
 	}
 }
 
-func (q *Queue) licenseClaimOf(take cluster.Take) int {
-	return slices.IndexFunc(q.licenses, func(c licenseClaim) bool { return c.Number == take.Number })
+func (l *licenseClaims) indexOf(take cluster.Take) int {
+	return slices.IndexFunc(l.list, func(c licenseClaim) bool { return c.Number == take.Number })
 }
 
-// claimLicenses removes the entries that would delay a claimant, and fills Carried.
-func (q *Queue) claimLicenses() {
-	for _, job := range q.LicenseWaits {
-		takes := q.Limits.class(job.Spec).LicenseTakes(job.Spec)
-		q.Limits.room(takes) // loads their usage
-		q.noteWaiting(job, takes, true)
+// claim adds the other policies' claimants, and computes when each can start. It returns the claimants' reservations.
+func (l *licenseClaims) claim(a *Assessor, reservations []core.ExpectedStart) (carried []Claim) {
+	for _, job := range a.LicenseWaits {
+		takes := a.Limits.class(job.Spec).LicenseTakes(job.Spec)
+		a.Limits.room(takes) // loads their usage
+		l.noteWaiting(job, takes, true)
 	}
-	if q.Carried = nil; len(q.licenses) == 0 {
-		return
+	if len(l.list) == 0 {
+		return nil
 	}
-	releases := q.licenseReleases()
-	for i := range q.licenses {
-		claim := &q.licenses[i]
+	releases := a.Limits.licenseReleases()
+	for i := range l.list {
+		claim := &l.list[i]
 		for _, take := range claim.takes {
 			if take.Scope == cluster.OfLicense {
-				claim.at = max(claim.at, q.licensesFreeAt(take, releases[take.Number]))
+				claim.at = max(claim.at, a.Limits.Usage.licensesFreeAt(take, releases[take.Number]))
 			}
 		}
 		isOwn := func(s core.ExpectedStart) bool { return s.Job == claim.Rank.ID }
-		carried := slices.ContainsFunc(q.Carried, func(c Claim) bool { return isOwn(c.ExpectedStart) })
-		if at := slices.IndexFunc(q.Backfill.Starts, isOwn); at >= 0 {
-			reserved := Claim{q.Backfill.Starts[at], claim.Rank}
-			if claim.at = max(claim.at, reserved.at()); !carried {
-				q.Carried = append(q.Carried, reserved)
+		if at := slices.IndexFunc(reservations, isOwn); at >= 0 {
+			reserved := Claim{reservations[at], claim.Rank}
+			claim.at = max(claim.at, reserved.at())
+			if !slices.ContainsFunc(carried, func(c Claim) bool { return isOwn(c.ExpectedStart) }) {
+				carried = append(carried, reserved)
 			}
 		}
-		left := q.Limits.Usage.Left(claim.Limit)
+		left := a.Limits.Usage.Left(claim.Limit)
 		for _, r := range releases[claim.Number] {
 			if r.at <= claim.at && (r.at != inventory.Never || left < claim.Amount) {
 				left += r.amount
@@ -93,23 +99,31 @@ func (q *Queue) claimLicenses() {
 		}
 		claim.spare = left - min(left, claim.Amount)
 	}
-	for _, record := range q.licensed {
-		if e := q.Entries[record]; e.Kind != 0 && !q.freed.jobs[q.ID(&e)] && q.delaysLicenseClaim(e) {
-			q.Remove(record)
+	return carried
+}
+
+// removeDelaying removes the entries that would delay a claimant, except those of preemptors.
+func (l *licenseClaims) removeDelaying(scope *Scope, t *Table, preemptors map[core.JobID]bool) {
+	if len(l.list) == 0 {
+		return
+	}
+	for _, record := range l.takers {
+		if e := t.Entries[record]; e.Kind != 0 && !preemptors[t.ID(&e)] && l.delays(scope, t, e) {
+			t.Remove(record)
 		}
 	}
 }
 
-// delaysLicenseClaim reports whether an entry must wait for a claimant. Otherwise it counts what the entry may take.
-func (q *Queue) delaysLicenseClaim(e Entry) bool {
-	r, kind := &q.records.list[e.Record], &q.Groups.Kinds[e.Kind]
+// delays reports whether an entry must wait for a claimant. Otherwise it counts what the entry may take.
+func (l *licenseClaims) delays(scope *Scope, t *Table, e Entry) bool {
+	r, kind := &t.records.list[e.Record], &t.Groups.Kinds[e.Kind]
 	for _, take := range r.cohort.request.Takes {
-		at := q.licenseClaimOf(take)
+		at := l.indexOf(take)
 		if at < 0 {
 			continue
 		}
-		claim := &q.licenses[at]
-		if claim.Rank.compare(Rank{kind.Tier, e.Priority, r.id}) >= 0 || !q.outlasts(kind.TimeLimit, claim.at) {
+		claim := &l.list[at]
+		if claim.Rank.compare(Rank{kind.Tier, e.Priority, r.id}) >= 0 || !scope.outlasts(kind.TimeLimit, claim.at) {
 			continue
 		}
 		amount := take.Amount * uint64(min(r.starts, r.cohort.request.Count))
@@ -127,9 +141,9 @@ type licenseRelease struct {
 }
 
 // licenseReleases returns when running jobs give back licenses, by the number of the limit and in time order.
-func (q *Queue) licenseReleases() map[uint32][]licenseRelease {
+func (l *Limits) licenseReleases() map[uint32][]licenseRelease {
 	releases := map[uint32][]licenseRelease{}
-	for _, h := range q.Limits.licenseHolders() {
+	for _, h := range l.licenseHolders() {
 		for _, take := range h.takes {
 			releases[take.Number] = append(releases[take.Number], licenseRelease{inventory.ExpectedEnd(h.Job), take.Amount})
 		}
@@ -141,8 +155,8 @@ func (q *Queue) licenseReleases() map[uint32][]licenseRelease {
 }
 
 // licensesFreeAt returns when the amount of a take is free; 0 means now.
-func (q *Queue) licensesFreeAt(take cluster.Take, releases []licenseRelease) (at int64) {
-	left := q.Limits.Usage.Left(take.Limit)
+func (u Usage) licensesFreeAt(take cluster.Take, releases []licenseRelease) (at int64) {
+	left := u.Left(take.Limit)
 	for i := 0; left < take.Amount && i < len(releases); i++ {
 		left, at = left+releases[i].amount, releases[i].at
 	}

@@ -14,35 +14,40 @@ type limitWatch struct {
 	associations []uint32
 }
 
-// watchLimits notes that an association's jobs depend on some limits, whose usage must be loaded.
-func (q *Queue) watchLimits(association uint32, takes []cluster.Take) {
-	watched := &q.associations.all[association].limits
+// limitWatches has a watch for each number of a limit.
+type limitWatches []limitWatch
+
+// add notes that an association's jobs depend on some limits, whose usage must be loaded.
+func (ws *limitWatches) add(as *associations, association uint32, takes []cluster.Take, usage Usage) {
+	watched := &as.all[association].limits
 	for _, take := range takes {
-		for int(take.Number) >= len(q.watches) {
-			q.watches = append(q.watches, limitWatch{})
+		for int(take.Number) >= len(*ws) {
+			*ws = append(*ws, limitWatch{})
 		}
-		w := &q.watches[take.Number]
-		w.limit, w.left, w.largest = take.Limit, q.Limits.Usage.Left(take.Limit), max(w.largest, take.Amount)
+		w := &(*ws)[take.Number]
+		w.limit, w.left, w.largest = take.Limit, usage.Left(take.Limit), max(w.largest, take.Amount)
 		if !slices.Contains(*watched, take.Number) {
 			*watched, w.associations = append(*watched, take.Number), append(w.associations, association)
 		}
 	}
 }
 
-// checkLimits loads the usage of the watched limits, and notes the associations in which it may block or free a job.
-func (q *Queue) checkLimits() {
-	for i := range q.watches {
-		w := &q.watches[i]
+// check loads the usage of the watched limits, and notes the associations in which it may block or free a job. It
+// reports whether any usage has changed.
+func (ws limitWatches) check(as *associations, limits *Limits) (changed bool) {
+	for i := range ws {
+		w := &ws[i]
 		if w.limit == nil {
 			continue
 		}
-		q.Limits.load(w.limit)
-		left := q.Limits.Usage.Left(w.limit)
+		limits.load(w.limit)
+		left := limits.Usage.Left(w.limit)
 		if left != w.left && min(left, w.left) < w.largest {
 			for _, association := range w.associations {
-				q.associations.changed[association] = true
+				as.changed[association] = true
 			}
 		}
-		q.Unchanged, w.left = q.Unchanged && left == w.left, left
+		changed, w.left = changed || left != w.left, left
 	}
+	return changed
 }

@@ -25,68 +25,79 @@ type lines struct {
 }
 
 // ByPriority compares entries by tier, priority and ID.
-func (q *Queue) ByPriority(a, b Entry) int {
-	if x, y := q.Groups.Kinds[a.Kind].Tier, q.Groups.Kinds[b.Kind].Tier; x != y {
+func (t *Table) ByPriority(a, b Entry) int {
+	if x, y := t.Groups.Kinds[a.Kind].Tier, t.Groups.Kinds[b.Kind].Tier; x != y {
 		return cmp.Compare(y, x)
 	}
 	return cmp.Compare(uint64(^a.Priority)<<32|uint64(a.Record), uint64(^b.Priority)<<32|uint64(b.Record))
 }
 
 // ByAge compares entries by tier, submission time and ID.
-func (q *Queue) ByAge(a, b Entry) int {
-	kinds, list := q.Groups.Kinds, q.records.list
+func (t *Table) ByAge(a, b Entry) int {
+	kinds, list := t.Groups.Kinds, t.records.list
 	return cmp.Or(cmp.Compare(kinds[b.Kind].Tier, kinds[a.Kind].Tier),
 		cmp.Compare(list[a.Record].submitted, list[b.Record].submitted), cmp.Compare(a.Record, b.Record))
 }
 
 // Lines returns the eligible jobs in the orders of ByPriority and ByAge. The second is nil if it is the same as the first,
 // and its entries have no Priority. Both are valid until the next call.
-func (q *Queue) Lines() (byPriority, byAge Line) {
-	l := &q.lines
+func (t *Table) Lines() (byPriority, byAge Line) {
+	l := &t.lines
 	if !l.prioritySorted { // rare, so the buffers are not worth keeping
 		defer func() { l.sorter = order.Sorter{} }()
 	}
-	q.reprice()
-	if q.applyMoves(); !l.prioritySorted {
-		q.sortLine(&l.byPriority, ^uint32(0), func(record uint32) uint32 { return ^q.Entries[record].Priority })
+	t.reprice()
+	t.applyMoves()
+	if !l.prioritySorted {
+		t.sortLine(&l.byPriority, ^uint32(0), func(record uint32) uint32 { return ^t.Entries[record].Priority })
 	}
 	if !l.ageSorted {
-		q.sortLine(&l.byAge, 0,
-			func(record uint32) uint32 { return uint32(q.records.list[record].submitted) },
-			func(record uint32) uint32 { return uint32(q.records.list[record].submitted>>32) ^ 1<<31 })
+		t.sortLine(&l.byAge, 0,
+			func(record uint32) uint32 { return uint32(t.records.list[record].submitted) },
+			func(record uint32) uint32 { return uint32(t.records.list[record].submitted>>32) ^ 1<<31 })
 	}
 	l.prioritySorted, l.ageSorted = true, true
-	if l.same = l.same || sameOrder(l.byPriority, l.byAge); l.same {
+	l.same = l.same || sameOrder(l.byPriority, l.byAge)
+	if l.same {
 		return l.byPriority, nil
 	}
 	return l.byPriority, l.byAge
 }
 
 // applyMoves updates each line one job at a time, unless sorting it is faster.
-func (q *Queue) applyMoves() {
-	l, regrouped := &q.lines, 0
+func (t *Table) applyMoves() {
+	l, regrouped := &t.lines, 0
 	moves := slices.DeleteFunc(l.moves, func(old Entry) bool {
-		b, bit := q.blockOf(old.Record)
-		if b.moved &^= bit; regroups(old, q.Entries[old.Record]) {
+		b, bit := t.records.blockOf(old.Record)
+		b.moved &^= bit
+		if regroups(old, t.Entries[old.Record]) {
 			regrouped++
 			return false
 		}
-		return old.Priority == q.Entries[old.Record].Priority
+		return old.Priority == t.Entries[old.Record].Priority
 	})
-	most := q.listed/32 + 8
+	most := t.listed/32 + 8
 	l.moves, l.prioritySorted = moves[:0], l.prioritySorted && len(moves) <= most
 	l.ageSorted = l.ageSorted && regrouped <= most
 	l.same = l.same && l.prioritySorted && l.ageSorted
 	for _, old := range moves {
 		var next, nextByAge Entry
-		e := q.Entries[old.Record]
+		e := t.Entries[old.Record]
 		if l.prioritySorted {
-			next = move(&l.byPriority, old, e, q.ByPriority)
+			next = move(&l.byPriority, old, e, t.ByPriority)
 		}
-		if e.Priority = 0; l.same || l.ageSorted && regroups(old, e) {
-			nextByAge = move(&l.byAge, old, e, q.ByAge)
+		e.Priority = 0
+		if l.same || l.ageSorted && regroups(old, e) {
+			nextByAge = move(&l.byAge, old, e, t.ByAge)
 		}
 		l.same = l.same && next.Record == nextByAge.Record && next.Kind == nextByAge.Kind
+	}
+}
+
+// resubmitted notes that the job of a record has another submission time, by which byAge may hold it.
+func (t *Table) resubmitted(record uint32) {
+	if b, bit := t.records.blockOf(record); t.Entries[record].Kind != 0 || b.moved&bit != 0 {
+		t.lines.ageSorted = false
 	}
 }
 
@@ -102,10 +113,10 @@ func move(line *Line, old, e Entry, compare func(a, b Entry) int) (next Entry) {
 }
 
 // sortLine fills a line by tier, then by the keys from the last to the first, then by ID.
-func (q *Queue) sortLine(line *Line, priorityMask uint32, keys ...func(record uint32) uint32) {
-	s, kinds := &q.lines.sorter, q.Groups.Kinds
-	s.Items = slices.Grow(s.Items[:0], q.listed)
-	for _, e := range q.Entries {
+func (t *Table) sortLine(line *Line, priorityMask uint32, keys ...func(record uint32) uint32) {
+	s, kinds := &t.lines.sorter, t.Groups.Kinds
+	s.Items = slices.Grow(s.Items[:0], t.listed)
+	for _, e := range t.Entries {
 		if e.Kind != 0 {
 			s.Items = append(s.Items, order.Item{Number: e.Record})
 		}
@@ -114,11 +125,11 @@ func (q *Queue) sortLine(line *Line, priorityMask uint32, keys ...func(record ui
 		s.By(key)
 	}
 	if slices.ContainsFunc(kinds[1:], func(k Kind) bool { return k.Tier != kinds[1].Tier }) {
-		s.By(func(record uint32) uint32 { return ^kinds[q.Entries[record].Kind].Tier })
+		s.By(func(record uint32) uint32 { return ^kinds[t.Entries[record].Kind].Tier })
 	}
 	*line = (*line)[:0]
 	for _, item := range s.Items {
-		e := q.Entries[item.Number]
+		e := t.Entries[item.Number]
 		e.Priority &= priorityMask
 		line.Append(e)
 	}
@@ -142,26 +153,27 @@ func sameOrder(a, b Line) bool {
 }
 
 // reprice applies the current age and fair-share factors to the entries that Update has not visited.
-func (q *Queue) reprice() {
-	as, now := &q.associations, q.Now.UnixNano()
+func (t *Table) reprice() {
+	as, now := &t.associations, t.now.UnixNano()
 	shifted := slices.Contains(as.shifted, true)
-	for i := range q.blocks {
-		b := &q.blocks[i]
+	for i := range t.records.blocks {
+		b := &t.records.blocks[i]
 		aged := b.aging <= now
 		if aged {
 			b.aging = math.MaxInt64
 		} else if !shifted {
 			continue
 		}
-		for at, owner := range q.owners[i*blockSize : min((i+1)*blockSize, len(q.owners))] {
+		for at, owner := range t.records.owners[i*blockSize : min((i+1)*blockSize, len(t.records.owners))] {
 			record := uint32(i*blockSize + at)
-			if !aged && !as.shifted[owner] || q.Entries[record].Kind == 0 {
+			if !aged && !as.shifted[owner] || t.Entries[record].Kind == 0 {
 				continue
 			}
-			e, weight := q.Entries[record], q.records.list[record].weight
-			e.Priority = q.Priorities.At(weight, as.all[owner].priority)
-			if q.setEntry(record, e); aged {
-				b.aging = min(b.aging, q.Priorities.AgesAt(weight))
+			e, weight := t.Entries[record], t.records.list[record].weight
+			e.Priority = t.Priorities.At(weight, as.all[owner].priority)
+			t.setEntry(record, e)
+			if aged {
+				b.aging = min(b.aging, t.Priorities.AgesAt(weight))
 			}
 		}
 	}

@@ -36,15 +36,15 @@ type freedKey struct {
 	own    core.JobID // its ID, if it has a preemption
 }
 
-func (q *Queue) newFreed() (f freed) {
-	if len(q.Preemptions) == 0 {
+func newFreed(a *Assessor) (f freed) {
+	if len(a.Preemptions) == 0 {
 		return f
 	}
-	f.jobs, f.sets = q.preemptors(), map[freedKey]uint32{}
-	for i := range q.Preemptions {
-		p := freedNodes{Preemption: &q.Preemptions[i]}
+	f.jobs, f.sets = a.preemptors(), map[freedKey]uint32{}
+	for i := range a.Preemptions {
+		p := freedNodes{Preemption: &a.Preemptions[i]}
 		for _, name := range p.Nodes {
-			if row, known := q.Nodes.Rows[name]; known {
+			if row, known := a.Nodes.Rows[name]; known {
 				p.rows = append(p.rows, int(row))
 			}
 		}
@@ -54,29 +54,29 @@ func (q *Queue) newFreed() (f freed) {
 	return f
 }
 
-// avoidFreed removes from a candidate's set the nodes of the preemptions that a policy may serve after it. On the nodes
+// avoid removes from a candidate's set the nodes of the preemptions that a policy may serve after it. On the nodes
 // of the others it may reserve or preempt what is left.
-func (q *Queue) avoidFreed(c *Candidate) {
+func (f *freed) avoid(a *Assessor, c *Candidate) {
 	key := freedKey{set: c.Set}
-	key.behind, _ = slices.BinarySearchFunc(q.freed.list, c.Rank(), func(p freedNodes, r Rank) int { return p.Rank.compare(r) })
-	if q.Limits.Rules.PreemptsByQOS(c.Spec.QOS) {
+	key.behind, _ = slices.BinarySearchFunc(f.list, c.Rank(), func(p freedNodes, r Rank) int { return p.Rank.compare(r) })
+	if a.Limits.Rules.PreemptsByQOS(c.Spec.QOS) {
 		key.qos = c.Spec.QOS
 	}
-	if q.freed.jobs[c.ID] {
+	if f.jobs[c.ID] {
 		key.own = c.ID
 	}
-	set, known := q.freed.sets[key]
+	set, known := f.sets[key]
 	if !known {
-		set = q.without(c.Set, q.closedNodes(key))
-		q.freed.sets[key] = set
+		set = a.without(c.Set, f.closedNodes(a, key))
+		f.sets[key] = set
 	}
 	c.Set = set
 }
 
-func (q *Queue) closedNodes(key freedKey) inventory.Set {
-	taken, own, closed := q.Nodes.NewSet(), q.Nodes.NewSet(), q.Nodes.NewSet()
-	for i, p := range q.freed.list {
-		servedFirst := i < key.behind && q.hasPartition(p.Spec.Partition) && (key.qos == "" || key.qos == p.Spec.QOS)
+func (f *freed) closedNodes(a *Assessor, key freedKey) inventory.Set {
+	taken, own, closed := a.Nodes.NewSet(), a.Nodes.NewSet(), a.Nodes.NewSet()
+	for i, p := range f.list {
+		servedFirst := i < key.behind && a.hasPartition(p.Spec.Partition) && (key.qos == "" || key.qos == p.Spec.QOS)
 		for _, row := range p.rows {
 			if p.Job == key.own {
 				own.Insert(row)
@@ -89,31 +89,31 @@ func (q *Queue) closedNodes(key freedKey) inventory.Set {
 	return closed
 }
 
-// keepFreedLicenses removes the entries that would take licenses which a preemption needs.
-func (q *Queue) keepFreedLicenses() {
+// keepLicenses removes those entries of the takers that would take licenses which a preemption needs.
+func (f *freed) keepLicenses(limits *Limits, t *Table, takers []uint32) {
 	needed := balance{}
-	for _, p := range q.freed.list {
-		needed.add(q.Limits.class(p.Spec).LicenseTakes(p.Spec), 1)
+	for _, p := range f.list {
+		needed.add(limits.class(p.Spec).LicenseTakes(p.Spec), 1)
 	}
 	if len(needed) == 0 {
 		return
 	}
 	var licensed []Entry
-	for _, record := range q.licensed {
-		if e := q.Entries[record]; e.Kind != 0 && !q.freed.jobs[q.ID(&e)] {
+	for _, record := range takers {
+		if e := t.Entries[record]; e.Kind != 0 && !f.jobs[t.ID(&e)] {
 			licensed = append(licensed, e)
 		}
 	}
-	slices.SortFunc(licensed, q.ByPriority)
+	slices.SortFunc(licensed, t.ByPriority)
 	for _, e := range licensed {
-		r := &q.records.list[e.Record]
+		r := &t.records.list[e.Record]
 		starts := int64(min(r.starts, r.cohort.request.Count))
-		takes := slices.DeleteFunc(slices.Clone(r.cohort.request.Takes), func(t cluster.Take) bool { return needed[t.Number] == 0 })
-		exceeds := func(t cluster.Take) bool {
-			return needed[t.Number]+starts*int64(t.Amount) > int64(q.Limits.Usage.Left(t.Limit))
+		takes := slices.DeleteFunc(slices.Clone(r.cohort.request.Takes), func(take cluster.Take) bool { return needed[take.Number] == 0 })
+		exceeds := func(take cluster.Take) bool {
+			return needed[take.Number]+starts*int64(take.Amount) > int64(limits.Usage.Left(take.Limit))
 		}
 		if slices.ContainsFunc(takes, exceeds) {
-			q.Remove(e.Record)
+			t.Remove(e.Record)
 		} else {
 			needed.add(takes, starts)
 		}

@@ -6,57 +6,65 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/scheduler/internal/changes"
 )
 
-// Queue is the eligible jobs of one policy. The zero value is ready for Update, which fills the exported fields.
+// Queue is the eligible jobs of one policy: a Table that an Assessor fills. The zero value is ready for Update, which
+// fills the exported fields.
 type Queue struct {
 	Assessor
-	Entries    []Entry // one for each record, by job ID; zero unless the job is eligible
-	Priorities *cluster.Priorities
-	Groups     Groups
-	Backfill   Backfill     // loaded by the caller
-	Waits      []core.Wait  // the pending reasons that have changed; later stages add theirs
-	Expired    []core.JobID // the jobs that can no longer meet their deadline
-	Next       time.Time    // when the next cycle is due at the latest; zero: never
-	Carried    []Claim      // the backfill reservations of jobs that now lack licenses
-	Kept       []Claim      // the nodes of jobs that were requeued after a fault
-	Updates    uint64       // counts calls of Update
+	Table
+	Backfill Backfill     // loaded by the caller
+	Waits    []core.Wait  // the pending reasons that have changed; later stages add theirs
+	Expired  []core.JobID // the jobs that can no longer meet their deadline
+	Next     time.Time    // when the next cycle is due at the latest; zero: never
+	Carried  []Claim      // the backfill reservations of jobs that now lack licenses
+	Kept     []Claim      // the nodes of jobs that were requeued after a fault
+	Updates  uint64       // counts calls of Update
 
-	// Unchanged reports that the last Update found the same nodes, running jobs and candidates as the one before,
-	// except for their age and fair-share factors.
-	Unchanged bool
+	// The cached assessments, and their conditions.
+	cohorts    cohorts
+	watches    limitWatches
+	allowances []*core.Allowance
+	capacity   [2]uint64 // the nodes and CPUs by which the records were weighed
+	generation uint64    // counts resets of the caches
+	baseSize   int       // of the caches, after the first pass since their reset
 
-	changes      changes.Tracker
-	records      records
-	blocks       []block
-	owners       []uint32 // by record: the association of its cohort
-	listed       int      // entries that are not zero
-	lines        lines
-	watches      []limitWatch // by number of the limit
-	licensed     []uint32     // the eligible records that take licenses
-	capacity     [2]uint64    // the nodes and CPUs by which the records were weighed
-	cohorts      cohorts
-	associations associations
-	claims       claims
-	freed        freed
-	allowances   []*core.Allowance
-	licenses     []licenseClaim
-	generation   uint64 // counts resets of the caches
-	baseSize     int    // of the caches, after the first pass since their reset
+	// The resources that this cycle keeps for particular jobs.
+	claims   claims
+	freed    freed
+	licenses licenseClaims
 }
 
 // Update assesses the pending jobs of a scope.
 func (q *Queue) Update(scope Scope) {
 	sameRules, rebuilt := q.begin(scope)
 	q.Unchanged = !q.Nodes.Changed && len(q.claims.list)+len(q.freed.list) == 0
-	q.Priorities = scope.Source.Priorities(scope.Now)
-	if q.Updates++; q.Updates == 1 {
-		q.allocate()
-	}
-	all := !q.readChanges() || !sameRules
+	q.Priorities, q.now = scope.Source.Priorities(scope.Now), scope.Now
+	q.Updates++
+	all := q.markChanges(sameRules, rebuilt)
+	q.assessDirty()
 	if all {
-		q.readAll()
+		q.cohorts.prune(q.Updates)
+	}
+	q.freed = newFreed(&q.Assessor)
+	q.freed.keepLicenses(&q.Limits, &q.Table, q.licenses.takers)
+	q.Carried = q.licenses.claim(&q.Assessor, q.Backfill.Starts)
+	q.licenses.removeDelaying(&q.Scope, &q.Table, q.freed.jobs)
+	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
+	q.Unchanged = q.Unchanged && len(q.claims.list)+len(q.freed.list) == 0
+	if q.baseSize == 0 {
+		q.baseSize = q.cacheSize()
+	}
+}
+
+// markChanges reads the pending jobs, and marks the records whose assessment may be outdated. It reports whether all are.
+func (q *Queue) markChanges(sameRules, rebuilt bool) (all bool) {
+	if q.Updates == 1 {
+		q.allocate(&q.Scope)
+	}
+	all = !q.readChanges(&q.Scope) || !sameRules || len(q.cohorts.known) > 3*len(q.Entries)+2*blockSize
+	if all {
+		q.readAll(&q.Scope)
 	}
 	if rebuilt || q.groundsChanged() || q.cacheSize() > 2*q.baseSize+64 { // the caches also hold results for jobs that are gone
 		q.resetCaches()
@@ -72,22 +80,27 @@ func (q *Queue) Update(scope Scope) {
 		q.clearEntries()
 	}
 	q.associations.updatePriorities(q.Priorities)
-	q.checkLimits()
-	q.checkAllowances()
-	q.markAssociations()
-
-	q.Waits, q.Expired, q.Next = q.Waits[:0], q.Expired[:0], time.Time{}
-	q.licenses, q.licensed, q.Kept, q.cohorts.live = q.licenses[:0], q.licensed[:0], q.Kept[:0], 0
-	if q.visitDirty(); all {
-		q.cohorts.prune(q.Updates)
+	if q.watches.check(&q.associations, &q.Limits) {
+		q.Unchanged = false
 	}
-	q.freed = q.newFreed()
-	q.keepFreedLicenses()
-	q.claimLicenses()
-	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
-	q.Unchanged = q.Unchanged && len(q.claims.list)+len(q.freed.list) == 0
-	if q.baseSize == 0 {
-		q.baseSize = q.cacheSize()
+	q.checkAllowances()
+	q.records.markOwners(q.associations.changed)
+	return all
+}
+
+// assessDirty brings the entries of the marked records up to date.
+func (q *Queue) assessDirty() {
+	q.Waits, q.Expired, q.Kept, q.Next = q.Waits[:0], q.Expired[:0], q.Kept[:0], time.Time{}
+	q.licenses, q.cohorts.live = licenseClaims{takers: q.licenses.takers[:0]}, 0
+	arrays := arrayCounts{source: q.Source}
+	next, reserved := q.records.visitDirty(q.Now, func(record uint32) marks {
+		e, m := q.visit(record, &arrays)
+		q.setEntry(record, e)
+		return m
+	})
+	q.Timed = q.Timed || reserved
+	if !next.IsZero() {
+		q.WakeAt(next)
 	}
 }
 
@@ -95,42 +108,38 @@ func (q *Queue) cacheSize() int {
 	return q.Match.CacheSize() + q.Associations() + len(q.Groups.Kinds) + len(q.grounds)
 }
 
-// visit brings a record and its bits in its block up to date, and returns its entry.
-func (q *Queue) visit(record uint32, arrays *arrayCounts) Entry {
+// visit brings a record up to date, and returns its entry and marks.
+func (q *Queue) visit(record uint32, arrays *arrayCounts) (Entry, marks) {
 	r := &q.records.list[record]
 	if r.job == nil {
-		return Entry{}
+		return Entry{}, marks{}
 	}
-	b, bit := q.blockOf(record)
 	stale := !r.valid || r.until != nil && !q.Now.Before(*r.until)
 	if stale {
-		submitted := r.submitted
-		if q.renew(r, arrays); r.submitted != submitted && (q.Entries[record].Kind != 0 || b.moved&bit != 0) {
-			q.lines.ageSorted = false // it has the job by its former time
+		if r.submitted != r.job.SubmittedAt.UnixMilli() {
+			q.resubmitted(record)
 		}
-	}
-	if r.until != nil {
-		b.timed |= bit
-	}
-	if !r.valid {
-		b.dirty |= bit
+		q.renew(r, arrays)
 	}
 	if r.starts == 0 {
-		return Entry{}
+		return Entry{}, marks{dirty: !r.valid}
 	}
 	c := r.cohort
 	if c.update != q.Updates {
 		q.refresh(c)
 	}
-	if r.withheld, q.owners[record] = false, c.association; c.volatile || c.licensed || r.recovering {
-		b.dirty |= bit
+	r.withheld, q.records.owners[record] = false, c.association
+	q.Unchanged = q.Unchanged && !(c.eligible && (stale || c.volatile))
+	return q.entryOf(record), marks{
+		dirty: !r.valid || c.volatile || c.licensed || r.recovering, reserved: c.reserved,
+		backlog: c.eligible && !r.queued || !c.eligible && r.reported != c.version,
 	}
-	if c.reserved {
-		b.reserved |= bit
-	}
-	if c.eligible && !r.queued || !c.eligible && r.reported != c.version {
-		b.backlog |= bit
-	}
+}
+
+// entryOf returns the entry of a ready job whose cohort is current, and notes its claims on licenses and nodes.
+func (q *Queue) entryOf(record uint32) Entry {
+	r := &q.records.list[record]
+	c := r.cohort
 	if !c.eligible && !c.licensed {
 		return Entry{}
 	}
@@ -138,13 +147,13 @@ func (q *Queue) visit(record uint32, arrays *arrayCounts) Entry {
 	e.Record, e.Priority = record, q.Priorities.At(r.weight, q.associations.all[c.association].priority)
 	if !c.eligible {
 		if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense {
-			q.noteWaiting(LicenseWait{Rank{c.request.Tier, e.Priority, r.id}, c.request.Spec}, c.request.Takes, false)
+			q.licenses.noteWaiting(LicenseWait{Rank{c.request.Tier, e.Priority, r.id}, c.request.Spec}, c.request.Takes, false)
 		}
 		return Entry{}
 	}
-	b.aging, q.Unchanged = min(b.aging, q.Priorities.AgesAt(r.weight)), q.Unchanged && !stale && !c.volatile
+	q.records.noteAging(record, q.Priorities.AgesAt(r.weight))
 	if c.licensed {
-		q.licensed = append(q.licensed, record)
+		q.licenses.takers = append(q.licenses.takers, record)
 	}
 	if r.recovering {
 		q.keepNodes(r.job, Rank{c.request.Tier, math.MaxUint32, r.id})
@@ -194,10 +203,11 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 		q.Backfill.honour(&q.Assessor, c, q.variantsOf(r.cohort.submitted))
 		c.Association = q.associations.of(c.Spec, q.Priorities)
 	}
-	if c.Count = min(c.Count, r.starts, r.cohort.affordable); len(q.claims.list) > 0 {
-		q.avoidClaims(c)
+	c.Count = min(c.Count, r.starts, r.cohort.affordable)
+	if len(q.claims.list) > 0 {
+		q.claims.avoid(&q.Assessor, c)
 	}
 	if len(q.freed.list) > 0 {
-		q.avoidFreed(c)
+		q.freed.avoid(&q.Assessor, c)
 	}
 }

@@ -1,7 +1,6 @@
 package eligible
 
 import (
-	"math/bits"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
@@ -32,23 +31,19 @@ func HasQueueReason(job *core.Job) bool {
 // early. inWindow is indexed by Entry.Record and 0 for these jobs. usage includes the cycle's starts.
 func (q *Queue) SetBacklogReasons(inWindow []uint32, usage Usage) (more bool) {
 	end := len(q.Waits) + maxBacklogReasons
-	for i := len(q.blocks) - 1; i >= 0; i-- {
-		b := &q.blocks[i]
-		for left := b.backlog; left != 0; {
-			at := bits.Len64(left) - 1
-			left &^= 1 << at
-			r := &q.records.list[i*blockSize+at]
-			switch c := r.cohort; {
-			case r.withheld || inWindow[i*blockSize+at] != 0:
-			case len(q.Waits) >= end:
-				return true
-			case !c.eligible:
-				if !q.SetReason(r.job, c.reason()) {
-					r.reported, b.backlog = c.version, b.backlog&^(1<<at)
-				}
-			case r.unexplained || usage.Allows(c.request.Takes): // else it is at its limit again
-				q.SetReason(r.job, cluster.Verdict{Reason: core.ReasonPriority})
+	for record := range q.records.backlog {
+		r := &q.records.list[record]
+		switch c := r.cohort; {
+		case r.withheld || inWindow[record] != 0:
+		case len(q.Waits) >= end:
+			return true
+		case !c.eligible:
+			if !q.SetReason(r.job, c.reason()) {
+				r.reported = c.version
+				q.records.clearBacklog(record)
 			}
+		case r.unexplained || usage.Allows(c.request.Takes): // else it is at its limit again
+			q.SetReason(r.job, cluster.Verdict{Reason: core.ReasonPriority})
 		}
 	}
 	return false

@@ -1,6 +1,7 @@
 package eligible
 
 import (
+	"math"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -22,13 +23,15 @@ type record struct {
 	queued      bool // see HasQueueReason
 	unexplained bool // the job has no reason
 	recovering  bool // the job may keep the nodes of its last attempt
-	withheld    bool // in this cycle; see Queue.Withhold
+	withheld    bool // in this cycle; see Table.Withhold
 }
 
 // records holds those of all pending jobs, by ID. A pass merges the pending jobs into the list, in place if it can.
 type records struct {
-	list []record
-	gaps int
+	list   []record
+	blocks []block
+	owners []uint32 // by record: the association of its cohort
+	gaps   int
 
 	// During a pass.
 	before int      // the length of the list at its start
@@ -50,6 +53,16 @@ func (r *records) replace(at uint32, job *core.Job) {
 		r.gaps--
 	}
 	r.list[at].setJob(job)
+	r.markDirty(at)
+}
+
+// add appends the record of a job whose ID is the highest.
+func (r *records) add(job *core.Job) {
+	if len(r.list)%blockSize == 0 {
+		r.blocks = append(r.blocks, block{aging: math.MaxInt64})
+	}
+	r.list, r.owners = append(r.list, record{job: job, id: job.ID}), append(r.owners, 0)
+	r.markDirty(uint32(len(r.list) - 1))
 }
 
 // release turns a record into a gap, so that the others keep their positions.
@@ -58,6 +71,7 @@ func (r *records) release(at uint32) {
 		*old = record{id: old.id, submitted: old.submitted}
 		r.gaps++
 	}
+	r.markDirty(at)
 }
 
 func (r *records) beginPass() { r.before, r.old, r.next, r.list = len(r.list), r.list, 0, r.list[:0] }

@@ -53,6 +53,8 @@ func (s *Scope) hasPartition(name string) bool {
 	return s.Partitions == nil || slices.Contains(s.Partitions, name)
 }
 
+func (s *Scope) wants(job *core.Job) bool { return s.Partitions == nil || s.Has(job.Spec) }
+
 // Has reports whether a job may run in a partition of the scope.
 func (s *Scope) Has(spec *core.JobSpec) bool {
 	if s.Sharing.JobsPerCPU > 0 {
