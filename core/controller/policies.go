@@ -9,6 +9,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/dispatch"
+	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/recording"
 	"github.com/rowelhq/rowel/core/scheduler"
@@ -19,7 +21,17 @@ import (
 // policy is a guest as the scheduler knows it.
 type policy struct{ *plugin.Plugin }
 
-var _ scheduler.Policy = policy{}
+// The scheduler finds the optional methods by type assertions.
+var (
+	_ scheduler.Policy      = policy{}
+	_ scheduler.InputReader = followed{}
+	_ scheduler.InputReader = policy{}
+	_ scheduler.Waiter      = followed{}
+	_ scheduler.Waiter      = stalled{}
+	_ scheduler.FaultError  = (*plugin.Fault)(nil)
+	_ scheduler.ShareAgents = (*dispatch.Dispatch)(nil)
+	_ scheduler.NodeValues  = (*health.Monitor)(nil)
+)
 
 // Name says what placed a job, such as "backfill@1.0.0".
 func (p policy) Name() string { return p.Manifest().Name + "@" + p.Manifest().Version }

@@ -34,10 +34,9 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	s.assigned.Store(&assignments)
 	force = s.absent.refresh(view, s.clock()) || force
 	due := s.throttle.Due(s.clock(), force)
-	fingerprints := make(map[Policy]uint64, len(assignments))
 	for i, a := range assignments {
-		out, fingerprint, err := s.schedule(ctx, view, a, force)
-		if fingerprints[a.policy] = fingerprint; i == 0 {
+		out, err := s.schedule(ctx, view, a, force)
+		if i == 0 {
 			total = out
 		} else {
 			total.add(out)
@@ -47,10 +46,8 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 		}
 		view = s.view()
 	}
-	s.fingerprints = fingerprints
 	maps.DeleteFunc(s.pipelines, func(policy Policy, _ *pipeline) bool {
-		_, active := fingerprints[policy]
-		return !active
+		return !slices.ContainsFunc(assignments, func(a assignment) bool { return a.policy == policy })
 	})
 	s.reserved.keepOnly(assignments)
 	for _, a := range assignments {
@@ -104,7 +101,7 @@ func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligi
 		now = view.Time()
 	}
 	scope := eligible.Scope{Source: view, Now: now, Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel}
-	agents, known := s.absent.agents.(interface{ TakeUnequalShares() bool })
+	agents, known := s.absent.agents.(ShareAgents)
 	scope.Splits = !scope.RoundUp && a.splits && (!known || agents.TakeUnequalShares())
 	return scope
 }

@@ -4,9 +4,7 @@ import (
 	"context"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/gate"
-	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -45,10 +43,11 @@ func (s *Scheduler) Gated() bool {
 	return false
 }
 
-// prepareGated is prepare with the active gates. It commits their state changes.
-func (s *Scheduler) prepareGated(
-	ctx context.Context, p *pipeline, policy Policy, scope eligible.Scope, view *state.View, reuse bool,
-) error {
+// prepare begins a pass: it takes the next cycle number, and builds the input behind the active gates. It commits their
+// state changes. See pipeline.build for reuse.
+func (s *Scheduler) prepare(ctx context.Context, p *pipeline, r pass, reuse bool) error {
+	s.number = max(s.number+1, r.view.Index()) // so it also exceeds the numbers of earlier leaders
+	p.declareInputs(r.policy, s.config.Loads, r.view)
 	var active []Gate
 	if s.config.Gates != nil {
 		var done func()
@@ -57,20 +56,19 @@ func (s *Scheduler) prepareGated(
 	}
 	if len(active) == 0 {
 		p.gates = gate.Stage{}
-		s.prepare(p, policy, scope, view, s.number, reuse)
+		p.build(r.scope, s.config.MaxJobs, s.number, reuse)
 		return nil
 	}
-	cycle := gate.Cycle{View: view}
+	cycle := gate.Cycle{View: r.view}
 	for _, g := range active {
-		if g.Shadow == nil || scope.Sharing.JobsPerCPU == 0 { // the first call has reported on these jobs
+		if g.Shadow == nil || r.scope.Sharing.JobsPerCPU == 0 { // the first call has reported on these jobs
 			cycle.Gates = append(cycle.Gates, gate.Gate(g))
 		}
 	}
 	if values, known := s.config.Loads.(NodeValues); known {
 		cycle.Values = values.NodeValues
 	}
-	s.declareInputs(p, policy, view)
-	p.queue.Update(scope)
+	p.queue.Update(r.scope)
 	changes, err := p.gates.Select(ctx, cycle, &p.queue, &p.window, p.windowOptions(s.config.MaxJobs))
 	if err != nil {
 		return err

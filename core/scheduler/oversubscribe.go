@@ -11,12 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// sharedPipeline schedules one partition's sharing jobs onto CPUs that are in use.
-type sharedPipeline struct {
-	pipeline
-	fingerprint uint64 // of the last input that the policy answered
-}
-
 // oversubscribe calls a policy again for each of its partitions in which jobs may share CPUs. The input has the sharing
 // jobs that found no idle CPUs, and shows as free the CPUs that they may share. So a policy needs to know nothing of
 // oversubscription. Reasons, backfill reservations and preemptions come only from the first call.
@@ -32,21 +26,22 @@ func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool,
 			continue
 		}
 		if first.shared == nil {
-			first.shared = map[string]*sharedPipeline{}
+			first.shared = map[string]*pipeline{}
 		}
 		p := previous[name]
 		if p == nil {
-			p = &sharedPipeline{}
+			p = &pipeline{}
 			p.input.Optional.Finished.Ignored = true
 		}
 		first.shared[name], p.turn = p, first.turn
 		view := s.view()
-		out, err := s.scheduleShared(ctx, p, a.policy, s.sharingScope(a, view, name), view, force)
+		out, err := s.runPass(ctx, p, pass{a.policy, s.sharingScope(a, view, name), view, force})
 		if out.Policy != "" {
+			out.Jobs = 0 // the first pass has counted them
 			s.record(out, err)
 			total.add(out)
 		}
-		if err != nil {
+		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
 	}
@@ -61,36 +56,11 @@ func (s *Scheduler) sharingScope(a assignment, view *state.View, partition strin
 	scope.Sharing = inventory.Sharing{Partition: partition, JobsPerCPU: view.Rules().JobsPerCPU(&asked)}
 	for policy, other := range s.pipelines {
 		scope.Claims = append(scope.Claims, other.claimsOf(s.reserved.of(policy))...)
-		scope.LicenseWaits = append(scope.LicenseWaits, other.queue.Claimants()...)
+		scope.LicenseWaits = append(scope.LicenseWaits, other.licenseWaits()...)
 	}
 	scope.Claims = slices.DeleteFunc(scope.Claims, func(claim eligible.Claim) bool {
 		job := view.Job(claim.Job)
 		return job == nil || job.State != core.JobPending || scope.Has(job.Spec)
 	})
 	return scope
-}
-
-func (s *Scheduler) scheduleShared(
-	ctx context.Context, p *sharedPipeline, policy Policy, scope eligible.Scope, view *state.View, force bool,
-) (Outcome, error) {
-	s.number = max(s.number+1, view.Index())
-	if err := s.prepareGated(ctx, &p.pipeline, policy, scope, view, false); err != nil {
-		return Outcome{}, err
-	}
-	out, fingerprint := Outcome{Cycle: s.number}, p.built.fingerprint
-	if len(p.window.Jobs) == 0 || !force && fingerprint == p.fingerprint {
-		return out, nil
-	}
-	plan, err := s.decide(ctx, &p.pipeline, policy, view, &out)
-	if err != nil || ctx.Err() != nil {
-		return out, errors.Join(err, ctx.Err())
-	}
-	if err := s.awaitPower(ctx, &p.queue, &plan); err != nil {
-		return out, err
-	}
-	plan.Starts, plan.Preempts = s.absent.deferStarts(&p.queue, plan.Starts, scope.Now), nil
-	if err = s.commit(ctx, plan, &out); err == nil {
-		p.fingerprint = fingerprint
-	}
-	return out, err
 }

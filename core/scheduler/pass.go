@@ -11,6 +11,14 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
+// pass is one run of the stages. A cycle has one for each policy, and one more for each partition whose jobs share CPUs.
+type pass struct {
+	policy Policy
+	scope  eligible.Scope
+	view   *state.View
+	force  bool // call the policy even if it has answered the same input
+}
+
 // cycleScope is scopeOf with the claims that bind a policy's cycle.
 func (s *Scheduler) cycleScope(a assignment, view *state.View, now time.Time) eligible.Scope {
 	scope := s.scopeOf(a, view, now)
@@ -18,18 +26,17 @@ func (s *Scheduler) cycleScope(a assignment, view *state.View, now time.Time) el
 	for policy, other := range s.pipelines {
 		if policy != a.policy {
 			scope.Claims = append(scope.Claims, other.claims...)
-			scope.LicenseWaits = append(scope.LicenseWaits, other.queue.Claimants()...)
+			scope.LicenseWaits = append(scope.LicenseWaits, other.licenseWaits()...)
 		}
 	}
 	return scope
 }
 
-// schedule runs all stages for one policy, and returns the fingerprint of its input. Unless forced, it does not call the
-// policy if that is the same as in the last cycle.
-func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment, force bool) (Outcome, uint64, error) {
+// schedule runs the first pass of a policy, and keeps its backfill reservations.
+func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment, force bool) (Outcome, error) {
 	preemptors, err := s.startPreemptors(ctx, view, a)
 	if err != nil {
-		return Outcome{}, 0, err
+		return Outcome{}, err
 	}
 	if preemptors > 0 {
 		view = s.view()
@@ -39,70 +46,54 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 	if force || now.Sub(p.turned).Abs() >= s.config.SafetyInterval {
 		p.turn, p.turned = p.turn+1, now
 	}
-	s.number = max(s.number+1, view.Index()) // so it also exceeds the numbers of earlier leaders
-	scope := s.cycleScope(a, view, now)
-	p.queue.Backfill.Load(s.reserved.of(a.policy))
-	last, called := s.fingerprints[a.policy]
-	if err := s.prepareGated(ctx, p, a.policy, scope, view, !force && called && last == p.built.fingerprint); err != nil {
-		return Outcome{}, 0, err
+	p.loadReservations(s.reserved.of(a.policy))
+	out, err := s.runPass(ctx, p, pass{a.policy, s.cycleScope(a, view, now), view, force})
+	if out.Cycle == 0 {
+		return out, err
 	}
-
-	fingerprint := p.built.fingerprint
-	out := Outcome{
-		Cycle: s.number, Unchanged: !force && called && fingerprint == last, Durations: Durations{Picture: s.clock().Sub(now)},
-		Nodes: len(p.queue.Nodes.List), Jobs: len(p.window.Jobs), Running: p.input.Picture.Running.Len(),
-		Started: preemptors,
+	if out.Policy != "" && !out.FellBack { // the fallback reserves nothing in the policy's name
+		s.reserved.byPolicy[a.policy] = p.reservations()
 	}
-	var plan core.Plan
-	if !out.Unchanged && len(p.window.Jobs)+p.input.Optional.Finished.Unseen > 0 {
-		plan, err = s.decide(ctx, p, a.policy, view, &out)
-		if err == nil && p.validator.RevertReservations() {
-			s.number++
-			if err := s.prepareGated(ctx, p, a.policy, scope, view, false); err != nil {
-				return out, 0, err
-			}
-			fingerprint = p.built.fingerprint
-			plan, err = s.decide(ctx, p, a.policy, view, &out)
-		}
-		if err == nil && !out.FellBack { // the fallback reserves nothing in the policy's name
-			s.reserved.byPolicy[a.policy] = p.reservations()
-		}
-	}
-	if p.claims = nil; a.partitions != nil {
+	p.claims = nil
+	if a.partitions != nil {
 		p.claims = p.claimsOf(s.reserved.of(a.policy))
 	}
-
-	usage := p.queue.Limits.Usage
-	if len(plan.Starts) > 0 {
-		usage = p.validator.Usage
-	}
-	if p.window.SetBacklogReasons(usage) {
-		p.queue.WakeAt(now.Add(backlogInterval))
-	}
-	err = errors.Join(err, s.awaitPower(ctx, &p.queue, &plan))
-	plan.Starts = s.absent.deferStarts(&p.queue, plan.Starts, now)
-	if ctx.Err() == nil {
-		began := s.clock()
-		plan.Expired, plan.Waits = p.queue.Expired, s.throttle.Filter(p.queue.Waits, began, force)
-		if failed := s.commit(ctx, plan, &out); failed != nil {
-			err = errors.Join(err, failed)
-		} else {
-			out.Durations.Apply = s.clock().Sub(began)
-		}
-		s.preemptions.follow(s.view(), &plan, out.Policy, p.window.Jobs)
-	}
-	if err == nil && out.Policy != "" && !out.FellBack {
-		p.input.Optional.Finished.Unseen = 0
-	}
+	out.Started += preemptors
 	s.record(out, err)
-	return out, fingerprint, err
+	return out, err
+}
+
+// runPass runs all stages. The outcome is zero if the input could not be built.
+func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, error) {
+	began := s.clock()
+	if err := s.prepare(ctx, p, r, !r.force && p.isAnswered()); err != nil {
+		return Outcome{}, err
+	}
+	out := p.outcome()
+	out.Cycle, out.Unchanged, out.Durations.Picture = s.number, !r.force && p.isAnswered(), s.clock().Sub(began)
+	var plan core.Plan
+	var err error
+	if !out.Unchanged && p.hasWork() {
+		plan, err = s.decide(ctx, p, r, &out)
+		if err == nil && p.revertReservations() {
+			if err := s.prepare(ctx, p, r, false); err != nil {
+				return Outcome{}, err
+			}
+			plan, err = s.decide(ctx, p, r, &out)
+		}
+	}
+	err = errors.Join(err, s.apply(ctx, p, r, plan, &out))
+	if err == nil && ctx.Err() == nil {
+		p.setAnswered(out.Policy != "" && !out.FellBack)
+	}
+	return out, err
 }
 
 // decide runs the call and the validation.
-func (s *Scheduler) decide(ctx context.Context, p *pipeline, policy Policy, view *state.View, out *Outcome) (core.Plan, error) {
+func (s *Scheduler) decide(ctx context.Context, p *pipeline, r pass, out *Outcome) (core.Plan, error) {
 	began := s.clock()
 	defer func() { out.Durations.Policy = s.clock().Sub(began) }()
-	result, err := s.caller.Call(ctx, policy, &p.input.Picture, p.check)
+	result, err := p.call(ctx, s.caller, r.policy)
 	out.FellBack = out.FellBack || result.FellBack
 	if result.Fault != nil {
 		out.Fault = (*Fault)(result.Fault)
@@ -111,20 +102,37 @@ func (s *Scheduler) decide(ctx context.Context, p *pipeline, policy Policy, view
 		return core.Plan{}, err
 	}
 	out.Policy = result.Policy
-	p.validator.Adjust()
-	if s.config.WatchStranded {
-		p.stranded.update(&p.input.Picture, result.Plan, result.Policy, p.queue.Now)
-		p.idle.update(plannedBesideIdle(&p.input.Picture, result.Plan), p.queue.Now)
-	}
-	if !s.config.SkipReasons {
-		p.validator.SetReasons(result.Policy, p.stranded.rows)
-	}
-	plan := core.Plan{Starts: p.validator.Starts, Preempts: p.validator.Preempts}
-	s.preemptions.protect(view, &plan)
+	plan := p.planOf(result, &s.config)
+	s.preemptions.protect(r.view, &plan)
 	if !result.FellBack { // the state is not the fallback's
-		plan.State = plugindata.Changes(view, pluginName(policy), result.Plan.State)
+		plan.State = plugindata.Changes(r.view, pluginName(r.policy), result.Plan.State)
 	}
 	return plan, nil
+}
+
+// apply commits a plan, without the starts that must wait for a node. Only a policy's first pass gives reasons and preempts.
+func (s *Scheduler) apply(ctx context.Context, p *pipeline, r pass, plan core.Plan, out *Outcome) error {
+	first, q := r.scope.Sharing.JobsPerCPU == 0, &p.queue
+	if first {
+		p.setBacklogReasons(len(plan.Starts) > 0)
+	} else {
+		plan.Preempts = nil
+	}
+	err := s.awaitPower(ctx, q, &plan)
+	began := s.clock()
+	plan.Starts = s.absent.deferStarts(q, plan.Starts, began)
+	if ctx.Err() != nil {
+		return err
+	}
+	if first {
+		plan.Expired, plan.Waits = q.Expired, s.throttle.Filter(q.Waits, began, r.force)
+	}
+	failed := s.commit(ctx, plan, out)
+	if failed == nil {
+		out.Durations.Apply = s.clock().Sub(began)
+	}
+	s.preemptions.follow(s.view(), &plan, out.Policy, p.window.Jobs)
+	return errors.Join(err, failed)
 }
 
 // commit runs the last stage.

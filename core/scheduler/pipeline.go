@@ -1,11 +1,13 @@
 package scheduler
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/call"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/gate"
 	"github.com/rowelhq/rowel/core/scheduler/internal/input"
@@ -28,12 +30,13 @@ type pipeline struct {
 	stranded  strandedJobs
 	idle      idleWaits
 	gatedIdle idleWaits
-	claims    []eligible.Claim           // its reservations, as other policies must respect them
-	shared    map[string]*sharedPipeline // by partition
+	claims    []eligible.Claim     // its reservations, as other policies must respect them
+	shared    map[string]*pipeline // by partition: for the jobs that share CPUs
 
-	turn   int // of the window's rotating share
-	turned time.Time
-	built  builtInput
+	turn     int // of the window's rotating share
+	turned   time.Time
+	built    builtInput
+	answered *uint64 // the fingerprint of the last input whose plan was applied
 }
 
 // builtInput describes a pipeline's window and input, and their sources other than the queue.
@@ -67,6 +70,13 @@ func (p *pipeline) reservations() (starts []core.ExpectedStart) {
 	return append(starts, p.validator.Expected...)
 }
 
+func (p *pipeline) loadReservations(starts []core.ExpectedStart) { p.queue.Backfill.Load(starts) }
+
+// revertReservations reports whether the last plan must be made again; see validate.Validator.RevertReservations.
+func (p *pipeline) revertReservations() bool { return p.validator.RevertReservations() }
+
+func (p *pipeline) licenseWaits() []eligible.LicenseWait { return p.queue.Claimants() }
+
 // claimsOf returns those of the reservations whose jobs are still eligible, or lack only licenses.
 func (p *pipeline) claimsOf(starts []core.ExpectedStart) []eligible.Claim {
 	claims, byJob := slices.Concat(p.queue.Carried, p.queue.Kept), make(map[core.JobID]core.ExpectedStart, len(starts))
@@ -81,10 +91,9 @@ func (p *pipeline) claimsOf(starts []core.ExpectedStart) []eligible.Claim {
 	return claims
 }
 
-// prepare runs the stages before the call. view supplies the policy's state and feeds. With reuse, it keeps the last
-// input if only the passage of time has changed it, which the safety cycle shows. The policy must then not be called.
-func (s *Scheduler) prepare(p *pipeline, policy Policy, scope eligible.Scope, view *state.View, cycle uint64, reuse bool) {
-	s.declareInputs(p, policy, view)
+// build runs the stages before the call, in a cluster without gates. With reuse, it keeps the last input if only the
+// passage of time has changed it, which the safety cycle shows. The policy must then not be called.
+func (p *pipeline) build(scope eligible.Scope, maxJobs int, cycle uint64, reuse bool) {
 	p.queue.Update(scope)
 	q, built := &p.queue, &p.built
 	if reuse && q.Unchanged && built.update+1 == q.Updates && built.turn == p.turn &&
@@ -93,16 +102,63 @@ func (s *Scheduler) prepare(p *pipeline, policy Policy, scope eligible.Scope, vi
 		built.update++
 		return
 	}
-	p.window.Select(q, p.windowOptions(s.config.MaxJobs))
+	p.window.Select(q, p.windowOptions(maxJobs))
 	p.input.Build(&p.window, cycle)
 	*built = builtInput{q.Updates, p.input.Fingerprint(), p.turn, p.input.Optional.Names, q.Backfill.Starts}
 }
 
-func (s *Scheduler) declareInputs(p *pipeline, policy Policy, view *state.View) {
+// declareInputs selects a policy's optional inputs. view supplies its state and feeds.
+func (p *pipeline) declareInputs(policy Policy, loads Loads, view *state.View) {
 	if reader, ok := policy.(InputReader); ok {
 		optional := &p.input.Optional
-		optional.Names, optional.Loads = reader.Inputs(), s.config.Loads
+		optional.Names, optional.Loads = reader.Inputs(), loads
 		optional.Plugin, optional.View = pluginName(policy), view
+	}
+}
+
+// outcome returns the size of the input.
+func (p *pipeline) outcome() Outcome {
+	return Outcome{Nodes: len(p.queue.Nodes.List), Jobs: len(p.window.Jobs), Running: p.input.Picture.Running.Len()}
+}
+
+// hasWork reports whether the input has pending jobs, or finished ones that the policy has not seen.
+func (p *pipeline) hasWork() bool { return len(p.window.Jobs)+p.input.Optional.Finished.Unseen > 0 }
+
+func (p *pipeline) isAnswered() bool { return p.answered != nil && *p.answered == p.built.fingerprint }
+
+// setAnswered ends a pass that succeeded. seen says that the policy itself has answered, not the fallback.
+func (p *pipeline) setAnswered(seen bool) {
+	p.answered = new(p.built.fingerprint)
+	if seen {
+		p.input.Optional.Finished.Unseen = 0
+	}
+}
+
+func (p *pipeline) call(ctx context.Context, caller call.Caller, policy Policy) (call.Result, error) {
+	return caller.Call(ctx, policy, &p.input.Picture, p.check)
+}
+
+// planOf returns the starts and preemptions of a call's valid plan, and sets the reasons of the window's other jobs.
+func (p *pipeline) planOf(result call.Result, config *Config) core.Plan {
+	p.validator.Adjust()
+	if config.WatchStranded {
+		p.stranded.update(&p.input.Picture, result.Plan, result.Policy, p.queue.Now)
+		p.idle.update(plannedBesideIdle(&p.input.Picture, result.Plan), p.queue.Now)
+	}
+	if !config.SkipReasons {
+		p.validator.SetReasons(result.Policy, p.stranded.rows)
+	}
+	return core.Plan{Starts: p.validator.Starts, Preempts: p.validator.Preempts}
+}
+
+// setBacklogReasons sets the reasons of the jobs outside the window. started says that the last plan has starts.
+func (p *pipeline) setBacklogReasons(started bool) {
+	usage := p.queue.Limits.Usage
+	if started {
+		usage = p.validator.Usage
+	}
+	if p.window.SetBacklogReasons(usage) {
+		p.queue.WakeAt(p.queue.Now.Add(backlogInterval))
 	}
 }
 

@@ -164,8 +164,7 @@ func (s *Scheduler) startPreemptors(ctx context.Context, view *state.View, a ass
 		return 0, nil
 	}
 	p, now := s.pipelineOf(a.policy), s.clock()
-	s.number = max(s.number+1, view.Index())
-	if err := s.prepareGated(ctx, p, a.policy, s.cycleScope(a, view, now), view, false); err != nil {
+	if err := s.prepare(ctx, p, pass{policy: a.policy, scope: s.cycleScope(a, view, now), view: view}, false); err != nil {
 		return 0, err
 	}
 	plan := core.Plan{Policy: a.policy.Name(), Cycle: s.number}

@@ -33,7 +33,8 @@ func (s *Scheduler) rehearse(ctx context.Context, policy Policy, source eligible
 	var p pipeline
 	scope := s.scopeOf(assignmentOf(policy), view, s.clock())
 	scope.Source = source
-	s.prepare(&p, policy, scope, view, view.Index(), false)
+	p.declareInputs(policy, s.config.Loads, view)
+	p.build(scope, s.config.MaxJobs, view.Index(), false)
 	plan, err := policy.Cycle(ctx, &p.input.Picture)
 	if err != nil {
 		return err

@@ -23,8 +23,7 @@ type Proposer interface {
 	Propose(ctx context.Context, command core.Command) (core.Result, error)
 }
 
-// Policy answers pictures with plans. Its calls never overlap. If it has a method WaitsOnFailure() bool that returns
-// true, no job starts in place of a failed call.
+// Policy answers pictures with plans. Its calls never overlap. It may also be an InputReader and a Waiter.
 type Policy interface {
 	// Name says what placed a job, such as "backfill@1.0.0".
 	Name() string
@@ -48,6 +47,12 @@ type InputReader interface {
 	Inputs() []string
 }
 
+// Waiter is a Policy that can refuse the fallback: while WaitsOnFailure is true, no job starts in place of a failed call.
+type Waiter = call.Waiter
+
+// FaultError is an error of Policy.Cycle that names its kind, for Fault.Kind.
+type FaultError = call.FaultError
+
 // StrikeKinds returns the kinds of invalid proposal.
 func StrikeKinds() []string { return validate.Kinds() }
 
@@ -61,11 +66,16 @@ type Policies interface {
 	Changed() <-chan struct{}
 }
 
-// Agents knows the leader's connections to agents. If it has a method TakeUnequalShares() bool, jobs get even shares
-// while that returns false.
+// Agents knows the leader's connections to agents. It may also be a ShareAgents.
 type Agents interface {
 	// Connected reports whether the agent that registered the node is connected. It must not block.
 	Connected(node *core.Node) bool
+}
+
+// ShareAgents is an Agents that knows whether the agents can run jobs with unequal shares. Others always can.
+type ShareAgents interface {
+	// TakeUnequalShares reports whether all can. Otherwise jobs get even shares.
+	TakeUnequalShares() bool
 }
 
 // Loads knows the load of nodes, which changes too often to be replicated.
@@ -162,12 +172,11 @@ type Scheduler struct {
 	active sync.Mutex // held throughout Run, and by Standby while it fills the caches
 
 	// Only the goroutine in Run or Cycle, or the holder of active.
-	pipelines    map[Policy]*pipeline
-	fingerprints map[Policy]uint64 // of the inputs of the last complete cycle
-	number       uint64            // of the last cycle
-	reserved     reservations
-	preemptions  preemptions
-	throttle     commit.Throttle
+	pipelines   map[Policy]*pipeline
+	number      uint64 // of the last cycle
+	reserved    reservations
+	preemptions preemptions
+	throttle    commit.Throttle
 
 	mu         sync.Mutex
 	stats      Stats                // guarded by mu

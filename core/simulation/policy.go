@@ -21,7 +21,10 @@ type observed struct {
 	overtakers []core.JobID // the jobs that overtook counts
 }
 
-var _ scheduler.Policy = (*observed)(nil)
+var (
+	_ scheduler.Policy      = (*observed)(nil)
+	_ scheduler.InputReader = (*observed)(nil)
+)
 
 // Name says what placed a job, such as "backfill@1.0.0".
 func (o *observed) Name() string { return o.Manifest().Name + "@" + o.Manifest().Version }

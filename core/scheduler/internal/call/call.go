@@ -1,4 +1,4 @@
-// Package call is the fourth stage of a scheduling cycle. It calls the policy and has its plan checked. If the policy
+// Package call is the fifth stage of a scheduling cycle. It calls the policy and has its plan checked. If the policy
 // fails, or its circuit breaker is open, the fallback policy gets the same input.
 package call
 
@@ -78,10 +78,15 @@ func (c Caller) try(ctx context.Context, policy Policy, input *abi.Picture, chec
 	return err
 }
 
+// FaultError is an error that names its kind of fault.
+type FaultError interface {
+	error
+	FaultKind() string
+}
+
 // KindOf returns the kind of a policy's fault, or "" if the error names none.
 func KindOf(err error) string {
-	var known interface{ FaultKind() string }
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[FaultError](err); ok {
 		return known.FaultKind()
 	}
 	return ""

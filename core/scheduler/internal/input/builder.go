@@ -1,4 +1,4 @@
-// Package input is the third stage of a scheduling cycle. It writes the nodes, the window's jobs and the running jobs into
+// Package input is the fourth stage of a scheduling cycle. It writes the nodes, the window's jobs and the running jobs into
 // the columns of an abi.Picture, adds the optional inputs that the policy declares, and computes the fingerprint that
 // tells whether the policy must be called again. It decides nothing.
 package input

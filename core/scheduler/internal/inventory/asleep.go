@@ -12,7 +12,7 @@ import (
 type sleeper struct{ actual, shown *core.Node }
 
 func canWake(source Source) bool {
-	view, ok := source.(interface{ Granted(action string) bool })
+	view, ok := source.(liveSource)
 	return ok && view.Granted(core.ActionPower)
 }
 

@@ -16,7 +16,7 @@ type Owner struct {
 type Owners map[string]*Owner
 
 func findOwners(source Source) (owners Owners) {
-	if view, ok := source.(interface{ HasOwnedNodes() bool }); ok && !view.HasOwnedNodes() {
+	if view, ok := source.(liveSource); ok && !view.HasOwnedNodes() {
 		return nil // without a pass over all running jobs
 	}
 	for job := range source.Allocated() {

@@ -9,7 +9,7 @@ import "github.com/rowelhq/rowel/core"
 type suspendedJobs map[string][]*core.Job
 
 func findSuspended(source Source, preemptors map[core.JobID]bool) (suspended suspendedJobs) {
-	if view, ok := source.(interface{ HasSuspendedJobs() bool }); ok && !view.HasSuspendedJobs() {
+	if view, ok := source.(liveSource); ok && !view.HasSuspendedJobs() {
 		return nil // without a pass over all running jobs
 	}
 	for job := range source.Allocated() {

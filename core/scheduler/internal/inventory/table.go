@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/state"
 )
 
 // Source is the part of the state that a Table reads.
@@ -17,6 +18,15 @@ type Source interface {
 	Allocated() iter.Seq[*core.Job] // the jobs that hold resources
 	Rules() *cluster.Rules
 }
+
+// liveSource is the part of a Source that only the replicated state has. A synthetic cluster lacks it.
+type liveSource interface {
+	Granted(action string) bool
+	HasOwnedNodes() bool
+	HasSuspendedJobs() bool
+}
+
+var _ liveSource = (*state.View)(nil)
 
 // Table lists the nodes by row. Only Update may change it.
 type Table struct {

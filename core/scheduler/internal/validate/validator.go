@@ -1,4 +1,4 @@
-// Package validate is the fifth stage of a scheduling cycle. It checks a policy's plan against the input, and turns it into
+// Package validate is the sixth stage of a scheduling cycle. It checks a policy's plan against the input, and turns it into
 // starts, preemptions, backfill reservations and pending reasons. Package commit proposes those.
 //
 // One invalid proposal discards the whole plan. A start that fails a condition that a policy need not know, such as a

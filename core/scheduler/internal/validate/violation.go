@@ -1,6 +1,10 @@
 package validate
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/rowelhq/rowel/core/scheduler/internal/call"
+)
 
 // The kinds of invalid proposal. They appear in logs and metrics.
 const (
@@ -22,7 +26,7 @@ func Kinds() []string {
 // violation is the error for an invalid plan.
 type violation struct{ kind, text string }
 
-func violationf(kind, format string, args ...any) error {
+func violationf(kind, format string, args ...any) call.FaultError {
 	return &violation{kind, fmt.Sprintf(format, args...)}
 }
 
