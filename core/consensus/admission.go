@@ -65,13 +65,13 @@ func (m *Member) describe() transport.Reply {
 	leader, _ := r.LeaderWithID()
 	a.Leading, a.LeaderAddress = m.leads(r), string(leader)
 	a.Term, a.LastIndex = r.CurrentTerm(), r.LastIndex()
-	a.AppliedIndex = m.progress.applied(r.CommitIndex())
+	a.AppliedIndex = m.progress.Applied(r.CommitIndex())
 	return a
 }
 
 // members is the newest roster as others get it, nil for none.
 func (m *Member) members() *transport.Members {
-	now := m.muster.get()
+	now := m.committed.Get()
 	if now.Index == 0 {
 		return nil
 	}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 // reads shares confirmations of leadership between callers of Barrier (Raft
@@ -47,7 +49,7 @@ func (m *Member) Barrier(ctx context.Context) error {
 	if r.err != nil {
 		return r.err
 	}
-	return m.waitFor(ctx, m.progress.wait(r.commit))
+	return m.waitFor(ctx, m.progress.Wait(r.commit))
 }
 
 // waitFor waits for done, for ctx, or for the member to end.
@@ -105,13 +107,13 @@ func (m *Member) confirm() (commit uint64, err error) {
 		return 0, err
 	}
 	commit = node.CommitIndex()
-	for began := m.contacts.now(); ; {
+	for began := time.Now(); ; {
 		if err := node.VerifyLeader().Error(); errors.Is(err, raft.ErrRaftShutdown) {
 			return 0, m.gone()
 		} else if err != nil {
 			return 0, m.notLeader()
 		}
-		if voters := configured(node).voters(); len(m.silent(voters, began)) < (len(voters)+1)/2 {
+		if voters := raftstate.Latest(node).Voters(); len(m.silent(voters, began)) < (len(voters)+1)/2 {
 			return commit, nil
 		}
 	}

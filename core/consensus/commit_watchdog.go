@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 const (
@@ -65,7 +66,7 @@ func (w *commitWatchdog) stall() string {
 // check updates the verdict and acts on it. It does not block.
 func (w *commitWatchdog) check(r *raft.Raft) {
 	m, now := w.member, time.Now()
-	committed, applied := max(r.CommitIndex(), m.progress.leaderCommit()), m.progress.applied(r.CommitIndex())
+	committed, applied := max(r.CommitIndex(), m.progress.LeaderCommit()), m.progress.Applied(r.CommitIndex())
 	leading := r.State() == raft.Leader
 	// A follower that works through a backlog proves nothing about its leader. A leader that does is making progress.
 	if applied > w.applied && (leading || committed > w.committed) {
@@ -140,11 +141,11 @@ func (w *commitWatchdog) blockers(r *raft.Raft) []string {
 		return nil
 	}
 	var names []string
-	voters := configured(r).voters()
+	voters := raftstate.Latest(r).Voters()
 	for _, id := range voters {
-		c := m.contacts.get(id)
+		c := m.contacts.Get(id)
 		trying := c.Sending > 0 || time.Since(c.Sent) < maxBackoff || m.parts.keeper.IsRepairing()
-		if id != m.ServerID() && c.Match < last && (trying || !m.contacts.isAnswering(id)) {
+		if id != m.ServerID() && c.Match < last && (trying || !m.contacts.IsAnswering(id)) {
 			names = append(names, identity.NameOf(id))
 		}
 	}
@@ -157,10 +158,10 @@ func (w *commitWatchdog) blockers(r *raft.Raft) []string {
 // forceElection asks another voter to campaign if the others can form a quorum without this leader: the fault
 // may be in its own network link. A regular transfer would first wait for the replication that is failing.
 func (w *commitWatchdog) forceElection(r *raft.Raft) {
-	m, servers := w.member, configured(r)
-	answering := slices.DeleteFunc(servers.voters(), func(id string) bool { return !m.contacts.isAnswering(id) })
+	m, servers := w.member, raftstate.Latest(r)
+	answering := slices.DeleteFunc(servers.Voters(), func(id string) bool { return !m.contacts.IsAnswering(id) })
 	target, err := m.mostAdvanced(servers)
-	if err != nil || len(answering) <= len(servers.voters())/2 {
+	if err != nil || len(answering) <= len(servers.Voters())/2 {
 		return
 	}
 	m.logger.Warn("transferring leadership because commits are stalled", "server", string(target.ID))

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -27,7 +28,7 @@ type faultyLink struct {
 func (l *faultyLink) set(fault func(to raft.ServerID) error) { l.fault.Store(&fault) }
 
 func (l *faultyLink) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if fault := l.fault.Load(); fault != nil && !isHeartbeat(args) {
+	if fault := l.fault.Load(); fault != nil && !raftstate.IsHeartbeat(args) {
 		if err := (*fault)(id); err != nil {
 			return err
 		}

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -56,15 +56,15 @@ type compactor struct {
 	member *Member
 	log    measuredLog // nil if the store cannot say how large entries are
 
-	taken    time.Time     // when the last snapshot was begun, or the member started
-	patience time.Duration // how long ago that must be for the number of entries to matter
-	paused   time.Time     // end of the pause after a slow snapshot
-	grown    time.Time     // when changed last moved
-	changed  uint64        // the last entry that is not a probe
-	base     snapshotMark  // the newest snapshot
-	last     uint64        // the last entry that is counted in size
-	size     int64         // bytes of the log after base
-	logged   string        // the last thing that did not work
+	taken    time.Time              // when the last snapshot was begun, or the member started
+	patience time.Duration          // how long ago that must be for the number of entries to matter
+	paused   time.Time              // end of the pause after a slow snapshot
+	grown    time.Time              // when changed last moved
+	changed  uint64                 // the last entry that is not a probe
+	base     raftstate.SnapshotMark // the newest snapshot
+	last     uint64                 // the last entry that is counted in size
+	size     int64                  // bytes of the log after base
+	logged   string                 // the last thing that did not work
 }
 
 func newCompactor(m *Member) *compactor {
@@ -115,7 +115,7 @@ func (c *compactor) look(r *raft.Raft) error {
 	if err := c.trail(r); err != nil {
 		return fmt.Errorf("choose the log entries to keep: %w", err)
 	}
-	c.member.logger.Info("compacting the log", "reason", why, "entries", c.last-c.base.index, "bytes", c.size)
+	c.member.logger.Info("compacting the log", "reason", why, "entries", c.last-c.base.Index, "bytes", c.size)
 	err := r.Snapshot().Error()
 	if took := time.Since(now); took >= slowSnapshot {
 		c.paused = time.Now().Add(min(pauseFactor*took, idleIntervals*c.member.cfg.Log.SnapshotInterval))
@@ -125,16 +125,16 @@ func (c *compactor) look(r *raft.Raft) error {
 
 // tooLarge reports whether the size of the log calls for a snapshot now.
 func (c *compactor) tooLarge(limit int64, now time.Time) bool {
-	limit = max(limit, c.base.bytes)
+	limit = max(limit, c.base.Bytes)
 	return c.size >= limit && !now.Before(c.paused) || c.size/overdueFactor >= limit
 }
 
 // measure adds up what is new in the log.
 func (c *compactor) measure(last uint64, now time.Time) error {
-	if base := c.member.snapshots.get(); base.index != c.base.index || last < c.last {
-		c.base, c.last, c.size = base, base.index, 0 // anew
+	if base := c.member.snapshots.Get(); base.Index != c.base.Index || last < c.last {
+		c.base, c.last, c.size = base, base.Index, 0 // anew
 	}
-	if changed := c.member.progress.changed.Load(); changed != c.changed {
+	if changed := c.member.progress.Changed.Load(); changed != c.changed {
 		c.changed, c.grown = changed, now
 	}
 	if last <= c.last {
@@ -157,7 +157,7 @@ func (c *compactor) measure(last uint64, now time.Time) error {
 func (c *compactor) due(now time.Time) string {
 	limits := c.member.cfg.Log
 	switch {
-	case c.member.progress.machine() <= c.base.index: // nothing that a snapshot would add
+	case c.member.progress.Delivered() <= c.base.Index: // nothing that a snapshot would add
 		return ""
 	case c.member.parts.keeper.IsTruncated():
 		return "the newest snapshot is corrupt"
@@ -165,9 +165,9 @@ func (c *compactor) due(now time.Time) string {
 		return ""
 	case c.tooLarge(limits.SnapshotSize, now):
 		return "size"
-	case c.last-c.base.index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.patience && !now.Before(c.paused):
+	case c.last-c.base.Index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.patience && !now.Before(c.paused):
 		return "entries"
-	case c.changed > c.base.index && now.Sub(c.grown) >= idleIntervals*limits.SnapshotInterval && now.Sub(c.taken) >= c.patience:
+	case c.changed > c.base.Index && now.Sub(c.grown) >= idleIntervals*limits.SnapshotInterval && now.Sub(c.taken) >= c.patience:
 		return "idle"
 	}
 	return ""
@@ -181,7 +181,7 @@ func (c *compactor) trail(r *raft.Raft) error {
 	}
 	limits := c.member.cfg.Log
 	entries, err := c.log.TailCount(limits.TrailingLogs, limits.SnapshotSize)
-	if factor := min(c.base.bytes/trailStep, maxTrailFactor); err == nil && factor > 1 && c.followerLags(r, entries) {
+	if factor := min(c.base.Bytes/trailStep, maxTrailFactor); err == nil && factor > 1 && c.followerLags(r, entries) {
 		entries, err = c.log.TailCount(uint64(factor)*limits.TrailingLogs, factor*limits.SnapshotSize)
 	}
 	if err != nil {
@@ -195,37 +195,10 @@ func (c *compactor) trail(r *raft.Raft) error {
 // followerLags reports whether this member leads, and another is silent or may lack more than that many entries.
 func (c *compactor) followerLags(r *raft.Raft, entries uint64) bool {
 	m := c.member
-	return r.State() == raft.Leader && slices.ContainsFunc(m.muster.get().Servers, func(s raft.Server) bool {
+	return r.State() == raft.Leader && slices.ContainsFunc(m.committed.Get().Servers, func(s raft.Server) bool {
 		id := string(s.ID)
-		return id != m.ServerID() && (!m.contacts.isAnswering(id) || m.contacts.get(id).Match+entries < r.LastIndex())
+		return id != m.ServerID() && (!m.contacts.IsAnswering(id) || m.contacts.Get(id).Match+entries < r.LastIndex())
 	})
-}
-
-// newestSnapshot knows which snapshot is the newest on disk.
-type newestSnapshot struct {
-	mu   sync.Mutex
-	mark snapshotMark // guarded by mu
-}
-
-// snapshotMark is where a snapshot stands in the log, and its size.
-type snapshotMark struct {
-	index uint64
-	bytes int64
-}
-
-func (n *newestSnapshot) get() snapshotMark {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.mark
-}
-
-// note is told of every snapshot that was finished or opened.
-func (n *newestSnapshot) note(mark snapshotMark) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if mark.index >= n.mark.index {
-		n.mark = mark
-	}
 }
 
 // measuredLog is a log store that knows how large its entries are.

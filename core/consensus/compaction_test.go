@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -103,9 +104,9 @@ func TestQuietLogIsCompactedOnce(t *testing.T) {
 		if index < last {
 			t.Errorf("after six quiet minutes the snapshot is at %d, the log at %d", index, last)
 		}
-		taken := n.snapshots.get()
+		taken := n.snapshots.Get()
 		time.Sleep(time.Hour)
-		if diff := cmp.Diff(taken, n.snapshots.get(), cmp.AllowUnexported(snapshotMark{})); diff != "" {
+		if diff := cmp.Diff(taken, n.snapshots.Get()); diff != "" {
 			t.Errorf("another snapshot of the same state:\n%s", diff)
 		}
 		closeVirtual(t, nodes)
@@ -147,7 +148,7 @@ func TestLeaderOfALargeStateKeepsMoreLogForAnAbsentFollower(t *testing.T) {
 		expect := func(n *node, snapshotBytes int64, want uint64) {
 			t.Helper()
 			c, r := newCompactor(n.Member), n.raft.Load()
-			c.base.bytes = snapshotBytes
+			c.base.Bytes = snapshotBytes
 			if err := c.trail(r); err != nil || r.ReloadableConfig().TrailingLogs != want {
 				t.Errorf("it keeps %d entries, want %d (%v)", r.ReloadableConfig().TrailingLogs, want, err)
 			}
@@ -164,8 +165,8 @@ func TestLeaderOfALargeStateKeepsMoreLogForAnAbsentFollower(t *testing.T) {
 }
 
 func TestNoSnapshotIsDueWhileCatchingUp(t *testing.T) {
-	m := &Member{cfg: Config{Log: Compaction{}.withDefaults()}, progress: newProgress(), parts: &parts{}, monitor: &monitor{}}
-	m.progress.deliver(1)
+	m := &Member{cfg: Config{Log: Compaction{}.withDefaults()}, progress: raftstate.NewProgress(), parts: &parts{}, monitor: &monitor{}}
+	m.progress.Deliver(1)
 	for word, want := range map[string]string{ReadyCatchingUp: "", ReadyOK: "size"} {
 		m.monitor.word.Store(&word)
 		if got := (&compactor{member: m, size: 1 << 30}).due(time.Now()); got != want {

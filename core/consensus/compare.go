@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -56,7 +57,7 @@ func (c *comparison) run(ctx context.Context) {
 // comparison is still open, else 0.
 func (c *comparison) due() uint64 {
 	m := c.member
-	if len(m.muster.get().Servers) < 2 {
+	if len(m.committed.Get().Servers) < 2 {
 		return 0
 	}
 	changes, waited := m.checkpoints.changes(), time.Since(c.since) >= checkpointTime
@@ -92,10 +93,10 @@ func (c *comparison) compare(ctx context.Context, index uint64) {
 	if !found { // a snapshot was restored meanwhile
 		return
 	}
-	now := m.muster.get()
+	now := m.committed.Get()
 	said := c.ask(ctx, now, index)
 	said[m.ServerID()] = own
-	v := weigh(now.voters(), said)
+	v := weigh(now.Voters(), said)
 	m.dissenters.Store(int64(len(v.dissenters)))
 	c.open = len(said) < len(now.Servers) || len(v.dissenters) > 0
 	if len(v.holders) == 0 {
@@ -105,7 +106,7 @@ func (c *comparison) compare(ctx context.Context, index uint64) {
 	c.logged = ""
 	m.agreed.Store(index)
 	for _, id := range v.dissenters {
-		if s, found := now.find(id); found && id != m.ServerID() {
+		if s, found := now.Find(id); found && id != m.ServerID() {
 			m.logger.Warn("state divergence: a controller differs from the majority and is told to stop", "server", id, "index", index)
 			_, _ = m.ask(s, transport.PurposeCompare, c.question(s, v.agreed, v.holders)) // if lost, it is told again
 		}
@@ -123,7 +124,7 @@ func (c *comparison) complain(v verdict) {
 
 // ask returns the checkpoints of the other servers at an index, of those that answer in
 // time.
-func (c *comparison) ask(ctx context.Context, now roster, index uint64) map[string]identity.Checkpoint {
+func (c *comparison) ask(ctx context.Context, now raftstate.Configuration, index uint64) map[string]identity.Checkpoint {
 	ctx, cancel := context.WithTimeout(ctx, compareTime)
 	defer cancel()
 	var mu sync.Mutex
@@ -161,7 +162,7 @@ func (c *comparison) askOne(ctx context.Context, s raft.Server, index uint64) (i
 }
 
 func (c *comparison) question(s raft.Server, about identity.Checkpoint, holders []string) transport.Hello {
-	h := c.member.greet(addressOf(s))
+	h := c.member.greet(raftstate.AddressOf(s))
 	h.TargetID, h.Checkpoint, h.Holders = string(s.ID), &about, holders
 	return h
 }
@@ -169,11 +170,11 @@ func (c *comparison) question(s raft.Server, about identity.Checkpoint, holders 
 // ask does a handshake with a server, wherever it is.
 func (m *Member) ask(s raft.Server, p transport.Purpose, h transport.Hello) (transport.Reply, error) {
 	if m.cfg.inject.ask != nil {
-		return m.cfg.inject.ask(addressOf(s), p, h)
+		return m.cfg.inject.ask(raftstate.AddressOf(s), p, h)
 	}
 	address := m.stream.Peers.AltAddress(string(s.ID))
 	if address == "" {
-		address = addressOf(s)
+		address = raftstate.AddressOf(s)
 	}
 	return m.stream.Call(address, p, h)
 }
@@ -188,7 +189,7 @@ func (m *Member) answerComparison(h transport.Hello) error {
 	if h.Checkpoint.Sum == "" {
 		return nil
 	}
-	voters := m.muster.get().voters()
+	voters := m.committed.Get().Voters()
 	agreeing := slices.DeleteFunc(slices.Clone(voters), func(id string) bool { return !slices.Contains(h.Holders, id) })
 	if len(agreeing) <= len(voters)/2 {
 		return fmt.Errorf("%s are not a majority of the voters", strings.Join(h.Holders, ", "))

@@ -153,7 +153,7 @@ func TestReplicasOfTwoVersionsCompareNothing(t *testing.T) {
 		proposeVirtual(t, nodes[0], "in between")
 		time.Sleep(checkpointTime + 2*compareEvery + compareTime)
 		mustLive(t, nodes...)
-		if s := nodes[0].Status(); s.AgreedIndex <= nodes[0].progress.changed.Load() || s.Dissenters != 0 {
+		if s := nodes[0].Status(); s.AgreedIndex <= nodes[0].progress.Changed.Load() || s.Dissenters != 0 {
 			t.Errorf("agreed at %d of %d with %d dissenters", s.AgreedIndex, s.CheckpointIndex, s.Dissenters)
 		}
 		closeVirtual(t, nodes)

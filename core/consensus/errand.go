@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -63,7 +64,7 @@ func (m *Member) dismiss(s raft.Server) {
 		return
 	}
 	go func() { // ends with the stream at the latest
-		address := addressOf(s)
+		address := raftstate.AddressOf(s)
 		_, _ = m.stream.Call(address, transport.PurposeIdentity, m.greet(address)) // its greeting has the members
 	}()
 }

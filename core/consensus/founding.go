@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -55,14 +56,14 @@ func (m *Member) rejoin() (found bool, err error) {
 
 // rememberPeers keeps the other members' addresses in PeersFile for as long as the configuration lacks them.
 func (m *Member) rememberPeers() error {
-	servers := m.muster.get().Servers
+	servers := m.committed.Get().Servers
 	if m.cfg.PeersFile == "" || len(servers) == 0 {
 		return nil
 	}
 	var text string
 	for _, s := range servers {
 		if m.cfg.single() && identity.NameOf(string(s.ID)) != m.cfg.Name {
-			text += addressOf(s) + "\n"
+			text += raftstate.AddressOf(s) + "\n"
 		}
 	}
 	stored, _ := os.ReadFile(m.cfg.PeersFile) // an unreadable file is replaced
@@ -76,7 +77,7 @@ func (m *Member) rememberPeers() error {
 }
 
 // foundingWarnings names the members that could form a second cluster after losing their data.
-func (m *Member) foundingWarnings(servers roster) []string {
+func (m *Member) foundingWarnings(servers raftstate.Configuration) []string {
 	if len(servers.Servers) < 2 || m.stream == nil {
 		return nil
 	}

@@ -9,15 +9,17 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 // guardedTransport is the transport as raft sees it. It closes two holes of raft v1.8.0,
 // listens in on commit index and answers, and takes the marks off addresses.
 type guardedTransport struct {
 	raft.Transport
-	progress *progress
-	contacts *contacts
-	fresh    *freshness
+	progress *raftstate.Progress
+	contacts *raftstate.Contacts
+	fresh    *raftstate.Freshness
 	life     *mortality
 	release  func(rpc raft.RPC, heard time.Time) raft.RPC
 	await    func(id raft.ServerID, term uint64) // see Member.awaitReachable
@@ -53,10 +55,10 @@ func (t *guardedTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddre
 
 // AppendEntries sends entries or a heartbeat and notes the answer.
 func (t *guardedTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if isHeartbeat(args) {
+	if raftstate.IsHeartbeat(args) {
 		return t.send(id, target, args, resp)
 	}
-	end := t.contacts.replicating(string(id))
+	end := t.contacts.Replicating(string(id))
 	err := t.send(id, target, args, resp)
 	if err != nil {
 		t.await(id, args.Term)
@@ -66,34 +68,34 @@ func (t *guardedTransport) AppendEntries(id raft.ServerID, target raft.ServerAdd
 }
 
 func (t *guardedTransport) send(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	asked := t.contacts.now()
-	err := t.Transport.AppendEntries(id, plain(target), args, resp)
+	asked := time.Now()
+	err := t.Transport.AppendEntries(id, raftstate.Plain(target), args, resp)
 	if err == nil {
-		t.contacts.update(string(id), func(c *contact) { c.Reached = t.contacts.now() })
+		t.contacts.Update(string(id), func(c *raftstate.Contact) { c.Reached = time.Now() })
 	}
 	if err == nil && resp.Term <= args.Term {
-		t.contacts.answered(string(id), asked, args.Term, matched(args, resp))
+		t.contacts.Answered(string(id), asked, args.Term, matched(args, resp))
 	}
 	return err
 }
 
 // InstallSnapshot sends a snapshot and notes the answer.
 func (t *guardedTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	asked := t.contacts.now()
-	end := t.contacts.replicating(string(id))
+	asked := time.Now()
+	end := t.contacts.Replicating(string(id))
 	defer end(false)
-	err := t.Transport.InstallSnapshot(id, plain(target), args, resp, data)
+	err := t.Transport.InstallSnapshot(id, raftstate.Plain(target), args, resp, data)
 	if err != nil {
 		t.await(id, args.Term)
 	} else if resp.Success {
-		t.contacts.answered(string(id), asked, args.Term, args.LastLogIndex)
+		t.contacts.Answered(string(id), asked, args.Term, args.LastLogIndex)
 	}
 	return err
 }
 
 // RequestVote asks for a vote.
 func (t *guardedTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return t.Transport.RequestVote(id, plain(target), args, resp)
+	return t.Transport.RequestVote(id, raftstate.Plain(target), args, resp)
 }
 
 // RequestPreVote is part of the interface that raft looks for.
@@ -102,12 +104,12 @@ func (t *guardedTransport) RequestPreVote(id raft.ServerID, target raft.ServerAd
 	if !ok {
 		return fmt.Errorf("transport %T has no pre-vote", t.Transport)
 	}
-	return inner.RequestPreVote(id, plain(target), args, resp)
+	return inner.RequestPreVote(id, raftstate.Plain(target), args, resp)
 }
 
 // TimeoutNow makes a server campaign at once.
 func (t *guardedTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
-	return t.Transport.TimeoutNow(id, plain(target), args, resp)
+	return t.Transport.TimeoutNow(id, raftstate.Plain(target), args, resp)
 }
 
 // Consumer returns the RPCs of the other servers.
@@ -146,9 +148,9 @@ func (t *guardedTransport) listen(rpc raft.RPC) raft.RPC {
 	switch request := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
 		t.heard = time.Now()
-		t.fresh.note(request, t.heard)
+		t.fresh.Record(request, t.heard)
 		if request.LeaderCommitIndex > 0 {
-			t.progress.heard(request.LeaderCommitIndex)
+			t.progress.ObserveCommit(request.LeaderCommitIndex)
 		}
 	case *raft.InstallSnapshotRequest:
 		t.heard = time.Now()
@@ -177,4 +179,15 @@ func (t *guardedTransport) Close() error {
 		return inner.Close()
 	}
 	return nil
+}
+
+// matched returns the last entry that an answer proves to be on the server's disk.
+func matched(request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse) uint64 {
+	if !response.Success {
+		return 0
+	}
+	if n := len(request.Entries); n > 0 {
+		return request.Entries[n-1].Index
+	}
+	return request.PrevLogEntry // 0 in a heartbeat
 }

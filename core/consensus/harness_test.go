@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -195,7 +196,7 @@ func skipFirstTimeout(m *Member) {
 			return
 		}
 	}
-	if r := m.raft.Load(); r.CurrentTerm() == 1 || len(configured(r).Servers) == 1 {
+	if r := m.raft.Load(); r.CurrentTerm() == 1 || len(raftstate.Latest(r).Servers) == 1 {
 		config := r.ReloadableConfig()
 		config.HeartbeatTimeout--
 		_ = r.ReloadConfig(config) // fails if the timeout equals the lease; the election then starts as usual

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
-	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
 
@@ -31,10 +31,7 @@ type Configuration struct {
 func toConfiguration(index uint64, c raft.Configuration) Configuration {
 	list := Configuration{Index: index}
 	for _, s := range c.Servers {
-		list.Servers = append(list.Servers, Server{
-			ID: string(s.ID), Name: identity.NameOf(string(s.ID)), Address: addressOf(s),
-			Voter: s.Suffrage == raft.Voter, Standby: isOnStandby(s) && s.Suffrage != raft.Voter,
-		})
+		list.Servers = append(list.Servers, raftstate.Describe(s))
 	}
 	return list
 }

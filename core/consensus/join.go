@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
@@ -108,9 +109,9 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 		return Server{}, core.Errorf(core.Conflict, "%s at %s belongs to cluster %s, this one is %s: empty its data directory to move it here",
 			identity.NameOf(a.ServerID), address, a.Cluster, id.Cluster)
 	}
-	if s, found := m.muster.get().find(a.ServerID); found && a.Cluster != "" {
+	if s, found := m.committed.Get().Find(a.ServerID); found && a.Cluster != "" {
 		return Server{}, core.Errorf(core.Conflict, "%s at %s is already a member",
-			identity.NameOf(a.ServerID), addressOf(s))
+			identity.NameOf(a.ServerID), raftstate.AddressOf(s))
 	}
 	a.Address = address // as the operator says it is reached
 	s, err := m.takeIn(ctx, a)
@@ -126,8 +127,8 @@ func (m *Member) takeIn(ctx context.Context, a transport.Reply) (raft.Server, er
 		return raft.Server{}, core.Errorf(core.Conflict, "%s runs version %s, which is too old for this cluster (feature level %d of %d): upgrade it first",
 			identity.NameOf(a.ServerID), a.Version, max(a.Level, 1), reached)
 	}
-	s, known := m.muster.get().find(a.ServerID)
-	if known && addressOf(s) != a.Address { // it was invited at another address
+	s, known := m.committed.Get().Find(a.ServerID)
+	if known && raftstate.AddressOf(s) != a.Address { // it was invited at another address
 		if err := m.relocate(ctx, a); err != nil {
 			return s, err
 		}
@@ -141,7 +142,7 @@ func (m *Member) takeIn(ctx context.Context, a transport.Reply) (raft.Server, er
 		}
 		m.logger.Info("added controller", "server", a.ServerID, "addr", a.Address)
 	}
-	s, _ = m.muster.get().find(a.ServerID)
+	s, _ = m.committed.Get().Find(a.ServerID)
 	return s, m.invite(a.ServerID, a.Address)
 }
 
@@ -154,12 +155,12 @@ func (m *Member) addNonvoter(ctx context.Context, a transport.Reply) error {
 	if err != nil {
 		return err
 	}
-	now := m.muster.get()
-	if _, known := now.find(a.ServerID); known {
+	now := m.committed.Get()
+	if _, known := now.Find(a.ServerID); known {
 		return nil
 	}
 	for _, s := range now.Servers {
-		if addressOf(s) == a.Address {
+		if raftstate.AddressOf(s) == a.Address {
 			return core.Errorf(core.Conflict, "%s is the address of member %s: remove that controller first, or give %s another address",
 				a.Address, identity.NameOf(string(s.ID)), identity.NameOf(a.ServerID))
 		}
@@ -171,25 +172,25 @@ func (m *Member) addNonvoter(ctx context.Context, a transport.Reply) error {
 // was wiped, and the cluster waits for a vote that never comes. It never removes one that
 // lives, nor one without which the others have no quorum.
 func (m *Member) retireNamesake(ctx context.Context, a transport.Reply) error {
-	i := slices.IndexFunc(m.muster.get().Servers, func(s raft.Server) bool {
+	i := slices.IndexFunc(m.committed.Get().Servers, func(s raft.Server) bool {
 		return identity.NameOf(string(s.ID)) == identity.NameOf(a.ServerID) && string(s.ID) != a.ServerID
 	})
 	if i < 0 {
 		return nil
 	}
-	old := m.muster.get().Servers[i]
+	old := m.committed.Get().Servers[i]
 	id := string(old.ID)
-	alive := id == m.ServerID() || m.contacts.isAnswering(id)
+	alive := id == m.ServerID() || m.contacts.IsAnswering(id)
 	if !alive {
-		there, err := m.stream.Call(addressOf(old), transport.PurposeIdentity, m.greet(addressOf(old)))
+		there, err := m.stream.Call(raftstate.AddressOf(old), transport.PurposeIdentity, m.greet(raftstate.AddressOf(old)))
 		alive = err == nil && there.ServerID == id
 	}
 	if alive {
 		return core.Errorf(core.Conflict, "duplicate controller name %s: %s at %s is a running member, and %s at %s is new; rename one of them",
-			identity.NameOf(id), id, addressOf(old), a.ServerID, a.Address)
+			identity.NameOf(id), id, raftstate.AddressOf(old), a.ServerID, a.Address)
 	}
 	m.logger.Warn("replacing a controller that lost its store", "server", id, "by", a.ServerID)
-	err := m.reconfigure(ctx, id, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
+	err := m.reconfigure(ctx, id, func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage == raft.Voter {
 			if err := m.spare(ctx, now, id); err != nil {
 				return nil, err
@@ -206,25 +207,25 @@ func (m *Member) retireNamesake(ctx context.Context, a transport.Reply) error {
 
 // relocate notes in the configuration where a member is now.
 func (m *Member) relocate(ctx context.Context, a transport.Reply) error {
-	return m.reconfigure(ctx, a.ServerID, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
-		if addressOf(s) == a.Address {
+	return m.reconfigure(ctx, a.ServerID, func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+		if raftstate.AddressOf(s) == a.Address {
 			return noChange{}, nil
 		}
-		there, err := m.stream.Call(addressOf(s), transport.PurposeIdentity, m.greet(addressOf(s)))
+		there, err := m.stream.Call(raftstate.AddressOf(s), transport.PurposeIdentity, m.greet(raftstate.AddressOf(s)))
 		if err == nil && there.ServerID == a.ServerID && there.Nonce != a.Nonce {
 			return nil, core.Errorf(core.Conflict, "controller %s runs at both %s and %s: one has a copy of the other's store; empty its data directory",
-				a.ServerID, addressOf(s), a.Address)
+				a.ServerID, raftstate.AddressOf(s), a.Address)
 		}
-		m.logger.Info("controller address changed", "server", a.ServerID, "from", addressOf(s), "to", a.Address)
+		m.logger.Info("controller address changed", "server", a.ServerID, "from", raftstate.AddressOf(s), "to", a.Address)
 		return m.setAddress(r, now, s, a.Address), nil
 	})
 }
 
 // setAddress changes a server's address and nothing else.
-func (m *Member) setAddress(r *raft.Raft, now roster, s raft.Server, address string) raft.IndexFuture {
+func (m *Member) setAddress(r *raft.Raft, now raftstate.Configuration, s raft.Server, address string) raft.IndexFuture {
 	to := raft.ServerAddress(address)
-	if isOnStandby(s) {
-		to = onStandby(to)
+	if raftstate.IsOnStandby(s) {
+		to = raftstate.OnStandby(to)
 	}
 	if s.Suffrage == raft.Voter {
 		return r.AddVoter(s.ID, to, now.Index, m.cfg.Timing.Enqueue)

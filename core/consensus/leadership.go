@@ -51,7 +51,7 @@ func (b *board) publish(l Leadership) (changed bool) {
 // leads reports whether this member may act as leader: it is one, and holds everything
 // that was committed before it became it.
 func (m *Member) leads(r *raft.Raft) bool {
-	return r.State() == raft.Leader && m.progress.established(r.CurrentTerm(), r.CommitIndex())
+	return r.State() == raft.Leader && m.progress.Established(r.CurrentTerm(), r.CommitIndex())
 }
 
 // look reads the leadership off raft.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -97,7 +98,7 @@ func (m *Member) announced(id string) uint32 {
 }
 
 // raiseLevel raises the cluster's level to the highest that all members know.
-func (m *Member) raiseLevel(now roster) error {
+func (m *Member) raiseLevel(now raftstate.Configuration) error {
 	common := m.commonLevel(now.Servers)
 	if common <= m.level.cluster.Load() {
 		return nil

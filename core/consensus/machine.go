@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -45,13 +46,13 @@ type Snapshot interface {
 // fsm is the Machine as raft wants it. It keeps the machine's panics from ending the
 // process and its errors from going unnoticed.
 type fsm struct {
-	machine  Machine
-	watch    *watch
-	progress *progress
-	cluster  func() string
-	label    SnapshotHeader // what every snapshot of this member says
-	muster   *muster
-	applying applyProgress
+	machine   Machine
+	watch     *watch
+	progress  *raftstate.Progress
+	cluster   func() string
+	label     SnapshotHeader // what every snapshot of this member says
+	committed *raftstate.Committed
+	applying  applyProgress
 
 	checkpoints *checkpoints
 	level       *level
@@ -77,10 +78,10 @@ func (f *fsm) Apply(entry *raft.Log) any {
 	}
 	if entry.Type != raft.LogCommand {
 		if entry.Type == raft.LogConfiguration {
-			f.muster.note(entry.Index, raft.DecodeConfiguration(entry.Data))
-			f.progress.changed.Store(entry.Index)
+			f.committed.Record(entry.Index, raft.DecodeConfiguration(entry.Data))
+			f.progress.Changed.Store(entry.Index)
 		}
-		f.progress.deliver(entry.Index)
+		f.progress.Deliver(entry.Index)
 		return nil
 	}
 	var e wire.Entry
@@ -102,7 +103,7 @@ func (f *fsm) Apply(entry *raft.Log) any {
 		f.watch.life.die(DeathStateMachine, err, since)
 		return err
 	}
-	f.progress.deliver(entry.Index)
+	f.progress.Deliver(entry.Index)
 	f.watch.progressed()
 	return results
 }
@@ -133,7 +134,7 @@ func (f *fsm) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
 		return nil, fmt.Errorf("%d results for %d commands", len(results), len(e.GetCommands()))
 	}
 	if len(results) > 0 || e.GetFeatureLevel() > 0 {
-		f.progress.changed.Store(index)
+		f.progress.Changed.Store(index)
 	}
 	if len(results) == 0 {
 		f.checkpoints.note(newCheckpoint(index, f.machine.Digest()))
@@ -182,7 +183,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.at = header.At
 	f.checkpoints.restored()
 	f.clock.atLeast(f.at)
-	f.progress.deliver(header.Index)
+	f.progress.Deliver(header.Index)
 	return nil
 }
 

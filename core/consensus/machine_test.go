@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
@@ -23,7 +24,7 @@ func restore(t *testing.T, snapshot []byte) (*journal, *mortality, error) {
 	t.Helper()
 	j, life := &journal{Commands: []string{"before"}}, newMortality(func() {})
 	f := &fsm{
-		machine: j, watch: newWatch(life, time.Now), progress: newProgress(), clock: &clock{now: time.Now}, checkpoints: &checkpoints{},
+		machine: j, watch: newWatch(life, time.Now), progress: raftstate.NewProgress(), clock: &clock{now: time.Now}, checkpoints: &checkpoints{},
 		cluster: func() string { return "5d0c3f" }, level: newLevel(1),
 	}
 	return j, life, f.Restore(io.NopCloser(bytes.NewReader(snapshot)))

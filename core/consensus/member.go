@@ -11,32 +11,33 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // Member is one server of the cluster. Its methods may be called at any time, also
 // before the cluster has formed and after the member died or was closed.
 type Member struct {
-	cfg      Config
-	logger   hclog.Logger
-	parts    *parts
-	identity *credentials
-	fsm      *fsm
-	life     *mortality
-	watch    *watch
-	progress *progress
-	stream   *transport.Stream // nil with an injected transport
-	proposer *proposer
-	reads    *reads
-	monitor  *monitor
-	commits  *commitWatchdog
-	muster   *muster
-	contacts *contacts
-	paths    *paths
-	removal  *removal
-	level    *level
+	cfg       Config
+	logger    hclog.Logger
+	parts     *parts
+	identity  *credentials
+	fsm       *fsm
+	life      *mortality
+	watch     *watch
+	progress  *raftstate.Progress
+	stream    *transport.Stream // nil with an injected transport
+	proposer  *proposer
+	reads     *reads
+	monitor   *monitor
+	commits   *commitWatchdog
+	committed *raftstate.Committed
+	contacts  *raftstate.Contacts
+	paths     *paths
+	removal   *removal
+	level     *level
 
-	freshness freshness
+	freshness raftstate.Freshness
 	neighbors *neighbors
 	fenced    atomic.Pointer[error] // see Fenced
 
@@ -44,7 +45,7 @@ type Member struct {
 	agreed      atomic.Uint64 // the last checkpoint that a majority of the voters shared, while this member led
 	dissenters  atomic.Int64  // servers with another state at the last one; likewise
 
-	snapshots *newestSnapshot
+	snapshots *raftstate.NewestSnapshot
 	changing  chan struct{}             // has room while no change of the membership is under way
 	raft      atomic.Pointer[raft.Raft] // nil until the store belongs to a cluster
 	wire      *guardedTransport         // raft's; guarded by startMu
@@ -109,11 +110,11 @@ func refuseOrphanedLog(cfg Config, p *parts) error {
 func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &Member{
-		cfg: cfg, logger: cfg.Logger, parts: parts, progress: newProgress(),
+		cfg: cfg, logger: cfg.Logger, parts: parts, progress: raftstate.NewProgress(),
 		identity: newCredentials(parts.identity), ctx: ctx, cancel: cancel, neighbors: newNeighbors(),
-		level: newLevel(cfg.Level), muster: &muster{}, checkpoints: &checkpoints{}, removal: newRemoval(), snapshots: &newestSnapshot{}, changing: make(chan struct{}, 1),
+		level: newLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &checkpoints{}, removal: newRemoval(), snapshots: &raftstate.NewestSnapshot{}, changing: make(chan struct{}, 1),
 	}
-	m.contacts = newContacts(time.Now, cfg.Timing)
+	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
 	m.paths = &paths{member: m}
 	m.life = newMortality(m.cutOff)
 	m.watch = newWatch(m.life, time.Now)
@@ -121,7 +122,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	clock := &clock{now: cfg.Now}
 	machine.Reach(m.level.cluster.Load())
 	m.fsm = &fsm{
-		machine: machine, watch: m.watch, progress: m.progress, clock: clock, muster: m.muster,
+		machine: machine, watch: m.watch, progress: m.progress, clock: clock, committed: m.committed,
 		cluster:     func() string { return m.identity.get().Cluster },
 		label:       SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
 		applying:    applyProgress{machine: machine},
@@ -234,7 +235,7 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 		&watchedLog{LogStore: m.parts.log, watch: m.watch, progress: m.progress, started: started, appended: m.proposer.stored},
 		&watchedStable{StableStore: m.parts.stable, watch: m.watch, started: started},
 		&watchedSnapshots{
-			SnapshotStore: m.parts.snapshots, watch: m.watch, muster: m.muster, newest: m.snapshots,
+			SnapshotStore: m.parts.snapshots, watch: m.watch, committed: m.committed, newest: m.snapshots,
 			started: started, stopping: m.stopping.Load, record: m.recordSnapshot,
 		}, trans)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 // This file is what an operator may ask of the leader about the cluster's servers. A
@@ -15,28 +16,25 @@ import (
 // kinds: NotFound, there is no such server; Conflict, refused and why; Unavailable, not
 // done, try again; NotLeader; Unknown, maybe done.
 
-// maxLag is how many entries a server may lack that is to vote or to lead.
-const maxLag = 250
-
 // PromoteServer gives a server a vote, at once: only automatic promotion waits for it to
 // be stable. It must accept log entries and lack at most 250.
 func (m *Member) PromoteServer(ctx context.Context, ref string) error {
-	return m.reconfigure(ctx, ref, func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
+	return m.reconfigure(ctx, ref, func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		switch {
 		case s.Suffrage == raft.Voter:
 			return nil, core.Errorf(core.Conflict, "%s is already a voter", identity.NameOf(string(s.ID)))
-		case !m.contacts.isAnswering(string(s.ID)):
+		case !m.contacts.IsAnswering(string(s.ID)):
 			return nil, core.Errorf(core.Conflict, "%s at %s is unreachable: promoting it would weaken the quorum",
-				identity.NameOf(string(s.ID)), addressOf(s))
+				identity.NameOf(string(s.ID)), raftstate.AddressOf(s))
 		}
-		if lag := m.lag(r, string(s.ID)); lag > maxLag {
+		if lag := m.contacts.Lag(r, string(s.ID)); lag > raftstate.MaxLag {
 			return nil, core.Errorf(core.Conflict, "%s is not caught up: it is %d log entries behind, the limit is %d",
-				identity.NameOf(string(s.ID)), lag, maxLag)
+				identity.NameOf(string(s.ID)), lag, raftstate.MaxLag)
 		}
 		if problem := m.verifyReplicas(ctx, []raft.Server{s}, 1); problem != "" {
 			return nil, core.Errorf(core.Conflict, "%s: promoting it would weaken the quorum", problem)
 		}
-		return r.AddVoter(s.ID, plain(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
+		return r.AddVoter(s.ID, raftstate.Plain(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
 	})
 }
 
@@ -49,22 +47,22 @@ func (m *Member) DemoteServer(ctx context.Context, ref string) error {
 	}
 	// The mark comes first: were the leader lost between the two, a voter with a mark is
 	// a voter, but a demoted server without one would be promoted again.
-	mark := func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
-		if s.Suffrage != raft.Voter && isOnStandby(s) {
+	mark := func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+		if s.Suffrage != raft.Voter && raftstate.IsOnStandby(s) {
 			return nil, core.Errorf(core.Conflict, "%s is already a non-voter", identity.NameOf(string(s.ID)))
 		}
 		if s.Suffrage != raft.Voter {
-			return r.AddNonvoter(s.ID, onStandby(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
+			return r.AddNonvoter(s.ID, raftstate.OnStandby(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
 		}
 		if err := m.spare(ctx, now, string(s.ID)); err != nil {
 			return nil, err
 		}
-		return r.AddVoter(s.ID, onStandby(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
+		return r.AddVoter(s.ID, raftstate.OnStandby(s.Address), now.Index, m.cfg.Timing.Enqueue), nil
 	}
 	if err := m.reconfigure(ctx, string(s.ID), mark); err != nil || s.Suffrage != raft.Voter {
 		return err
 	}
-	return m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
+	return m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if err := m.spare(ctx, now, string(s.ID)); err != nil {
 			return nil, err
 		}
@@ -80,7 +78,7 @@ func (m *Member) RemoveServer(ctx context.Context, ref string) error {
 	if err != nil || s.ID == "" {
 		return err
 	}
-	err = m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
+	err = m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage == raft.Voter {
 			if err := m.spare(ctx, now, string(s.ID)); err != nil {
 				return nil, err
@@ -89,7 +87,7 @@ func (m *Member) RemoveServer(ctx context.Context, ref string) error {
 		return r.RemoveServer(s.ID, now.Index, m.cfg.Timing.Enqueue), nil
 	})
 	if err == nil {
-		m.logger.Info("removed controller", "server", string(s.ID), "addr", addressOf(s))
+		m.logger.Info("removed controller", "server", string(s.ID), "addr", raftstate.AddressOf(s))
 		m.dismiss(s)
 	}
 	return err
@@ -101,8 +99,8 @@ func (m *Member) leave(ctx context.Context, ref string, errand string) (raft.Ser
 	if _, err := m.leading(); err != nil {
 		return raft.Server{}, err
 	}
-	now := m.muster.get()
-	s, err := now.resolve(ref)
+	now := m.committed.Get()
+	s, err := now.Resolve(ref)
 	if err != nil || string(s.ID) != m.ServerID() {
 		return s, err
 	}
@@ -127,32 +125,11 @@ func (m *Member) leading() (*raft.Raft, error) {
 	return r, nil
 }
 
-// resolve finds a server by its ID, its name or its Raft address.
-func (r roster) resolve(ref string) (raft.Server, error) {
-	if s, found := r.find(ref); found {
-		return s, nil
-	}
-	var named []raft.Server
-	for _, s := range r.Servers {
-		if identity.NameOf(string(s.ID)) == ref || addressOf(s) == ref {
-			named = append(named, s)
-		}
-	}
-	switch len(named) {
-	case 1:
-		return named[0], nil
-	case 0:
-		return raft.Server{}, core.Errorf(core.NotFound, "controller %q not found: the members are %s", ref, r.names())
-	default:
-		return raft.Server{}, core.Errorf(core.Conflict, "%d controllers have the name %q: use the ID, %s or %s", len(named), ref, named[0].ID, named[1].ID)
-	}
-}
-
 // reconfigure makes one change of the configuration that concerns one server, and
 // returns when it is committed. Changes take turns; each is guarded by the index of the
 // configuration that it was decided on.
 func (m *Member) reconfigure(ctx context.Context, ref string,
-	decide func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error),
+	decide func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error),
 ) error {
 	if err := m.takeTurn(ctx); err != nil {
 		return err
@@ -162,8 +139,8 @@ func (m *Member) reconfigure(ctx context.Context, ref string,
 	if err != nil {
 		return err
 	}
-	now := m.muster.get()
-	s, err := now.resolve(ref)
+	now := m.committed.Get()
+	s, err := now.Resolve(ref)
 	if err != nil {
 		return err
 	}
@@ -198,7 +175,7 @@ func (m *Member) awaitChange(ctx context.Context, future raft.IndexFuture) error
 	}
 	switch {
 	case err == nil:
-		return m.waitFor(ctx, m.progress.wait(future.Index()))
+		return m.waitFor(ctx, m.progress.Wait(future.Index()))
 	case errors.Is(err, raft.ErrNotLeader):
 		return m.notLeader()
 	case errors.Is(err, raft.ErrEnqueueTimeout), errors.Is(err, raft.ErrRaftShutdown):
@@ -208,13 +185,4 @@ func (m *Member) awaitChange(ctx context.Context, future raft.IndexFuture) error
 	default: // refused by raft: it changed meanwhile, or an address is taken
 		return core.Errorf(core.Conflict, "change the membership: %w", err)
 	}
-}
-
-// lag returns how many entries of the log a server lacks, as far as the leader knows.
-func (m *Member) lag(r *raft.Raft, id string) uint64 {
-	if id == m.ServerID() {
-		return 0
-	}
-	last := r.LastIndex()
-	return last - min(last, m.contacts.get(id).Match)
 }

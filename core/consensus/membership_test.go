@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -219,10 +220,10 @@ func TestPromotionOfAServerThatLagsIsRefused(t *testing.T) {
 		if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "is unreachable") {
 			t.Errorf("promoted a server that is silent: %v", err)
 		}
-		for i := range maxLag + 10 {
+		for i := range raftstate.MaxLag + 10 {
 			leader.propose(fmt.Sprint(i))
 		}
-		leader.contacts.answered(id, time.Now(), leader.Status().Term, 3)
+		leader.contacts.Answered(id, time.Now(), leader.Status().Term, 3)
 		err = leader.PromoteServer(t.Context(), "b")
 		if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "log entries behind") {
 			t.Errorf("promoted a server that lags: %v", err)
@@ -267,7 +268,7 @@ func TestWhoDoesNotLeadAnyMoreJudgesNobodysSilence(t *testing.T) {
 		nodes := trio(t)
 		leader := leaderOf(t, nodes)
 		others := without(nodes, leader)
-		if err := others[0].spare(t.Context(), others[0].muster.get(), others[1].ServerID()); core.KindOf(err) != core.NotLeader {
+		if err := others[0].spare(t.Context(), others[0].committed.Get(), others[1].ServerID()); core.KindOf(err) != core.NotLeader {
 			t.Errorf("removing a voter gives %v, want who leads", err)
 		}
 	})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -101,8 +102,8 @@ func (m *Member) callNeighbors(ctx context.Context) {
 			continue
 		}
 		addresses := slices.Clone(m.cfg.Peers)
-		for _, s := range configured(r).Servers {
-			addresses = including(addresses, addressOf(s))
+		for _, s := range raftstate.Latest(r).Servers {
+			addresses = including(addresses, raftstate.AddressOf(s))
 		}
 		if _, ready := m.Ready(); ready {
 			addresses = m.neighbors.unverified(addresses, memberPolls*m.cfg.Timing.Poll)

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/reach"
 )
@@ -52,7 +53,7 @@ type path struct {
 }
 
 // tick ages the evidence and starts the probes that are due.
-func (p *paths) tick(ctx context.Context, probes *sync.WaitGroup, servers roster, cfg ReachabilityConfig) {
+func (p *paths) tick(ctx context.Context, probes *sync.WaitGroup, servers raftstate.Configuration, cfg ReachabilityConfig) {
 	m := p.member
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,7 +71,7 @@ func (p *paths) tick(ctx context.Context, probes *sync.WaitGroup, servers roster
 		if known.reportAge += pathTick; known.reportAge > m.cfg.Timing.unreachable() {
 			known.report = nil
 		}
-		p.probe(probes, &known.raft, addressOf(s), func(string) error { return p.probeRaft(s) })
+		p.probe(probes, &known.raft, raftstate.AddressOf(s), func(string) error { return p.probeRaft(s) })
 		p.probe(probes, &known.api, m.stream.Peers.Profile(id).APIAddress, func(address string) error {
 			ctx, cancel := context.WithTimeout(ctx, m.cfg.Timing.unreachable())
 			defer cancel()
@@ -110,7 +111,7 @@ func (p *paths) interval(to *path) time.Duration {
 
 // probeRaft sends a large handshake to a server's Raft port, which an older version answers with a small one.
 func (p *paths) probeRaft(s raft.Server) error {
-	m, address := p.member, addressOf(s)
+	m, address := p.member, raftstate.AddressOf(s)
 	h := m.greet(address)
 	h.Padding, h.Reach = strings.Repeat("x", probeBytes), p.report()
 	reply, err := m.stream.Call(address, transport.PurposeIdentity, h)
@@ -184,7 +185,7 @@ func (p *paths) record(id string, report *reach.Report) {
 }
 
 // matrix returns the recent reports.
-func (p *paths) matrix(servers roster) reach.Matrix {
+func (p *paths) matrix(servers raftstate.Configuration) reach.Matrix {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	reports := map[string]reach.Report{p.member.ServerID(): p.ownReport()}
@@ -193,7 +194,7 @@ func (p *paths) matrix(servers roster) reach.Matrix {
 			reports[id] = *other.report
 		}
 	}
-	return reach.Matrix{Voters: servers.voters(), Reports: reports}
+	return reach.Matrix{Voters: servers.Voters(), Reports: reports}
 }
 
 // raftFails reports whether a member's Raft port fails its probes.

@@ -11,11 +11,12 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // spare returns an error if the cluster cannot do without a voter: a majority of the others must be able to replicate.
-func (m *Member) spare(ctx context.Context, now roster, id string) error {
+func (m *Member) spare(ctx context.Context, now raftstate.Configuration, id string) error {
 	rest := slices.DeleteFunc(slices.Clone(now.Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter || string(s.ID) == id })
 	if len(rest) == 0 {
 		return core.Errorf(core.Conflict, "%s is the last voter: a cluster needs at least one", identity.NameOf(id))
@@ -38,7 +39,7 @@ func (m *Member) spare(ctx context.Context, now roster, id string) error {
 // A server must accept a replication request and a large handshake, both sent after this call. Heartbeats prove too
 // little, and an earlier answer may come from a server that has died since.
 func (m *Member) verifyReplicas(ctx context.Context, servers []raft.Server, need int) (problems string) {
-	asked := m.contacts.now()
+	asked := time.Now()
 	probed := make([]atomic.Pointer[error], len(servers))
 	for i, s := range servers {
 		if m.stream == nil || string(s.ID) == m.ServerID() {
@@ -51,7 +52,7 @@ func (m *Member) verifyReplicas(ctx context.Context, servers []raft.Server, need
 		var silent, stuck, narrow []string
 		probing := false
 		for i, s := range servers {
-			name, contact, err := identity.NameOf(string(s.ID)), m.contacts.get(string(s.ID)), probed[i].Load()
+			name, contact, err := identity.NameOf(string(s.ID)), m.contacts.Get(string(s.ID)), probed[i].Load()
 			switch {
 			case string(s.ID) == m.ServerID():
 			case contact.Asked.Before(asked):
@@ -91,7 +92,7 @@ func describeAll(names []string, predicate string) []string {
 func (m *Member) silent(voters []string, since time.Time) []string {
 	var silent []string
 	for _, id := range voters {
-		if id != m.ServerID() && m.contacts.get(id).Asked.Before(since) {
+		if id != m.ServerID() && m.contacts.Get(id).Asked.Before(since) {
 			silent = append(silent, identity.NameOf(id))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/reach"
 )
 
@@ -45,7 +46,7 @@ func (m *Member) WatchReachability(ctx context.Context, cfg ReachabilityConfig) 
 		}
 		var verdict reach.Verdict
 		if r := m.raft.Load(); r != nil && m.usable() == nil && !m.isRemoved() {
-			verdict = w.check(ctx, configured(r))
+			verdict = w.check(ctx, raftstate.Latest(r))
 		}
 		cfg.Publish(verdict)
 	}
@@ -73,7 +74,7 @@ func holds(since *time.Duration, condition bool) time.Duration {
 	return *since
 }
 
-func (w *reachability) check(ctx context.Context, servers roster) (verdict reach.Verdict) {
+func (w *reachability) check(ctx context.Context, servers raftstate.Configuration) (verdict reach.Verdict) {
 	m := w.member
 	m.paths.tick(ctx, &w.background, servers, w.cfg)
 	leadership, _ := m.Leadership()
@@ -149,18 +150,18 @@ func (w *reachability) follow(ctx context.Context, matrix reach.Matrix, leader s
 // voter is not. A leader that follow has deposed has the longest log, and would often win again. The refusal ends some time
 // after a leader was last heard, in case no other voter can win.
 func (m *Member) withholdsVote(r *raft.Raft, candidate string, heard time.Time) bool {
-	matrix := m.paths.matrix(configured(r))
+	matrix := m.paths.matrix(raftstate.Latest(r))
 	return time.Since(heard) < m.cfg.Timing.unreachable() && matrix.CutOff(candidate) && len(matrix.Successors(candidate, 0)) > 0
 }
 
 func (w *reachability) warnings(matrix reach.Matrix, census reach.Census, leadership Leadership) (warnings []string) {
 	const remedy = ": check the firewall, the MTU and the advertised addresses"
 	m := w.member
-	for _, s := range configured(m.raft.Load()).Servers {
+	for _, s := range raftstate.Latest(m.raft.Load()).Servers {
 		id := string(s.ID)
 		report, alive := matrix.Reports[id]
 		// The leader has its own warning about a member that is down.
-		if alive || id == leadership.LeaderID || m.contacts.isAnswering(id) {
+		if alive || id == leadership.LeaderID || m.contacts.IsAnswering(id) {
 			for _, failure := range m.paths.failures(id) {
 				warnings = append(warnings, fmt.Sprintf("controller %s cannot be reached on its %s%s", identity.NameOf(id), failure, remedy))
 			}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 // The words that Ready answers.
@@ -53,9 +55,9 @@ func (mon *monitor) judge(r *raft.Raft, l Leadership) string {
 		return ReadyStalled
 	case m.isRemoved():
 		return ReadyRemoved
-	case !isListed(r, m.ServerID()):
+	case !raftstate.IsListed(r, m.ServerID()):
 		return ReadyJoining
-	case r.State() == raft.Leader && m.progress.replaying(r.CurrentTerm(), r.CommitIndex()):
+	case r.State() == raft.Leader && m.progress.Replaying(r.CurrentTerm(), r.CommitIndex()):
 		return ReadyCatchingUp
 	case !mon.hasLeader(r, l):
 		return ReadyNoLeader
@@ -109,11 +111,11 @@ func (mon *monitor) hasCaughtUp(r *raft.Raft, l Leadership) bool {
 	}
 	p := mon.member.progress
 	if mon.target == 0 {
-		mon.target = p.leaderCommit()
+		mon.target = p.LeaderCommit()
 		if l.Leading {
 			mon.target = r.CommitIndex()
 		}
 	}
-	mon.caughtUp = mon.target > 0 && r.CommitIndex() >= mon.target && p.applied(mon.target) >= mon.target
+	mon.caughtUp = mon.target > 0 && r.CommitIndex() >= mon.target && p.Applied(mon.target) >= mon.target
 	return mon.caughtUp
 }

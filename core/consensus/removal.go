@@ -56,7 +56,7 @@ func (m *Member) hear(cluster string, list *transport.Members) {
 	if list == nil || cluster == "" || cluster != id.Cluster || m.raft.Load() == nil {
 		return
 	}
-	if list.Index < max(id.InvitedAt, m.muster.get().Index) || slices.Contains(list.Servers, id.ServerID()) {
+	if list.Index < max(id.InvitedAt, m.committed.Get().Index) || slices.Contains(list.Servers, id.ServerID()) {
 		return
 	}
 	m.wasRemoved(list.Index)
@@ -66,11 +66,11 @@ func (m *Member) hear(cluster string, list *transport.Members) {
 // up passes configurations from before it was a member, and may pass its own removal on
 // the way to where it was added again: then a leader goes on talking to it.
 func (m *Member) lookForRemoval(r *raft.Raft) {
-	now, id := m.muster.get(), m.identity.get()
+	now, id := m.committed.Get(), m.identity.get()
 	if now.Index == 0 || now.Index < id.InvitedAt || m.isFollowing(r) {
 		return
 	}
-	if _, found := now.find(id.ServerID()); !found {
+	if _, found := now.Find(id.ServerID()); !found {
 		m.wasRemoved(now.Index)
 	}
 }
@@ -88,15 +88,9 @@ func (m *Member) isRemoved() bool {
 	if at == 0 || m.identity.get().InvitedAt > at { // invited again
 		return false
 	}
-	now := m.muster.get()
-	_, found := now.find(m.ServerID())
+	now := m.committed.Get()
+	_, found := now.Find(m.ServerID())
 	return !found || now.Index <= at
-}
-
-// isListed reports whether the newest configuration in this server's log has it.
-func isListed(r *raft.Raft, self string) bool {
-	return slices.ContainsFunc(r.GetConfiguration().Configuration().Servers,
-		func(s raft.Server) bool { return string(s.ID) == self })
 }
 
 // isFollowing reports whether a leader was heard of lately.

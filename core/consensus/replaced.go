@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
@@ -37,9 +38,9 @@ func (m *Member) met(address string, a transport.Reply) {
 		return
 	}
 	isOurs := func(s raft.Server) bool {
-		return addressOf(s) == address && identity.NameOf(string(s.ID)) == identity.NameOf(a.ServerID)
+		return raftstate.AddressOf(s) == address && identity.NameOf(string(s.ID)) == identity.NameOf(a.ServerID)
 	}
-	if !slices.ContainsFunc(configured(r).Servers, isOurs) {
+	if !slices.ContainsFunc(raftstate.Latest(r).Servers, isOurs) {
 		return
 	}
 	if m.removal.learn(math.MaxUint64) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -42,22 +43,16 @@ func (s *scout) needed(r *raft.Raft) bool {
 
 // hasMoved reports whether the configuration has this server at another address.
 func (s *scout) hasMoved(r *raft.Raft) bool {
-	self, found := configured(r).find(s.member.ServerID())
-	return found && addressOf(self) != s.member.cfg.Advertise
-}
-
-// configured is the newest configuration, which may not be committed: the addresses of
-// both are worth a call.
-func configured(r *raft.Raft) roster {
-	return roster{Servers: r.GetConfiguration().Configuration().Servers}
+	self, found := raftstate.Latest(r).Find(s.member.ServerID())
+	return found && raftstate.AddressOf(self) != s.member.cfg.Advertise
 }
 
 func (s *scout) look(r *raft.Raft) {
 	m := s.member
-	known := configured(r)
+	known := raftstate.Latest(r)
 	addresses := slices.Clone(m.cfg.Peers)
 	for _, server := range known.Servers {
-		addresses = append(addresses, addressOf(server))
+		addresses = append(addresses, raftstate.AddressOf(server))
 	}
 	slices.Sort(addresses)
 	found := m.survey(slices.Compact(addresses))
@@ -74,17 +69,17 @@ func (s *scout) look(r *raft.Raft) {
 
 // learn notes which servers answer elsewhere than where they should be. A server that is
 // where it should be is not looked for elsewhere: what answers there is a copy of it.
-func (s *scout) learn(known roster, found []sighting) {
+func (s *scout) learn(known raftstate.Configuration, found []sighting) {
 	m := s.member
 	home := make(map[string]bool)
 	for _, sighting := range found {
-		if server, listed := known.find(sighting.ServerID); listed && sighting.err == nil && addressOf(server) == sighting.address {
+		if server, listed := known.Find(sighting.ServerID); listed && sighting.err == nil && raftstate.AddressOf(server) == sighting.address {
 			home[sighting.ServerID] = true
 			m.stream.Peers.ClearAltAddress(sighting.ServerID)
 		}
 	}
 	for _, sighting := range found {
-		_, listed := known.find(sighting.ServerID)
+		_, listed := known.Find(sighting.ServerID)
 		if sighting.err != nil || !listed || home[sighting.ServerID] || sighting.Cluster != m.ClusterID() {
 			continue
 		}

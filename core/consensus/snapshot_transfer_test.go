@@ -65,12 +65,12 @@ func TestServerOutlivesALeaderThatFallsSilentWithinASnapshot(t *testing.T) {
 		if death, dead := follower.Death(); dead {
 			t.Errorf("the server that waited for the rest died: %v", death)
 		}
-		if len(leader.muster.get().voters()) > 1 {
+		if len(leader.committed.Get().Voters()) > 1 {
 			t.Error("the server was promoted before it had the snapshot")
 		}
 		close(thaw)
 		eventually(t, "the server holds what the leader does", func() bool { return len(follower.journal.commands()) == entries })
-		eventually(t, "the server is promoted", func() bool { return len(leader.muster.get().voters()) == 2 })
+		eventually(t, "the server is promoted", func() bool { return len(leader.committed.Get().Voters()) == 2 })
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
@@ -41,7 +42,7 @@ func (m *Member) meetCluster(other foreignCluster) {
 		return
 	}
 	peer := fmt.Sprintf("controller %s at %s", identity.NameOf(other.server), other.address)
-	if isAccidental(id, m.muster.get(), other) {
+	if isAccidental(id, m.committed.Get(), other) {
 		m.fence(fmt.Sprintf("it formed a second cluster named %q (ID %s) beside that of %s (ID %s)",
 			other.name, id.Cluster, peer, other.id))
 		return
@@ -59,12 +60,12 @@ func (m *Member) meetCluster(other foreignCluster) {
 
 // isAccidental decides whether this server's cluster must yield to the other. It errs towards no: only a founder
 // yields, and only to a cluster that serves. See docs/decisions/0014-split-brain.md.
-func isAccidental(id identity.Record, own roster, other foreignCluster) bool {
+func isAccidental(id identity.Record, own raftstate.Configuration, other foreignCluster) bool {
 	if !other.serving || other.members == nil || own.Index == 0 || id.InvitedAt != 0 || len(id.RecoveredFrom) > 0 {
 		return false
 	}
 	if other.claimsUs { // with more voters the cluster would go on without its founder
-		return len(own.voters()) <= 2 && len(own.voters()) < len(other.members.Servers)
+		return len(own.Voters()) <= 2 && len(own.Voters()) < len(other.members.Servers)
 	}
 	neverGrew := own.Index == 1 && len(own.Servers) == 1
 	return neverGrew && id.Created >= other.created && (len(other.members.Servers) > 1 || !other.hasPeers)

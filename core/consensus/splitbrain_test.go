@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -32,7 +33,7 @@ func grownCluster(t *testing.T) (*node, []*node) {
 	}
 	eventually(t, "three voters", func() bool {
 		known, _ := os.ReadFile(cfg.PeersFile)
-		return len(others[0].muster.get().voters()) == 3 && len(others[1].muster.get().voters()) == 3 && len(strings.Fields(string(known))) == 2
+		return len(others[0].committed.Get().Voters()) == 3 && len(others[1].committed.Get().Voters()) == 3 && len(strings.Fields(string(known))) == 2
 	})
 	return founder, others
 }
@@ -146,15 +147,15 @@ func TestLoneControllerYieldsOnlyToPeersOfItsOwnClusterName(t *testing.T) {
 }
 
 func TestWhichClusterIsTheAccident(t *testing.T) {
-	of := func(index uint64, voters int) roster {
-		return roster{Index: index, Servers: make([]raft.Server, voters)}
+	of := func(index uint64, voters int) raftstate.Configuration {
+		return raftstate.Configuration{Index: index, Servers: make([]raft.Server, voters)}
 	}
 	one, three := &transport.Members{Servers: make([]string, 1)}, &transport.Members{Servers: make([]string, 3)}
 	claims := foreignCluster{members: three, serving: true, hasPeers: true, claimsUs: true}
 	listed := foreignCluster{members: three, serving: true, hasPeers: true, created: 5}
 	for name, c := range map[string]struct {
 		id    identity.Record
-		own   roster
+		own   raftstate.Configuration
 		other foreignCluster
 		want  bool
 	}{

@@ -88,7 +88,7 @@ func TestHandshakesDoNotPileUpOnASlowPeer(t *testing.T) {
 		nodes := virtualCluster(t, 1)
 		defer closeVirtual(t, nodes)
 		m := &Member{
-			cfg: nodes[0].cfg, identity: nodes[0].identity, life: nodes[0].life, monitor: nodes[0].monitor, muster: nodes[0].muster,
+			cfg: nodes[0].cfg, identity: nodes[0].identity, life: nodes[0].life, monitor: nodes[0].monitor, committed: nodes[0].committed,
 			removal: nodes[0].removal, neighbors: newNeighbors(), logger: nodes[0].logger,
 		}
 		m.raft.Store(nodes[0].raft.Load())

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 // Status is the member in figures, for people and for metrics.
@@ -38,27 +39,9 @@ type Status struct {
 	Servers    []Server // the newest configuration, the leader first, then by name
 }
 
-// Server is one server of the configuration. What concerns Raft's answers is known to
-// the leader only.
-type Server struct {
-	ID      string
-	Name    string
-	Address string // of its Raft port
-	Voter   bool
-	Standby bool // an operator demoted it: it gets no vote by itself
-	Leader  bool
-
-	APIAddress string // what the server says of itself; "" until it has
-	Version    string // likewise
-
-	LastContact time.Time // when it last answered the leader; zero for never, or if this member does not lead
-	MatchIndex  uint64    // the last entry that it is known to have on disk
-	Lag         uint64    // entries of the leader's log that it is not known to have
-	Health      string    // one of the Health words
-
-	LowSpace  bool // it reports Config.Short
-	NoHistory bool // it reports Config.HistoryFails
-}
+// Server describes one server of the Raft configuration: its ID, Name, Address and role, and on the leader also its
+// LastContact, Lag and Health.
+type Server = raftstate.Server
 
 // The words for a server's health.
 const (
@@ -93,13 +76,13 @@ func (m *Member) Status() Status {
 	}
 	s.LastIndex = r.LastIndex()
 	s.CommitIndex = r.CommitIndex()
-	s.AppliedIndex = m.progress.applied(s.CommitIndex)
+	s.AppliedIndex = m.progress.Applied(s.CommitIndex)
 	s.SnapshotIndex, _ = strconv.ParseUint(r.Stats()["last_snapshot_index"], 10, 64)
-	s.SnapshotBytes = m.snapshots.get().bytes
+	s.SnapshotBytes = m.snapshots.Get().Bytes
 	if !s.Leadership.Leading {
 		s.LeaderContact = r.LastContact()
 	}
-	for _, server := range r.GetConfiguration().Configuration().Servers {
+	for _, server := range raftstate.Latest(r).Servers {
 		s.Servers = append(s.Servers, m.portray(r, server))
 	}
 	slices.SortFunc(s.Servers, func(a, b Server) int {
@@ -119,13 +102,13 @@ func (m *Member) warnings(r *raft.Raft) []string {
 	if err := m.Fenced(); err != nil {
 		return []string{err.Error()}
 	}
-	warnings := append(m.neighbors.warnings(), m.foundingWarnings(configured(r))...)
+	warnings := append(m.neighbors.warnings(), m.foundingWarnings(raftstate.Latest(r))...)
 	if stall := m.commits.stall(); stall != "" {
 		warnings = append(warnings, stall)
 	}
-	for _, s := range configured(r).Servers {
+	for _, s := range raftstate.Latest(r).Servers {
 		id := string(s.ID)
-		if m.contacts.isAnswering(id) && !m.contacts.isReplicating(id) && time.Since(m.contacts.get(id).Since) > m.contacts.replicationGap {
+		if m.contacts.IsAnswering(id) && !m.contacts.IsReplicating(id) && time.Since(m.contacts.Get(id).Since) > m.contacts.ReplicationGap {
 			warnings = append(warnings, "controller "+identity.NameOf(id)+" answers heartbeats but receives no log entries: check its log and the leader's")
 		}
 	}
@@ -135,11 +118,8 @@ func (m *Member) warnings(r *raft.Raft) []string {
 // portray says what this member knows of a server.
 func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 	_, leader := r.LeaderWithID()
-	s := Server{
-		ID: string(server.ID), Name: identity.NameOf(string(server.ID)), Address: addressOf(server),
-		Voter: server.Suffrage == raft.Voter, Standby: isOnStandby(server) && server.Suffrage != raft.Voter,
-		Leader: server.ID == leader, Health: HealthUnknown,
-	}
+	s := raftstate.Describe(server)
+	s.Leader, s.Health = server.ID == leader, HealthUnknown
 	self := s.ID == m.ServerID()
 	if self {
 		s.APIAddress, s.Version = m.cfg.APIAddress, m.cfg.Version
@@ -151,26 +131,30 @@ func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 		return s
 	}
 	storage := m.storage()
-	s.LastContact, s.MatchIndex = m.contacts.now(), r.LastIndex()
+	s.LastContact, s.MatchIndex = time.Now(), r.LastIndex()
 	if !self {
-		c := m.contacts.get(s.ID)
-		s.LastContact, s.MatchIndex, s.Lag = c.At, c.Match, m.lag(r, s.ID)
-		storage = m.paths.matrix(roster{}).Reports[s.ID]
+		c := m.contacts.Get(s.ID)
+		s.LastContact, s.MatchIndex, s.Lag = c.At, c.Match, m.contacts.Lag(r, s.ID)
+		storage = m.paths.matrix(raftstate.Configuration{}).Reports[s.ID]
 	}
 	s.LowSpace, s.NoHistory = storage.LowSpace, storage.NoHistory
 	switch {
-	case !self && !m.contacts.isAnswering(s.ID):
+	case !self && !m.contacts.IsAnswering(s.ID):
 		s.Health = HealthUnreachable
-	case s.Lag > maxLag, s.Lag > 0 && !m.contacts.isReplicating(s.ID):
+	case s.Lag > raftstate.MaxLag, s.Lag > 0 && !m.contacts.IsReplicating(s.ID):
 		s.Health = HealthCatchingUp
 	case s.LowSpace:
 		s.Health = HealthLowDisk
 	case s.NoHistory:
 		s.Health = HealthNoHistory
-	case !self && !m.isStable(s.ID):
+	case !self && !m.contacts.IsStable(s.ID):
 		s.Health = HealthUnstable
 	default:
 		s.Health = HealthOK
 	}
 	return s
 }
+
+// PreviousTermEnd returns when an earlier leader last appended a command or probe, by that leader's clock: the
+// start of the outage that the current term ended. It reads the log, and returns zero once that entry is compacted.
+func (m *Member) PreviousTermEnd() time.Time { return m.progress.PreviousTermEnd(m.parts.log) }

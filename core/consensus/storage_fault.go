@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/reach"
 )
 
@@ -22,11 +23,11 @@ func (m *Member) CanMakeRoom() bool {
 	if r == nil {
 		return false
 	}
-	matrix, own := m.paths.matrix(configured(r)), m.storage().StorageFault()
+	matrix, own := m.paths.matrix(raftstate.Latest(r)), m.storage().StorageFault()
 	return slices.ContainsFunc(matrix.Voters, func(id string) bool {
 		report, known := matrix.Reports[id]
 		return id != m.ServerID() && known && !report.Legacy && report.StorageFault() < own && report.Stranded == 0 &&
-			!matrix.CutOff(id) && m.contacts.isAnswering(id) && m.lag(r, id) <= maxLag
+			!matrix.CutOff(id) && m.contacts.IsAnswering(id) && m.contacts.Lag(r, id) <= raftstate.MaxLag
 	})
 }
 
@@ -38,11 +39,11 @@ func (m *Member) MakeRoom(ctx context.Context) error {
 		return m.notLeader()
 	}
 	var addresses []string
-	for _, server := range configured(r).Servers {
-		addresses = append(addresses, addressOf(server))
+	for _, server := range raftstate.Latest(r).Servers {
+		addresses = append(addresses, raftstate.AddressOf(server))
 	}
 	reason := core.Errorf(core.Conflict, "no other controller has enough free disk space")
-	matrix, own := m.paths.matrix(configured(r)), m.storage()
+	matrix, own := m.paths.matrix(raftstate.Latest(r)), m.storage()
 	others := slices.DeleteFunc(m.survey(addresses), func(other sighting) bool {
 		report := matrix.Reports[other.ServerID]
 		return other.err != nil || other.Short || other.Cluster != m.ClusterID() || report.Stranded > 0 || report.NoHistory && !own.LowSpace
@@ -59,7 +60,7 @@ func (m *Member) MakeRoom(ctx context.Context) error {
 // outranks reports whether this voter should lead instead of a candidate whose storage is in worse order. It does so
 // only if its own log is as long, and for a limited time after a leader was last heard: any leader is better than none.
 func (m *Member) outranks(r *raft.Raft, candidate *raft.RequestPreVoteRequest, heard time.Time) bool {
-	matrix := m.paths.matrix(configured(r))
+	matrix := m.paths.matrix(raftstate.Latest(r))
 	return matrix.CompareStorage(m.ServerID(), string(candidate.ID)) < 0 && r.LastIndex() >= candidate.LastLogIndex &&
 		slices.Contains(matrix.Voters, m.ServerID()) && !matrix.CutOff(m.ServerID()) &&
 		time.Since(heard) < m.cfg.Timing.unreachable()

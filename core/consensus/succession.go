@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -82,13 +83,13 @@ func (s *succession) silentLeader() (leader led, rank int, silent bool) {
 		return led{}, 0, false
 	}
 	if address, id := r.LeaderWithID(); id != "" {
-		s.leader = led{string(id), identity.NameOf(string(id)), string(plain(address)), r.CurrentTerm()}
+		s.leader = led{string(id), identity.NameOf(string(id)), string(raftstate.Plain(address)), r.CurrentTerm()}
 	}
 	if _, ready := m.Ready(); !ready || s.leader.id == "" || time.Since(r.LastContact()) < m.cfg.Timing.LeaderLease {
 		return led{}, 0, false
 	}
-	others := slices.DeleteFunc(m.muster.get().voters(), func(id string) bool { return id == s.leader.id })
-	slices.SortStableFunc(others, m.paths.matrix(m.muster.get()).CompareStorage)
+	others := slices.DeleteFunc(m.committed.Get().Voters(), func(id string) bool { return id == s.leader.id })
+	slices.SortStableFunc(others, m.paths.matrix(m.committed.Get()).CompareStorage)
 	rank = slices.Index(others, m.ServerID())
 	// Each earlier voter may have campaigned with too short a log, which raises the term and makes raft forget the leader.
 	return s.leader, rank, rank >= 0 && r.CurrentTerm() <= s.leader.term+uint64(rank)

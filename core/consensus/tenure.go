@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -49,12 +50,12 @@ func (t *tenure) run(ctx context.Context) {
 // one before.
 func (t *tenure) look(ctx context.Context, r *raft.Raft) error {
 	m := t.member
-	now := m.muster.get()
-	m.contacts.keep(now)
+	now := m.committed.Get()
+	m.contacts.Keep(now)
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.Timing.Stall)
 	defer cancel()
-	if self, found := now.find(m.ServerID()); found && addressOf(self) != m.address() {
-		return m.reconfigure(ctx, m.ServerID(), func(r *raft.Raft, now roster, s raft.Server) (raft.IndexFuture, error) {
+	if self, found := now.Find(m.ServerID()); found && raftstate.AddressOf(self) != m.address() {
+		return m.reconfigure(ctx, m.ServerID(), func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 			return m.setAddress(r, now, s, m.address()), nil
 		})
 	}
@@ -78,16 +79,16 @@ func (t *tenure) look(ctx context.Context, r *raft.Raft) error {
 
 // callSilent asks the servers that do not answer Raft who they are, once a Poll, and
 // invites the one that has no cluster yet. It waits for nobody.
-func (t *tenure) callSilent(now roster) {
+func (t *tenure) callSilent(now raftstate.Configuration) {
 	m := t.member
 	if m.stream == nil || time.Since(t.asked) < m.cfg.Timing.Poll {
 		return
 	}
 	t.asked = time.Now()
 	for _, s := range now.Servers {
-		id, address := string(s.ID), addressOf(s)
+		id, address := string(s.ID), raftstate.AddressOf(s)
 		if id == m.ServerID() || m.stream.IsBusy(address) ||
-			(m.contacts.isAnswering(id) && m.stream.Peers.Profile(id) != (transport.Profile{})) {
+			(m.contacts.IsAnswering(id) && m.stream.Peers.Profile(id) != (transport.Profile{})) {
 			continue
 		}
 		m.wg.Go(func() {
@@ -102,23 +103,18 @@ func (t *tenure) callSilent(now roster) {
 }
 
 // ripe returns a non-voter that may get a vote.
-func (t *tenure) ripe(r *raft.Raft, now roster) (raft.Server, bool) {
+func (t *tenure) ripe(r *raft.Raft, now raftstate.Configuration) (raft.Server, bool) {
 	m := t.member
 	i := slices.IndexFunc(now.Servers, func(s raft.Server) bool {
 		id := string(s.ID)
 		// A server that is still receiving a snapshot answers heartbeats, and may be only a few large entries behind.
-		caughtUp := m.contacts.isReplicating(id) && m.lag(r, id) <= maxLag
-		return s.Suffrage != raft.Voter && !isOnStandby(s) && m.isStable(id) && caughtUp && !m.paths.raftFails(id)
+		caughtUp := m.contacts.IsReplicating(id) && m.contacts.Lag(r, id) <= raftstate.MaxLag
+		return s.Suffrage != raft.Voter && !raftstate.IsOnStandby(s) && m.contacts.IsStable(id) && caughtUp && !m.paths.raftFails(id)
 	})
 	if i < 0 {
 		return raft.Server{}, false
 	}
 	return now.Servers[i], true
-}
-
-// isStable reports whether the server has answered without a gap for long enough.
-func (m *Member) isStable(id string) bool {
-	return m.contacts.isAnswering(id) && m.contacts.now().Sub(m.contacts.get(id).Since) >= m.cfg.StabilizationTime
 }
 
 // minVoters is the number of voters below which the dead are not removed automatically:
@@ -127,7 +123,7 @@ const minVoters = 3
 
 // dead returns a server that has been silent for longer than is allowed. Voters are only
 // removed while most of them live, and never below three.
-func (t *tenure) dead(now roster) (raft.Server, bool) {
+func (t *tenure) dead(now raftstate.Configuration) (raft.Server, bool) {
 	m := t.member
 	limit := m.cfg.CleanupDeadAfter
 	if limit == 0 || time.Since(t.since) < limit {
@@ -135,9 +131,9 @@ func (t *tenure) dead(now roster) (raft.Server, bool) {
 	}
 	silent := func(s raft.Server) bool {
 		id := string(s.ID)
-		return id != m.ServerID() && time.Since(m.contacts.get(id).At) > limit
+		return id != m.ServerID() && time.Since(m.contacts.Get(id).At) > limit
 	}
-	voters, gone := now.voters(), 0
+	voters, gone := now.Voters(), 0
 	for _, s := range now.Servers {
 		if s.Suffrage == raft.Voter && silent(s) {
 			gone++

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -18,7 +19,7 @@ import (
 // It refuses a named voter that is known to be unreachable.
 func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 	if r := m.raft.Load(); r != nil && r.State() == raft.Leader && ref != "" {
-		servers := configured(r)
+		servers := raftstate.Latest(r)
 		if s, err := m.successor(r, ref); err == nil && m.paths.matrix(servers).CutOff(string(s.ID)) {
 			return core.Errorf(core.Conflict, `%s cannot lead: a quorum cannot reach it, or it cannot reach one; see its "rowel status"`,
 				identity.NameOf(string(s.ID)))
@@ -44,7 +45,7 @@ func (m *Member) transferTo(ctx context.Context, ref string) error {
 	go func() { // ends with raft, unless the request is still queued at its shutdown
 		err := r.LeadershipTransferToServer(target.ID, target.Address).Error()
 		if err != nil {
-			m.contacts.update(string(target.ID), func(c *contact) { c.TransferFailed = time.Now() })
+			m.contacts.Update(string(target.ID), func(c *raftstate.Contact) { c.TransferFailed = time.Now() })
 		}
 		done <- err
 	}()
@@ -69,7 +70,7 @@ func (m *Member) awaitReplication(ctx context.Context, r *raft.Raft, id string) 
 		if r.State() != raft.Leader {
 			return m.notLeader()
 		}
-		if c := m.contacts.get(id); c.Replicated.After(c.TransferFailed) && time.Since(c.Replicated) <= m.contacts.gap {
+		if c := m.contacts.Get(id); c.Replicated.After(c.TransferFailed) && time.Since(c.Replicated) <= m.contacts.Gap {
 			return nil
 		}
 	}
@@ -79,11 +80,11 @@ func (m *Member) awaitReplication(ctx context.Context, r *raft.Raft, id string) 
 
 // successor finds the voter that is to lead.
 func (m *Member) successor(r *raft.Raft, ref string) (raft.Server, error) {
-	now := roster{Servers: r.GetConfiguration().Configuration().Servers} // also before it is committed
+	now := raftstate.Latest(r) // also before it is committed
 	if ref == "" {
 		return m.mostAdvanced(now)
 	}
-	s, err := now.resolve(ref)
+	s, err := now.Resolve(ref)
 	switch id := string(s.ID); {
 	case err != nil:
 		return s, err
@@ -91,10 +92,10 @@ func (m *Member) successor(r *raft.Raft, ref string) (raft.Server, error) {
 		return s, core.Errorf(core.Conflict, "%s is already the leader", identity.NameOf(id))
 	case s.Suffrage != raft.Voter:
 		return s, core.Errorf(core.Conflict, "%s is a non-voter and cannot become leader: promote it first", identity.NameOf(id))
-	case !m.contacts.isAnswering(id):
-		return s, core.Errorf(core.Conflict, "%s at %s is unreachable", identity.NameOf(id), addressOf(s))
+	case !m.contacts.IsAnswering(id):
+		return s, core.Errorf(core.Conflict, "%s at %s is unreachable", identity.NameOf(id), raftstate.AddressOf(s))
 	}
-	if lag := m.lag(r, string(s.ID)); lag > maxLag {
+	if lag := m.contacts.Lag(r, string(s.ID)); lag > raftstate.MaxLag {
 		return s, core.Errorf(core.Conflict, "%s is not caught up: it is %d log entries behind",
 			identity.NameOf(string(s.ID)), lag)
 	}
@@ -103,7 +104,7 @@ func (m *Member) successor(r *raft.Raft, ref string) (raft.Server, error) {
 
 // mostAdvanced returns the voter beside this one that holds most of the log, of those
 // that answer, can be reached and have no storage fault, if there are any.
-func (m *Member) mostAdvanced(now roster) (raft.Server, error) {
+func (m *Member) mostAdvanced(now raftstate.Configuration) (raft.Server, error) {
 	others := slices.DeleteFunc(slices.Clone(now.Servers), func(s raft.Server) bool {
 		return s.Suffrage != raft.Voter || string(s.ID) == m.ServerID()
 	})
@@ -113,14 +114,14 @@ func (m *Member) mostAdvanced(now roster) (raft.Server, error) {
 	matrix := m.paths.matrix(now)
 	reachable := slices.DeleteFunc(slices.Clone(others), func(s raft.Server) bool {
 		id := string(s.ID)
-		return matrix.CutOff(id) || matrix.Reports[id].Stranded > 0 || !m.contacts.isAnswering(id)
+		return matrix.CutOff(id) || matrix.Reports[id].Stranded > 0 || !m.contacts.IsAnswering(id)
 	})
 	if len(reachable) > 0 {
 		others = reachable
 	}
 	return slices.MaxFunc(others, func(a, b raft.Server) int {
-		x, y := m.contacts.get(string(a.ID)), m.contacts.get(string(b.ID))
-		late := func(c contact) time.Duration { return max(0, m.contacts.now().Sub(c.At)-m.contacts.gap) }
+		x, y := m.contacts.Get(string(a.ID)), m.contacts.Get(string(b.ID))
+		late := func(c raftstate.Contact) time.Duration { return max(0, time.Since(c.At)-m.contacts.Gap) }
 		return cmp.Or(cmp.Compare(late(y), late(x)), matrix.CompareStorage(string(b.ID), string(a.ID)), cmp.Compare(x.Match, y.Match))
 	}), nil
 }

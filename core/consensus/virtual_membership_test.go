@@ -116,8 +116,8 @@ func admitAgain(ctx context.Context, leader *Member, id string, transport *raft.
 	if err != nil {
 		return err
 	}
-	now := leader.muster.get()
-	if _, found := now.find(id); found {
+	now := leader.committed.Get()
+	if _, found := now.Find(id); found {
 		return core.Errorf(core.Conflict, "%s is a member already", id)
 	}
 	return leader.awaitChange(ctx, r.AddNonvoter(raft.ServerID(id), transport.LocalAddr(), now.Index, time.Second))

@@ -8,18 +8,20 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 // watchedSnapshots stands between raft and the snapshot store as watchedLog does for the
 // log. raft itself only logs a failed snapshot and lets the log grow.
 type watchedSnapshots struct {
 	raft.SnapshotStore
-	watch    *watch
-	muster   *muster
-	newest   *newestSnapshot
-	started  func() bool
-	stopping func() bool
-	record   func(index uint64) error // see Member.recordSnapshot
+	watch     *watch
+	committed *raftstate.Committed
+	newest    *raftstate.NewestSnapshot
+	started   func() bool
+	stopping  func() bool
+	record    func(index uint64) error // see Member.recordSnapshot
 }
 
 func (s *watchedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
@@ -48,8 +50,8 @@ func (s *watchedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, e
 	if err != nil {
 		return nil, nil, s.check("open snapshot "+id, err)
 	}
-	s.newest.note(snapshotMark{index: meta.Index, bytes: meta.Size})
-	s.muster.note(meta.ConfigurationIndex, meta.Configuration) // committed, or it would not be in a snapshot
+	s.newest.Record(raftstate.SnapshotMark{Index: meta.Index, Bytes: meta.Size})
+	s.committed.Record(meta.ConfigurationIndex, meta.Configuration) // committed, or it would not be in a snapshot
 	return meta, &watchedReader{ReadCloser: reader, id: id, store: s}, nil
 }
 
@@ -101,7 +103,7 @@ func (s *watchedSink) Close() error {
 		return err
 	}
 	s.store.watch.took(OperationSnapshot, s.since)
-	s.store.newest.note(snapshotMark{index: s.index, bytes: s.bytes})
+	s.store.newest.Record(raftstate.SnapshotMark{Index: s.index, Bytes: s.bytes})
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 // watchedLog stands between raft and the log store: it times every call, declares the
@@ -15,7 +16,7 @@ import (
 type watchedLog struct {
 	raft.LogStore
 	watch    *watch
-	progress *progress
+	progress *raftstate.Progress
 	started  func() bool     // whether raft runs, see fatal
 	appended chan<- struct{} // see proposer.stored
 }
@@ -41,7 +42,7 @@ func (l *watchedLog) GetLog(index uint64, entry *raft.Log) error {
 	defer end()
 	err := l.LogStore.GetLog(index, entry)
 	if err == nil {
-		l.progress.stored(entry)
+		l.progress.Stored(entry)
 		return nil
 	}
 	if errors.Is(err, raft.ErrLogNotFound) {
@@ -64,7 +65,7 @@ func (l *watchedLog) StoreLogs(entries []*raft.Log) error {
 		return err
 	}
 	for _, entry := range entries {
-		l.progress.stored(entry)
+		l.progress.Stored(entry)
 	}
 	select {
 	case l.appended <- struct{}{}:
@@ -79,7 +80,7 @@ func (l *watchedLog) DeleteRange(lowest, highest uint64) error {
 	if l.watch.life.isDead() {
 		return errDead
 	}
-	l.progress.removed(lowest, highest)
+	l.progress.Removed(lowest, highest)
 	return l.check("truncate log", l.LogStore.DeleteRange(lowest, highest))
 }
 

@@ -1,18 +1,19 @@
-package consensus
+package raftstate
 
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// progress knows how far the state machine is. Raft's own AppliedIndex counts entries
+// Progress knows how far the state machine is. Raft's own AppliedIndex counts entries
 // that were queued for the machine, which is no answer when the machine hangs; and the
 // machine is never shown no-ops and barriers, so its own last index can trail a commit
 // index for ever. progress keeps both: what was delivered, and which indexes never are.
-type progress struct {
-	changed atomic.Uint64 // the last applied entry that is not a mere checkpoint or probe
+type Progress struct {
+	Changed atomic.Uint64 // the last applied entry that is not a mere checkpoint or probe
 
 	mu        sync.Mutex
 	delivered uint64            // guarded by mu; the last entry the machine has applied
@@ -28,10 +29,10 @@ type waiter struct {
 	done  chan struct{}
 }
 
-func newProgress() *progress { return &progress{silent: make(map[uint64]uint64)} }
+func NewProgress() *Progress { return &Progress{silent: make(map[uint64]uint64)} }
 
-// stored notes an entry that was written to the log, or read back from it.
-func (p *progress) stored(entry *raft.Log) {
+// Stored notes an entry that was written to the log, or read back from it.
+func (p *Progress) Stored(entry *raft.Log) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch entry.Type {
@@ -47,8 +48,8 @@ func (p *progress) stored(entry *raft.Log) {
 	}
 }
 
-// removed notes that entries left the log.
-func (p *progress) removed(lowest, highest uint64) {
+// Removed notes that entries left the log.
+func (p *Progress) Removed(lowest, highest uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for index := range p.silent {
@@ -58,8 +59,8 @@ func (p *progress) removed(lowest, highest uint64) {
 	}
 }
 
-// deliver notes that the machine holds everything up to index.
-func (p *progress) deliver(index uint64) {
+// Deliver notes that the machine holds everything up to index.
+func (p *Progress) Deliver(index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.delivered = index
@@ -82,9 +83,9 @@ func (p *progress) deliver(index uint64) {
 	p.waiters = waiting
 }
 
-// applied returns the last index the machine has applied, counting those it is never
+// Applied returns the last index the machine has applied, counting those it is never
 // shown, up to commit.
-func (p *progress) applied(commit uint64) uint64 {
+func (p *Progress) Applied(commit uint64) uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.target(commit) <= p.delivered {
@@ -93,15 +94,15 @@ func (p *progress) applied(commit uint64) uint64 {
 	return p.delivered
 }
 
-// machine returns the last index that the machine has been shown and has applied.
-func (p *progress) machine() uint64 {
+// Delivered returns the last index that the machine has been shown and has applied.
+func (p *Progress) Delivered() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.delivered
 }
 
 // target is the last index at or below commit that the machine is shown. mu is held.
-func (p *progress) target(commit uint64) uint64 {
+func (p *Progress) target(commit uint64) uint64 {
 	for {
 		if _, silent := p.silent[commit]; !silent {
 			return commit
@@ -110,9 +111,9 @@ func (p *progress) target(commit uint64) uint64 {
 	}
 }
 
-// wait returns a channel that closes when the machine has applied everything up to
+// Wait returns a channel that closes when the machine has applied everything up to
 // commit. A waiter that gives up is kept until then: the bound is the caller's.
-func (p *progress) wait(commit uint64) <-chan struct{} {
+func (p *Progress) Wait(commit uint64) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	done := make(chan struct{})
@@ -125,39 +126,84 @@ func (p *progress) wait(commit uint64) <-chan struct{} {
 	return done
 }
 
-// established reports whether the leader of term has committed an entry of its own, and
+// Established reports whether the leader of term has committed an entry of its own, and
 // with it everything its predecessors did (Raft dissertation, 6.4), and the machine has
 // applied all of that.
-func (p *progress) established(term, commit uint64) bool {
+func (p *Progress) Established(term, commit uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.isConfirmed(term, commit) && p.target(p.noopIndex) <= p.delivered
 }
 
-// replaying reports whether the leader of term has committed an entry of its own, and the
+// Replaying reports whether the leader of term has committed an entry of its own, and the
 // machine has not come as far.
-func (p *progress) replaying(term, commit uint64) bool {
+func (p *Progress) Replaying(term, commit uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.isConfirmed(term, commit) && p.target(p.noopIndex) > p.delivered
 }
 
 // isConfirmed reports whether an entry of term's own leader is committed. mu is held.
-func (p *progress) isConfirmed(term, commit uint64) bool {
+func (p *Progress) isConfirmed(term, commit uint64) bool {
 	return p.noopTerm == term && p.noopIndex <= commit
 }
 
-// heard notes the commit index in a leader's message: a follower that lags learns its
+// ObserveCommit notes the commit index in a leader's message: a follower that lags learns its
 // own commit index only as far as its log goes.
-func (p *progress) heard(commit uint64) {
+func (p *Progress) ObserveCommit(commit uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.leader = max(p.leader, commit)
 }
 
-// leaderCommit returns the highest commit index heard from a leader, 0 for none.
-func (p *progress) leaderCommit() uint64 {
+// LeaderCommit returns the highest commit index heard from a leader, 0 for none.
+func (p *Progress) LeaderCommit() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.leader
+}
+
+// PreviousTermEnd returns when an earlier leader last appended a command or probe, by that leader's clock: the
+// start of the outage that the current term ended. It reads the log, and returns zero once that entry is compacted.
+func (p *Progress) PreviousTermEnd(log raft.LogStore) time.Time {
+	p.mu.Lock()
+	index := p.noopIndex // the first entry of the current term
+	p.mu.Unlock()
+	for ; index > 1; index-- {
+		var entry raft.Log
+		if err := log.GetLog(index-1, &entry); err != nil {
+			break
+		}
+		if entry.Type == raft.LogCommand {
+			return entry.AppendedAt
+		}
+	}
+	return time.Time{}
+}
+
+// NewestSnapshot knows which snapshot is the newest on disk.
+type NewestSnapshot struct {
+	mu   sync.Mutex
+	mark SnapshotMark // guarded by mu
+}
+
+// SnapshotMark is where a snapshot stands in the log, and its size.
+type SnapshotMark struct {
+	Index uint64
+	Bytes int64
+}
+
+func (n *NewestSnapshot) Get() SnapshotMark {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.mark
+}
+
+// Record is told of every snapshot that was finished or opened.
+func (n *NewestSnapshot) Record(mark SnapshotMark) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if mark.Index >= n.mark.Index {
+		n.mark = mark
+	}
 }

@@ -1,0 +1,130 @@
+package raftstate
+
+import (
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// Contact is what a leader knows of another server from its answers to Raft.
+type Contact struct {
+	At    time.Time // of the last answer
+	Asked time.Time // when the newest question was sent that it has answered
+	Since time.Time // since when no answer was late
+	Match uint64    // the last entry that it is known to have on disk
+	term  uint64    // of the leader that Match was told to
+
+	Reached        time.Time // of the last reply of any kind, including a refusal with a higher term
+	Sending        int       // replication requests in flight, heartbeats excluded
+	Sent           time.Time // when the last one ended
+	Replicated     time.Time // when the newest one that it accepted was sent
+	TransferFailed time.Time // when a leadership transfer to it last failed
+}
+
+// Contacts keeps the contact with every server. The transport feeds it: every answer
+// passes there.
+type Contacts struct {
+	Gap            time.Duration // silence that ends an unbroken contact
+	ReplicationGap time.Duration // see IsReplicating
+	StableAfter    time.Duration // see IsStable
+
+	mu sync.Mutex
+	of map[string]Contact // guarded by mu; by server ID
+}
+
+// NewContacts returns an empty table.
+func NewContacts(gap, replicationGap, stableAfter time.Duration) *Contacts {
+	return &Contacts{Gap: gap, ReplicationGap: replicationGap, StableAfter: stableAfter, of: make(map[string]Contact)}
+}
+
+// Answered notes an answer to what the leader of term has sent at asked. match is 0 if it says nothing of the log.
+func (c *Contacts) Answered(id string, asked time.Time, term, match uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	known, now := c.of[id], time.Now()
+	if now.Sub(known.At) > c.Gap {
+		known.Since = now
+	}
+	if term > known.term {
+		known.term, known.Match = term, 0
+	}
+	known.At, known.Match = now, max(known.Match, match)
+	if asked.After(known.Asked) {
+		known.Asked = asked
+	}
+	c.of[id] = known
+}
+
+// Update changes the contact with a server.
+func (c *Contacts) Update(id string, change func(*Contact)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	known := c.of[id]
+	change(&known)
+	c.of[id] = known
+}
+
+// Get returns the contact with a server, the zero value for none.
+func (c *Contacts) Get(id string) Contact {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.of[id]
+}
+
+// IsAnswering reports whether the server answered lately.
+func (c *Contacts) IsAnswering(id string) bool {
+	return time.Since(c.Get(id).At) <= c.Gap
+}
+
+// Keep forgets every server but those in the roster.
+func (c *Contacts) Keep(r Configuration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id := range c.of {
+		if _, found := r.Find(id); !found {
+			delete(c.of, id)
+		}
+	}
+}
+
+// Replicating records the start of a replication request to a server. The returned function records its end,
+// and whether the server accepted log entries.
+func (c *Contacts) Replicating(id string) (end func(accepted bool)) {
+	began := time.Now()
+	c.Update(id, func(known *Contact) { known.Sending++ })
+	return func(accepted bool) {
+		c.Update(id, func(known *Contact) {
+			known.Sending, known.Sent = max(0, known.Sending-1), time.Now()
+			if accepted {
+				known.Replicated = began
+			}
+		})
+	}
+}
+
+// IsReplicating reports whether the server accepted a replication request recently. A leader sends one several
+// times a second, with or without entries.
+func (c *Contacts) IsReplicating(id string) bool {
+	return time.Since(c.Get(id).Replicated) <= c.ReplicationGap
+}
+
+// IsHeartbeat tells raft's heartbeats from its replication requests. They come from separate goroutines, so a
+// server can answer every heartbeat and still receive no entries.
+func IsHeartbeat(request *raft.AppendEntriesRequest) bool {
+	return request.PrevLogEntry == 0 && len(request.Entries) == 0
+}
+
+// IsStable reports whether the server has answered without a gap for long enough.
+func (c *Contacts) IsStable(id string) bool {
+	return c.IsAnswering(id) && time.Since(c.Get(id).Since) >= c.StableAfter
+}
+
+// MaxLag is how many entries a server may lack that is to vote or to lead.
+const MaxLag = 250
+
+// Lag returns how many entries of the log a server lacks, as far as the leader knows.
+func (c *Contacts) Lag(r *raft.Raft, id string) uint64 {
+	last := r.LastIndex()
+	return last - min(last, c.Get(id).Match)
+}
