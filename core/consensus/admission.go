@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
@@ -12,7 +13,7 @@ func (m *Member) newStream() *transport.Stream {
 	cfg := m.cfg
 	return transport.New(transport.Config{
 		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
-		Logger: m.libraryLog("transport"), Timeout: cfg.Timing.Transport,
+		Logger: failstop.LibraryLogger{Logger: m.logger.Named("transport"), Failure: m.failure}, Timeout: cfg.Timing.Transport,
 		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
 		Greet:           m.hello, Admit: m.admit, OnReply: m.met, OnFailure: m.failed,
 	})
@@ -99,7 +100,7 @@ func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 }
 
 func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
-	if m.life.isDead() || m.stopping.Load() {
+	if m.failure.Failed() || m.stopping.Load() {
 		return m.gone()
 	}
 	if m.stream != nil {
@@ -158,7 +159,7 @@ func (m *Member) admitRaft(h transport.Hello) error {
 // takePart starts raft on a store that has just got its cluster; else it runs already.
 func (m *Member) takePart() error {
 	if err := m.startRaft(); err != nil {
-		m.life.die(DeathStart, err, time.Now())
+		m.failure.Fail(DeathStart, err, time.Now())
 		return err
 	}
 	return nil
@@ -166,5 +167,5 @@ func (m *Member) takePart() error {
 
 // failed is told that the listener broke.
 func (m *Member) failed(err error) {
-	m.life.die(DeathTransport, err, time.Now())
+	m.failure.Fail(DeathTransport, err, time.Now())
 }

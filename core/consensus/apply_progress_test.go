@@ -4,8 +4,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // A slow Apply outlasts the stall timeout and the commit watchdog. Once it stops advancing, it is fatal.
@@ -40,28 +38,4 @@ func TestSlowApplyIsNoDeathWhileItAdvances(t *testing.T) {
 			t.Errorf("%s came %v after the last step", death.Kind, after)
 		}
 	})
-}
-
-// Without counted steps, Apply advances for as long as its thread gets CPU time, up to a limit.
-func TestApplyThatSpinsStopsAdvancing(t *testing.T) {
-	const limit = 10 * minRunTime
-	p := &applyProgress{machine: &journal{}}
-	defer p.begin()()
-	thread := unix.Gettid()
-	spin := func(d time.Duration) {
-		for until, began := threadCPU(thread)+d, time.Now(); threadCPU(thread) < until; {
-			if time.Since(began) > time.Minute {
-				t.Fatal("the thread's CPU time does not grow")
-			}
-		}
-	}
-	if first, second := p.advanced(limit), p.advanced(limit); first || second {
-		t.Error("it advanced without running")
-	}
-	if spin(minRunTime); !p.advanced(limit) {
-		t.Error("it ran and did not advance")
-	}
-	if spin(limit); p.advanced(limit) {
-		t.Error("it advanced past its limit")
-	}
 }

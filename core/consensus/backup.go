@@ -33,7 +33,7 @@ func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error)
 		return m.openTaken(future)
 	case <-ctx.Done():
 		return nil, 0, core.Errorf(core.Unavailable, "take snapshot: %w", ctx.Err())
-	case <-m.life.dead:
+	case <-m.failure.Done:
 		return nil, 0, m.gone()
 	case <-m.ctx.Done():
 		return nil, 0, m.gone()

@@ -59,7 +59,7 @@ func (m *Member) waitFor(ctx context.Context, done <-chan struct{}) error {
 		return nil
 	case <-ctx.Done():
 		return core.Errorf(core.Unavailable, "confirm leadership: %w", ctx.Err())
-	case <-m.life.dead:
+	case <-m.failure.Done:
 		return m.gone()
 	case <-m.ctx.Done():
 		return m.gone()

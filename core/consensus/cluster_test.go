@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -256,7 +257,7 @@ func TestRemovedServerSaysSo(t *testing.T) {
 
 func TestHeartbeatsGoThroughTheMainLoop(t *testing.T) {
 	inner := &handlerRecorder{}
-	guarded := guardTransport(inner, &Member{life: newMortality(func() {})})
+	guarded := guardTransport(inner, &Member{failure: failstop.NewLatch(func() {})})
 	defer guarded.stop()
 	guarded.SetHeartbeatHandler(func(raft.RPC) {})
 	if inner.set {

@@ -19,10 +19,10 @@ const (
 // client's proposal, and is compacted like any other entry.
 func (m *Member) probeCommits(ctx context.Context) {
 	for ctx.Err() == nil {
-		retry.Sleep(ctx, max(probeRetry, probeEvery-m.commits.idle()))
-		if _, err := m.leading(); err == nil && m.commits.idle() >= probeEvery {
+		retry.Sleep(ctx, max(probeRetry, probeEvery-m.commits.Idle()))
+		if _, err := m.leading(); err == nil && m.commits.Idle() >= probeEvery {
 			_, err := m.replicate(&proposal{ctx: ctx, outcome: make(chan outcome, 1)})
-			m.commits.probeErr.Store(&err)
+			m.commits.ProbeErr.Store(&err)
 		}
 	}
 }

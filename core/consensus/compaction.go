@@ -88,13 +88,13 @@ func (c *compactor) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, every)
 		r := m.raft.Load()
-		if r == nil || m.life.isDead() {
+		if r == nil || m.failure.Failed() {
 			continue
 		}
 		err := c.look(r)
 		if err == nil {
 			c.logged = ""
-		} else if err.Error() != c.logged && ctx.Err() == nil && !m.life.isDead() {
+		} else if err.Error() != c.logged && ctx.Err() == nil && !m.failure.Failed() {
 			c.logged = err.Error()
 			m.logger.Warn("log compaction failed, will retry", "error", err)
 		}

@@ -37,7 +37,7 @@ func newFormation(m *Member) *formation { return &formation{member: m} }
 // run looks at the peers until the store belongs to a cluster or ctx is done.
 func (f *formation) run(ctx context.Context) {
 	m := f.member
-	for ctx.Err() == nil && m.identity.get().Cluster == "" && !m.life.isDead() {
+	for ctx.Err() == nil && m.identity.get().Cluster == "" && !m.failure.Failed() {
 		if waits := f.attempt(); waits != nil {
 			f.wait(waits.Error())
 		}
@@ -181,7 +181,7 @@ func (f *formation) propose(servers []identity.Server) error {
 	if err := m.found(p); errors.Is(err, errHasCluster) {
 		return err // invited by another meanwhile
 	} else if err != nil {
-		m.life.die(DeathStart, err, time.Now())
+		m.failure.Fail(DeathStart, err, time.Now())
 		return err
 	}
 	return m.takePart()
@@ -229,7 +229,7 @@ func (m *Member) prepare(h transport.Hello) error {
 	}
 	id.Pending = p
 	if err := m.identity.save(id); err != nil {
-		m.life.die(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
+		m.failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
 		return err
 	}
 	m.logger.Info("prepared for cluster", "cluster_id", p.Cluster, "proposer", p.Proposer)
@@ -268,7 +268,7 @@ func (m *Member) adopt(h transport.Hello) error {
 	}
 	id.Cluster, id.Pending = h.Cluster, nil
 	if err := m.identity.save(id); err != nil {
-		m.life.die(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
+		m.failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
 		return err
 	}
 	m.logger.Info("joined cluster", "cluster_id", id.Cluster, "leader", h.SenderID)

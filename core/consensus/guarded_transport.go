@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
@@ -20,7 +21,7 @@ type guardedTransport struct {
 	progress *raftstate.Progress
 	contacts *raftstate.Contacts
 	fresh    *raftstate.Freshness
-	life     *mortality
+	failure  *failstop.Latch
 	release  func(rpc raft.RPC, heard time.Time) raft.RPC
 	await    func(id raft.ServerID, term uint64) // see Member.awaitReachable
 	heard    time.Time                           // when a leader last sent something; only forward
@@ -33,7 +34,7 @@ type guardedTransport struct {
 
 func guardTransport(inner raft.Transport, m *Member) *guardedTransport {
 	t := &guardedTransport{
-		Transport: inner, progress: m.progress, contacts: m.contacts, life: m.life, release: m.release, await: m.awaitReachable,
+		Transport: inner, progress: m.progress, contacts: m.contacts, failure: m.failure, release: m.release, await: m.awaitReachable,
 		rpcs: make(chan raft.RPC), closed: make(chan struct{}), receiving: new(atomic.Bool), fresh: &m.freshness,
 	}
 	if m.stream != nil {
@@ -120,8 +121,8 @@ func (t *guardedTransport) forward() {
 	for {
 		select {
 		case rpc := <-t.Transport.Consumer():
-			if t.life.isDead() {
-				rpc.Respond(nil, errDead)
+			if t.failure.Failed() {
+				rpc.Respond(nil, failstop.ErrFailed)
 				continue
 			}
 			rpc = t.listen(rpc)
@@ -132,8 +133,8 @@ func (t *guardedTransport) forward() {
 			select {
 			case t.rpcs <- rpc:
 				t.receiving.Store(snapshot) // raft is done with the one before
-			case <-t.life.dead:
-				rpc.Respond(nil, errDead)
+			case <-t.failure.Done:
+				rpc.Respond(nil, failstop.ErrFailed)
 			case <-t.closed:
 				return
 			}
@@ -163,7 +164,7 @@ func (t *guardedTransport) listen(rpc raft.RPC) raft.RPC {
 func (t *guardedTransport) deliver(ctx context.Context, rpc raft.RPC) {
 	select {
 	case t.rpcs <- rpc:
-	case <-t.life.dead:
+	case <-t.failure.Done:
 	case <-t.closed:
 	case <-ctx.Done():
 	}

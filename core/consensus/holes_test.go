@@ -266,7 +266,7 @@ func TestCloseIsBoundedWhenTheMachineNeverReturns(t *testing.T) {
 		hang := make(chan struct{})
 		n.journal.setTrap(func(string) error { <-hang; return nil })
 		go func() { _, _ = n.Propose(t.Context(), say("stuck")) }()
-		eventually(t, "the machine to hang", func() bool { _, running := n.watch.oldest(); return running })
+		eventually(t, "the machine to hang", func() bool { _, running := n.ops.Oldest(); return running })
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		began := time.Now()

@@ -284,7 +284,7 @@ func (m *Member) accept(h transport.Hello) error {
 	id.Cluster, id.Pending, id.InvitedAt = h.Cluster, nil, h.Members.Index
 	id.RecoveredFrom = h.RecoveredFrom
 	if err := m.identity.save(id); err != nil {
-		m.life.die(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
+		m.failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
 		return err
 	}
 	if fresh {

@@ -56,7 +56,7 @@ func (m *Member) leads(r *raft.Raft) bool {
 
 // look reads the leadership off raft.
 func (m *Member) look(r *raft.Raft) Leadership {
-	if r == nil || m.stopping.Load() || m.life.isDead() || m.Fenced() != nil {
+	if r == nil || m.stopping.Load() || m.failure.Failed() || m.Fenced() != nil {
 		return Leadership{}
 	}
 	address, id := r.LeaderWithID()

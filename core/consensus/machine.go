@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime/debug"
 	"time"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/wire"
@@ -47,12 +47,11 @@ type Snapshot interface {
 // process and its errors from going unnoticed.
 type fsm struct {
 	machine   Machine
-	watch     *watch
+	ops       *failstop.Operations
 	progress  *raftstate.Progress
 	cluster   func() string
 	label     SnapshotHeader // what every snapshot of this member says
 	committed *raftstate.Committed
-	applying  applyProgress
 
 	checkpoints *checkpoints
 	level       *level
@@ -73,8 +72,8 @@ func (f *fsm) ApplyBatch(entries []*raft.Log) []any {
 
 // Apply applies one entry and returns []core.Result, or an error after a death.
 func (f *fsm) Apply(entry *raft.Log) any {
-	if f.watch.life.isDead() {
-		return errDead
+	if f.ops.Failure.Failed() {
+		return failstop.ErrFailed
 	}
 	if entry.Type != raft.LogCommand {
 		if entry.Type == raft.LogConfiguration {
@@ -88,32 +87,32 @@ func (f *fsm) Apply(entry *raft.Log) any {
 	err := proto.Unmarshal(entry.Data, &e)
 	since, end := f.beginApply(e.GetRestores())
 	defer end()
-	defer f.applying.begin()()
+	defer f.ops.PinThread()()
 	var results []core.Result
 	if err != nil {
 		err = fmt.Errorf("decode: %w", err)
 	} else {
-		err = sheltered(func() (err error) {
+		err = failstop.CatchPanic(func() (err error) {
 			results, err = f.apply(entry.Index, &e)
 			return err
 		})
 	}
 	if err != nil {
 		err = fmt.Errorf("apply entry %d of term %d: %w", entry.Index, entry.Term, err)
-		f.watch.life.die(DeathStateMachine, err, since)
+		f.ops.Failure.Fail(DeathStateMachine, err, since)
 		return err
 	}
 	f.progress.Deliver(entry.Index)
-	f.watch.progressed()
+	f.ops.Progressed()
 	return results
 }
 
 // beginApply notes that an entry is being applied.
 func (f *fsm) beginApply(restores bool) (since time.Time, end func()) {
 	if restores {
-		return f.watch.restoring()
+		return f.ops.BeginRestore()
 	}
-	return f.watch.begin(DeathStalledStateMachine, OperationApply)
+	return f.ops.Begin(DeathStalledStateMachine, OperationApply)
 }
 
 func (f *fsm) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
@@ -146,19 +145,19 @@ func (f *fsm) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
 
 // Snapshot takes the state for Persist to write.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	if f.watch.life.isDead() {
-		return nil, errDead
+	if f.ops.Failure.Failed() {
+		return nil, failstop.ErrFailed
 	}
-	since, end := f.watch.begin(DeathStalledStateMachine, "take snapshot")
+	since, end := f.ops.Begin(DeathStalledStateMachine, "take snapshot")
 	defer end()
 	var state Snapshot
-	err := sheltered(func() (err error) {
+	err := failstop.CatchPanic(func() (err error) {
 		state, err = f.machine.Snapshot()
 		return err
 	})
 	if err != nil {
 		err = fmt.Errorf("take snapshot: %w", err)
-		f.watch.life.die(DeathStateMachine, err, since)
+		f.ops.Failure.Fail(DeathStateMachine, err, since)
 		return nil, err
 	}
 	header := f.label
@@ -169,15 +168,15 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 // Restore takes on a snapshot of this cluster. A failure is a death: what the machine
 // holds then is neither the old state nor the new one.
 func (f *fsm) Restore(r io.ReadCloser) error {
-	since, end := f.watch.restoring()
+	since, end := f.ops.BeginRestore()
 	defer end()
 	header, err := restoreMachine(f.machine, r, f.cluster(), f.level)
-	if errors.Is(err, errStopping) {
+	if errors.Is(err, failstop.ErrStopping) {
 		return err
 	}
 	if err != nil {
 		err = fmt.Errorf("restore snapshot: %w", err)
-		f.watch.life.die(DeathStateMachine, err, since)
+		f.ops.Failure.Fail(DeathStateMachine, err, since)
 		return err
 	}
 	f.at = header.At
@@ -190,7 +189,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 // restoreMachine gives a machine the state in a snapshot of the cluster; cluster is empty
 // for any. The machine is not touched if the snapshot is of a level that is not known.
 func restoreMachine(machine Machine, r io.Reader, cluster string, reached *level) (header SnapshotHeader, err error) {
-	err = sheltered(func() error {
+	err = failstop.CatchPanic(func() error {
 		snapshot, err := OpenSnapshot(r)
 		if err != nil {
 			return err
@@ -211,16 +210,6 @@ func restoreMachine(machine Machine, r io.Reader, cluster string, reached *level
 	return header, err
 }
 
-// sheltered runs call and returns its panic as an error.
-func sheltered(call func() error) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
-		}
-	}()
-	return call()
-}
-
 // fsmSnapshot is a state on its way to disk.
 type fsmSnapshot struct {
 	fsm    *fsm
@@ -230,18 +219,18 @@ type fsmSnapshot struct {
 
 // Persist writes the snapshot, beside Apply.
 func (s *fsmSnapshot) Persist(sink raft.SnapshotSink) error {
-	since := s.fsm.watch.now()
-	if watched, ok := sink.(*watchedSink); ok {
-		s.header.Index, s.header.Term = watched.index, watched.term
+	since := time.Now()
+	if watched, ok := sink.(*failstop.Sink); ok {
+		s.header.Index, s.header.Term = watched.Index, watched.Term
 	}
-	err := sheltered(func() error { return snapfile.Write(sink, s.header, s.state) })
-	if errors.Is(err, errStopping) {
+	err := failstop.CatchPanic(func() error { return snapfile.Write(sink, s.header, s.state) })
+	if errors.Is(err, failstop.ErrStopping) {
 		return errors.Join(err, sink.Cancel())
 	}
 	if err != nil {
 		_ = sink.Cancel()
 		err = fmt.Errorf("write snapshot: %w", err)
-		s.fsm.watch.life.die(DeathStateMachine, err, since) // unless the sink's error was first
+		s.fsm.ops.Failure.Fail(DeathStateMachine, err, since) // unless the sink's error was first
 		return err
 	}
 	return sink.Close()

@@ -14,20 +14,21 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 )
 
 // restore gives the bytes to a machine that has one command already, in cluster 5d0c3f.
-func restore(t *testing.T, snapshot []byte) (*journal, *mortality, error) {
+func restore(t *testing.T, snapshot []byte) (*journal, *failstop.Latch, error) {
 	t.Helper()
-	j, life := &journal{Commands: []string{"before"}}, newMortality(func() {})
+	j, failure := &journal{Commands: []string{"before"}}, failstop.NewLatch(func() {})
 	f := &fsm{
-		machine: j, watch: newWatch(life, time.Now), progress: raftstate.NewProgress(), clock: &clock{now: time.Now}, checkpoints: &checkpoints{},
+		machine: j, ops: failstop.NewOperations(failure, nil, j), progress: raftstate.NewProgress(), clock: &clock{now: time.Now}, checkpoints: &checkpoints{},
 		cluster: func() string { return "5d0c3f" }, level: newLevel(1),
 	}
-	return j, life, f.Restore(io.NopCloser(bytes.NewReader(snapshot)))
+	return j, failure, f.Restore(io.NopCloser(bytes.NewReader(snapshot)))
 }
 
 func TestMachineTakesOnSnapshotsOfEveryFormat(t *testing.T) {
@@ -51,9 +52,9 @@ func TestMachineIsLeftAloneByADamagedSnapshot(t *testing.T) {
 	storetest.Must(t, snapfile.Write(&b, SnapshotHeader{ClusterID: "5d0c3f"}, frozen(`{"Commands":["one","two"]}`)))
 	damaged := b.Bytes()
 	damaged[len(damaged)-1] ^= 1 // only the SHA-256 tells
-	j, life, err := restore(t, damaged)
-	if !errors.Is(err, ErrCorrupt) || !life.isDead() {
-		t.Errorf("restored: %v; dead: %v", err, life.isDead())
+	j, failure, err := restore(t, damaged)
+	if !errors.Is(err, ErrCorrupt) || !failure.Failed() {
+		t.Errorf("restored: %v; dead: %v", err, failure.Failed())
 	}
 	if diff := cmp.Diff([]string{"before"}, j.commands()); diff != "" {
 		t.Errorf("commands afterwards:\n%s", diff)

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
@@ -23,14 +23,15 @@ type Member struct {
 	parts     *parts
 	identity  *credentials
 	fsm       *fsm
-	life      *mortality
-	watch     *watch
+	failure   *failstop.Latch
+	ops       *failstop.Operations
 	progress  *raftstate.Progress
 	stream    *transport.Stream // nil with an injected transport
 	proposer  *proposer
 	reads     *reads
 	monitor   *monitor
-	commits   *commitWatchdog
+	stalls    *failstop.StallWatchdog
+	commits   *failstop.CommitWatchdog
 	committed *raftstate.Committed
 	contacts  *raftstate.Contacts
 	paths     *paths
@@ -116,16 +117,14 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
 	m.paths = &paths{member: m}
-	m.life = newMortality(m.cutOff)
-	m.watch = newWatch(m.life, time.Now)
-	m.watch.timed = m.cfg.Timed
+	m.failure = failstop.NewLatch(m.cutOff)
+	m.ops = failstop.NewOperations(m.failure, cfg.Timed, machine)
 	clock := &clock{now: cfg.Now}
 	machine.Reach(m.level.cluster.Load())
 	m.fsm = &fsm{
-		machine: machine, watch: m.watch, progress: m.progress, clock: clock, committed: m.committed,
+		machine: machine, ops: m.ops, progress: m.progress, clock: clock, committed: m.committed,
 		cluster:     func() string { return m.identity.get().Cluster },
 		label:       SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
-		applying:    applyProgress{machine: machine},
 		checkpoints: m.checkpoints,
 		level:       m.level,
 	}
@@ -135,7 +134,15 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	m.proposer = newProposer(m, clock)
 	m.reads = newReads(m)
 	m.monitor = newMonitor(m)
-	m.commits = newCommitWatchdog(m)
+	m.stalls = &failstop.StallWatchdog{
+		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.stopping.Load,
+	}
+	m.commits = failstop.NewCommitWatchdog(failstop.CommitConfig{
+		ServerID: m.ServerID(), Stalls: m.stalls, Progress: m.progress, Contacts: m.contacts, Logger: m.logger,
+		MinTimeout: cfg.Timing.commitTimeout(), Grace: cfg.Timing.commitGrace(),
+		IsRepairing: parts.keeper.IsRepairing, ForceElection: m.forceElection,
+		SendsProbes: func(id string) bool { return m.stream == nil || m.stream.Peers.Profile(id).Probes },
+	})
 	return m
 }
 
@@ -201,9 +208,9 @@ func (m *Member) startRaft() (err error) {
 	}
 	guarded := guardTransport(trans, m)
 	r, err := m.newRaft(id, guarded)
-	if err == nil && m.life.isDead() { // raft passes over a snapshot that cannot be restored
+	if err == nil && m.failure.Failed() { // raft passes over a snapshot that cannot be restored
 		_ = r.Shutdown()
-		err = errDead
+		err = failstop.ErrFailed
 	}
 	if err != nil {
 		m.wg.Go(func() { _ = guarded.Close() }) // waits for handshakes, one of which may have called
@@ -230,13 +237,13 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 	}()
 	started := func() bool { return !m.starting.Load() }
 	conf := m.cfg.raftConfig(id)
-	conf.Logger = m.libraryLog("raft")
+	conf.Logger = failstop.LibraryLogger{Logger: m.logger.Named("raft"), Failure: m.failure}
 	return raft.NewRaft(conf, m.fsm,
-		&watchedLog{LogStore: m.parts.log, watch: m.watch, progress: m.progress, started: started, appended: m.proposer.stored},
-		&watchedStable{StableStore: m.parts.stable, watch: m.watch, started: started},
-		&watchedSnapshots{
-			SnapshotStore: m.parts.snapshots, watch: m.watch, committed: m.committed, newest: m.snapshots,
-			started: started, stopping: m.stopping.Load, record: m.recordSnapshot,
+		&failstop.LogStore{LogStore: m.parts.log, Ops: m.ops, Progress: m.progress, Started: started, Appended: m.proposer.stored},
+		&failstop.StableStore{StableStore: m.parts.stable, Ops: m.ops, Started: started},
+		&failstop.SnapshotStore{
+			SnapshotStore: m.parts.snapshots, Ops: m.ops, Committed: m.committed, Newest: m.snapshots,
+			Started: started, Stopping: m.stopping.Load, Record: m.recordSnapshot,
 		}, trans)
 }
 

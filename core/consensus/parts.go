@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
@@ -39,7 +40,7 @@ func openParts(cfg Config) (*parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := logstore.Open(cfg.DataDir, cfg.Name, cfg.LogStore, libraryLog{Logger: cfg.Logger.Named("log")})
+	s, err := logstore.Open(cfg.DataDir, cfg.Name, cfg.LogStore, failstop.LibraryLogger{Logger: cfg.Logger.Named("log")})
 	if err != nil {
 		release()
 		return nil, err
@@ -51,7 +52,7 @@ func openParts(cfg Config) (*parts, error) {
 			return s.Close()
 		},
 	}
-	if p.keeper, err = snapfile.Open(cfg.DataDir, libraryLog{Logger: cfg.Logger}); err != nil {
+	if p.keeper, err = snapfile.Open(cfg.DataDir, failstop.LibraryLogger{Logger: cfg.Logger}); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	closeStore := p.close

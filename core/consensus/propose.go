@@ -73,8 +73,8 @@ func (m *Member) pack(ctx context.Context, command core.Command) ([]byte, error)
 	if m.raftState() != raft.Leader {
 		return nil, m.notLeader()
 	}
-	if m.commits.refusing.Load() {
-		return nil, core.Errorf(core.Unavailable, "command was not replicated: %s", m.commits.stall())
+	if m.commits.Refusing.Load() {
+		return nil, core.Errorf(core.Unavailable, "command was not replicated: %s", m.commits.Stall())
 	}
 	data, err := m.encode(ctx, command)
 	if err == nil && len(data) > maxCommandBytes {
@@ -102,7 +102,7 @@ func (m *Member) await(p *proposal) ([]core.Result, error) {
 		return o.results, o.err
 	case <-p.ctx.Done():
 		cause = p.ctx.Err()
-	case <-m.life.dead:
+	case <-m.failure.Done:
 		cause = m.usable()
 	}
 	if p.withdraw() {

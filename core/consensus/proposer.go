@@ -124,7 +124,7 @@ func (p *proposer) awaitStored(finished <-chan struct{}) {
 	case <-time.After(p.member.cfg.Timing.Enqueue / 10):
 	case <-p.stored:
 	case <-finished:
-	case <-p.member.life.dead:
+	case <-p.member.failure.Done:
 	case <-p.member.ctx.Done():
 	}
 }
@@ -134,7 +134,7 @@ func (p *proposer) takeSlot() bool {
 	select {
 	case p.slots <- struct{}{}:
 		return true
-	case <-p.member.life.dead:
+	case <-p.member.failure.Done:
 		return false
 	case <-p.member.ctx.Done():
 		return false
@@ -205,7 +205,7 @@ func (p *proposer) enter(entry *wire.Entry) (raft.ApplyFuture, error) {
 func (p *proposer) awaitEstablished(ctx context.Context, r *raft.Raft) error {
 	m := p.member
 	for {
-		if m.life.isDead() || m.ctx.Err() != nil {
+		if m.failure.Failed() || m.ctx.Err() != nil {
 			return m.gone()
 		}
 		if r.State() != raft.Leader {
@@ -265,6 +265,6 @@ func (p *proposer) drain(ctx context.Context) {
 	select {
 	case <-done:
 	case <-ctx.Done():
-	case <-p.member.life.dead:
+	case <-p.member.failure.Done:
 	}
 }

@@ -61,7 +61,7 @@ func (m *Member) heed(agreed identity.Checkpoint, holders []string) {
 	if err := m.setAside(q); err != nil {
 		cause = fmt.Errorf("%s; the store in %s could not be quarantined, do not start it again: %w", q, m.cfg.DataDir, err)
 	}
-	m.life.die(DeathDiverged, cause, m.watch.now())
+	m.failure.Fail(DeathDiverged, cause, time.Now())
 }
 
 // setAside writes the mark, before the death ends the process.

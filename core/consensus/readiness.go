@@ -27,7 +27,7 @@ const (
 // and the word that says why not. It reads memory only and never blocks.
 func (m *Member) Ready() (word string, ok bool) {
 	switch {
-	case m.life.isDead():
+	case m.failure.Failed():
 		word = ReadyDead
 	case m.stopping.Load():
 		word = ReadyStopping
@@ -43,11 +43,11 @@ func (m *Member) Ready() (word string, ok bool) {
 func (mon *monitor) judge(r *raft.Raft, l Leadership) string {
 	m := mon.member
 	switch {
-	case m.life.isDead():
+	case m.failure.Failed():
 		return ReadyDead
 	case m.Fenced() != nil:
 		return ReadySplitBrain
-	case m.watch.isRestoring():
+	case m.ops.IsRestoring():
 		return ReadyRestoring
 	case r == nil:
 		return ReadyJoining
@@ -63,7 +63,7 @@ func (mon *monitor) judge(r *raft.Raft, l Leadership) string {
 		return ReadyNoLeader
 	case !mon.hasCaughtUp(r, l):
 		return ReadyCatchingUp
-	case m.commits.stall() != "":
+	case m.commits.Stall() != "":
 		return ReadyStalled
 	}
 	return ReadyOK
@@ -73,7 +73,7 @@ func (mon *monitor) judge(r *raft.Raft, l Leadership) string {
 // helps while its main loop still turns.
 func (mon *monitor) judgeStall(r *raft.Raft) bool {
 	m := mon.member
-	stalled := mon.isStalled()
+	stalled := m.stalls.IsStalled()
 	if stalled && !mon.stalled && r.State() == raft.Leader {
 		m.wg.Go(func() {
 			ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Timing.Stall)

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -35,7 +36,7 @@ func (r *replay) take(entry *raft.Log) error {
 		return nil
 	}
 	if entry.Type == raft.LogCommand {
-		if err := sheltered(func() error { return r.apply(entry) }); err != nil {
+		if err := failstop.CatchPanic(func() error { return r.apply(entry) }); err != nil {
 			return err
 		}
 	}

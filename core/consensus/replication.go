@@ -14,7 +14,7 @@ import (
 // short when the server returns: a returning voter that completes the quorum would stall commits that long.
 // A refused heartbeat ends the wait too, because raft notices a higher term only in replication.
 func (m *Member) awaitReachable(id raft.ServerID, term uint64) {
-	for failed := time.Now(); m.ctx.Err() == nil && !m.life.isDead(); retry.Sleep(m.ctx, m.cfg.inject.tick) {
+	for failed := time.Now(); m.ctx.Err() == nil && !m.failure.Failed(); retry.Sleep(m.ctx, m.cfg.inject.tick) {
 		r := m.raft.Load()
 		if r == nil || r.State() != raft.Leader || r.CurrentTerm() != term || !raftstate.IsListed(r, string(id)) ||
 			m.contacts.Get(string(id)).Reached.After(failed) {

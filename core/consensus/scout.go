@@ -35,7 +35,7 @@ func (s *scout) run(ctx context.Context) {
 
 func (s *scout) needed(r *raft.Raft) bool {
 	m := s.member
-	if m.life.isDead() || r.State() == raft.Leader {
+	if m.failure.Failed() || r.State() == raft.Leader {
 		return false
 	}
 	return !m.isFollowing(r) || s.hasMoved(r)

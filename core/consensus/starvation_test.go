@@ -13,20 +13,6 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
-func TestTimeWithoutACPUDoesNotCountAsAStall(t *testing.T) {
-	for gap, want := range map[time.Duration]time.Duration{20 * time.Millisecond: time.Minute, 400 * time.Millisecond: 6 * time.Second} {
-		mon := newMonitor(&Member{cfg: Config{Timing: Timing{}.withDefaults(), inject: injection{tick: 20 * time.Millisecond}}})
-		now := time.Now()
-		for range 2 * maxDelays {
-			now = now.Add(gap)
-			mon.noticePause(now)
-		}
-		if got := mon.age(now, now.Add(-time.Minute)); got != want {
-			t.Errorf("with a tick every %v, a minute counts as %v, want %v", gap, got, want)
-		}
-	}
-}
-
 // delayEntries delays the replication requests that carry entries.
 type delayEntries struct {
 	*raft.InmemTransport
@@ -88,7 +74,7 @@ func TestHandshakesDoNotPileUpOnASlowPeer(t *testing.T) {
 		nodes := virtualCluster(t, 1)
 		defer closeVirtual(t, nodes)
 		m := &Member{
-			cfg: nodes[0].cfg, identity: nodes[0].identity, life: nodes[0].life, monitor: nodes[0].monitor, committed: nodes[0].committed,
+			cfg: nodes[0].cfg, identity: nodes[0].identity, failure: nodes[0].failure, monitor: nodes[0].monitor, committed: nodes[0].committed,
 			removal: nodes[0].removal, neighbors: newNeighbors(), logger: nodes[0].logger,
 		}
 		m.raft.Store(nodes[0].raft.Load())

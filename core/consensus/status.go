@@ -103,7 +103,7 @@ func (m *Member) warnings(r *raft.Raft) []string {
 		return []string{err.Error()}
 	}
 	warnings := append(m.neighbors.warnings(), m.foundingWarnings(raftstate.Latest(r))...)
-	if stall := m.commits.stall(); stall != "" {
+	if stall := m.commits.Stall(); stall != "" {
 		warnings = append(warnings, stall)
 	}
 	for _, s := range raftstate.Latest(r).Servers {

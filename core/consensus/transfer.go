@@ -125,3 +125,21 @@ func (m *Member) mostAdvanced(now raftstate.Configuration) (raft.Server, error) 
 		return cmp.Or(cmp.Compare(late(y), late(x)), matrix.CompareStorage(string(b.ID), string(a.ID)), cmp.Compare(x.Match, y.Match))
 	}), nil
 }
+
+// forceElection asks another voter to campaign if the others can form a quorum without this leader: the fault
+// may be in its own network link. A regular transfer would first wait for the replication that is failing.
+func (m *Member) forceElection(r *raft.Raft) {
+	servers := raftstate.Latest(r)
+	answering := slices.DeleteFunc(servers.Voters(), func(id string) bool { return !m.contacts.IsAnswering(id) })
+	target, err := m.mostAdvanced(servers)
+	if err != nil || len(answering) <= len(servers.Voters())/2 {
+		return
+	}
+	m.logger.Warn("transferring leadership because commits are stalled", "server", string(target.ID))
+	m.wg.Go(func() {
+		err := m.transport().TimeoutNow(target.ID, target.Address, campaignRequest(), &raft.TimeoutNowResponse{})
+		if err != nil {
+			m.logger.Warn("leadership transfer failed", "server", string(target.ID), "error", err)
+		}
+	})
+}

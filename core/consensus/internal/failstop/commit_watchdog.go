@@ -1,13 +1,13 @@
-package consensus
+package failstop
 
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
@@ -19,16 +19,31 @@ const (
 	maxBackoff  = 11 * time.Second // exceeds raft's longest pause between replication attempts, 10.24 s
 )
 
-// commitWatchdog measures readiness end to end: whatever the cause, a member that applies no newly committed
+// CommitConfig configures a CommitWatchdog.
+type CommitConfig struct {
+	ServerID   string
+	Stalls     *StallWatchdog
+	Progress   *raftstate.Progress
+	Contacts   *raftstate.Contacts
+	Logger     hclog.Logger
+	MinTimeout time.Duration // the time without a commit that is a stall, unless commits are slow
+	Grace      time.Duration // how long a leader survives a stall of its own making
+
+	SendsProbes   func(leader string) bool // false for a leader of an older version
+	IsRepairing   func() bool              // the snapshot's files are being written back
+	ForceElection func(*raft.Raft)         // must not block
+}
+
+// CommitWatchdog measures readiness end to end: whatever the cause, a member that applies no newly committed
 // entry within timeout is not ready. A leader dies of it only if no other voter can be the cause, so lost
 // quorum and slow followers restart nothing. See docs/decisions/0013-commit-watchdog.md.
-type commitWatchdog struct {
-	member *Member
+type CommitWatchdog struct {
+	CommitConfig
 
 	advanced atomic.Pointer[time.Time] // when the last newly committed entry was seen applied
-	probeErr atomic.Pointer[error]     // result of the last probe
+	ProbeErr atomic.Pointer[error]     // result of the last probe
 	problem  atomic.Pointer[string]    // description of the stall, nil for none
-	refusing atomic.Bool               // this leader is stalled and refuses proposals
+	Refusing atomic.Bool               // this leader is stalled and refuses proposals
 
 	// The remaining fields belong to the monitor's run goroutine.
 	committed, applied uint64           // the indexes at advanced
@@ -39,76 +54,76 @@ type commitWatchdog struct {
 	forced             time.Time        // when an election was last forced
 }
 
-func newCommitWatchdog(m *Member) *commitWatchdog {
-	w := &commitWatchdog{member: m}
+// NewCommitWatchdog returns a watchdog that counts from now.
+func NewCommitWatchdog(cfg CommitConfig) *CommitWatchdog {
+	w := &CommitWatchdog{CommitConfig: cfg}
 	w.advanced.Store(new(time.Now()))
 	return w
 }
 
-// idle returns the time since the last commit.
-func (w *commitWatchdog) idle() time.Duration { return time.Since(*w.advanced.Load()) }
+// Idle returns the time since the last commit.
+func (w *CommitWatchdog) Idle() time.Duration { return time.Since(*w.advanced.Load()) }
 
 // timeout returns the time without a commit that is a stall. It follows commits that are slow twice in a row, because
 // all members would otherwise leave service before each of them. One long gap is an outage, and changes nothing.
-func (w *commitWatchdog) timeout() time.Duration {
-	least := w.member.cfg.Timing.commitTimeout()
+func (w *CommitWatchdog) timeout() time.Duration {
+	least := w.MinTimeout
 	return min(max(least, 2*min(w.gaps[0], w.gaps[1])), maxSlowdown*least)
 }
 
-// stall describes why the member is not ready, or returns "" while entries commit.
-func (w *commitWatchdog) stall() string {
+// Stall describes why the member is not ready, or returns "" while entries commit.
+func (w *CommitWatchdog) Stall() string {
 	if problem := w.problem.Load(); problem != nil {
 		return *problem
 	}
 	return ""
 }
 
-// check updates the verdict and acts on it. It does not block.
-func (w *commitWatchdog) check(r *raft.Raft) {
-	m, now := w.member, time.Now()
-	committed, applied := max(r.CommitIndex(), m.progress.LeaderCommit()), m.progress.Applied(r.CommitIndex())
+// Check updates the verdict and acts on it. It does not block.
+func (w *CommitWatchdog) Check(r *raft.Raft) {
+	now := time.Now()
+	committed, applied := max(r.CommitIndex(), w.Progress.LeaderCommit()), w.Progress.Applied(r.CommitIndex())
 	leading := r.State() == raft.Leader
 	// A follower that works through a backlog proves nothing about its leader. A leader that does is making progress.
 	if applied > w.applied && (leading || committed > w.committed) {
 		w.committed, w.applied = committed, applied
-		w.gaps = [2]time.Duration{w.gaps[1], w.idle()}
+		w.gaps = [2]time.Duration{w.gaps[1], w.Idle()}
 		w.advanced.Store(&now)
 	}
-	if term := r.CurrentTerm(); !leading || term != w.term || m.watch.isRestoring() {
+	if term := r.CurrentTerm(); !leading || term != w.term || w.Stalls.Ops.IsRestoring() {
 		w.term, w.leadingSince = term, now
 	}
 	// The part of the stall during which this process ran as the leader of this term.
-	led := min(m.monitor.age(now, *w.advanced.Load()), m.monitor.age(now, w.leadingSince))
+	led := min(w.Stalls.age(now, *w.advanced.Load()), w.Stalls.age(now, w.leadingSince))
 	timeout := w.timeout()
 	w.report(w.describe(r))
-	w.refusing.Store(led > timeout)
+	w.Refusing.Store(led > timeout)
 	switch {
-	case led <= timeout, m.watch.isApplyAdvancing(m.cfg.Timing.Stall):
+	case led <= timeout, w.Stalls.Ops.isApplyAdvancing(w.Stalls.Timeout):
 		w.excused = now
 	case len(w.blockers(r)) > 0:
 		w.excused = now
 		if min(led, now.Sub(w.forced)) > timeout*5/2 {
 			w.forced = now
-			w.forceElection(r)
+			w.ForceElection(r)
 		}
-	case m.monitor.age(now, w.excused) > m.cfg.Timing.commitGrace():
-		m.life.die(DeathStalledCommit, errors.New(w.stall()), *w.advanced.Load())
+	case w.Stalls.age(now, w.excused) > w.Grace:
+		w.Stalls.Ops.Failure.Fail(DeathStalledCommit, errors.New(w.Stall()), *w.advanced.Load())
 	}
 }
 
 // describe explains the stall, or returns "" if there is none.
-func (w *commitWatchdog) describe(r *raft.Raft) string {
-	m := w.member
+func (w *CommitWatchdog) describe(r *raft.Raft) string {
 	_, leader := r.LeaderWithID()
-	if w.idle()-m.monitor.starvation.since(*w.advanced.Load()) <= w.timeout() || m.watch.isRestoring() {
+	if w.Idle()-w.Stalls.starvation.since(*w.advanced.Load()) <= w.timeout() || w.Stalls.Ops.IsRestoring() {
 		return ""
 	}
-	stalled := fmt.Sprintf("commits are stalled: no log entry was committed for %s", w.idle().Round(time.Second))
+	stalled := fmt.Sprintf("commits are stalled: no log entry was committed for %s", w.Idle().Round(time.Second))
 	switch {
 	case leader == "":
-		return w.stall() // an election ends no stall, and the lack of a leader has its own word
+		return w.Stall() // an election ends no stall, and the lack of a leader has its own word
 	case r.State() != raft.Leader:
-		if m.stream != nil && !m.stream.Peers.Profile(string(leader)).Probes {
+		if !w.SendsProbes(string(leader)) {
 			return "" // a leader of an older version commits nothing while idle
 		}
 		return fmt.Sprintf("%s; check the status and the log of the leader, %s", stalled, identity.NameOf(string(leader)))
@@ -118,34 +133,34 @@ func (w *commitWatchdog) describe(r *raft.Raft) string {
 			stalled, strings.Join(blockers, " and "))
 	}
 	stalled += ", and no other controller is the cause"
-	if err := w.probeErr.Load(); err != nil && *err != nil {
+	if err := w.ProbeErr.Load(); err != nil && *err != nil {
 		stalled += fmt.Sprintf(" (%v)", *err)
 	}
 	return stalled
 }
 
 // report publishes the description of a stall and logs its start.
-func (w *commitWatchdog) report(problem string) {
+func (w *CommitWatchdog) report(problem string) {
 	if problem == "" {
 		w.problem.Store(nil)
 	} else if w.problem.Swap(&problem) == nil {
-		w.member.logger.Warn("not ready until a log entry commits", "reason", problem)
+		w.Logger.Warn("not ready until a log entry commits", "reason", problem)
 	}
 }
 
 // blockers names the voters that keep the next entry from a quorum although this leader is trying to send it
 // to them. It returns none if the leader appends nothing, sends nothing, or has the acknowledgements it needs.
-func (w *commitWatchdog) blockers(r *raft.Raft) []string {
-	m, last := w.member, r.LastIndex()
+func (w *CommitWatchdog) blockers(r *raft.Raft) []string {
+	last := r.LastIndex()
 	if r.CommitIndex() >= last {
 		return nil
 	}
 	var names []string
 	voters := raftstate.Latest(r).Voters()
 	for _, id := range voters {
-		c := m.contacts.Get(id)
-		trying := c.Sending > 0 || time.Since(c.Sent) < maxBackoff || m.parts.keeper.IsRepairing()
-		if id != m.ServerID() && c.Match < last && (trying || !m.contacts.IsAnswering(id)) {
+		c := w.Contacts.Get(id)
+		trying := c.Sending > 0 || time.Since(c.Sent) < maxBackoff || w.IsRepairing()
+		if id != w.ServerID && c.Match < last && (trying || !w.Contacts.IsAnswering(id)) {
 			names = append(names, identity.NameOf(id))
 		}
 	}
@@ -153,22 +168,4 @@ func (w *commitWatchdog) blockers(r *raft.Raft) []string {
 		return nil
 	}
 	return names
-}
-
-// forceElection asks another voter to campaign if the others can form a quorum without this leader: the fault
-// may be in its own network link. A regular transfer would first wait for the replication that is failing.
-func (w *commitWatchdog) forceElection(r *raft.Raft) {
-	m, servers := w.member, raftstate.Latest(r)
-	answering := slices.DeleteFunc(servers.Voters(), func(id string) bool { return !m.contacts.IsAnswering(id) })
-	target, err := m.mostAdvanced(servers)
-	if err != nil || len(answering) <= len(servers.Voters())/2 {
-		return
-	}
-	m.logger.Warn("transferring leadership because commits are stalled", "server", string(target.ID))
-	m.wg.Go(func() {
-		err := m.transport().TimeoutNow(target.ID, target.Address, campaignRequest(), &raft.TimeoutNowResponse{})
-		if err != nil {
-			m.logger.Warn("leadership transfer failed", "server", string(target.ID), "error", err)
-		}
-	})
 }

@@ -1,0 +1,167 @@
+package failstop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
+)
+
+const (
+	pingEvery = 200 * time.Millisecond // of the main loop
+	fileEvery = 250 * time.Millisecond // looks at the store's file
+)
+
+// StallWatchdog fails the member when the disk, the state machine or Raft's main loop hangs.
+type StallWatchdog struct {
+	Ops      *Operations
+	Timeout  time.Duration // a longer stall is fatal
+	Notice   time.Duration // a longer stall makes the member unready
+	Tick     time.Duration // between two calls of Check
+	Stopping func() bool
+
+	pinged atomic.Pointer[time.Time] // when the unanswered ping was sent, nil for none
+
+	// The remaining fields belong to the goroutine that calls Check and IsStalled.
+	looked     time.Time // the last call of Check
+	awake      time.Time // since when this process has not been stopped
+	starvation starvation
+}
+
+// Check declares the member dead if something takes too long.
+func (w *StallWatchdog) Check(r *raft.Raft) {
+	now, limit := time.Now(), w.Timeout
+	w.noticePause(now)
+	if r != nil && r.State() == raft.Shutdown && !w.Stopping() {
+		w.Ops.Failure.Fail(DeathRaftStopped, fmt.Errorf("raft shut down unexpectedly"), now)
+		return
+	}
+	if w.Ops.applying.advanced(limit) {
+		w.Ops.applyAdvanced()
+	}
+	if op, found := w.Ops.overdue(limit, func(since time.Time) time.Duration { return w.age(now, since) }); found {
+		w.Ops.Failure.Fail(op.kind, fmt.Errorf("%s has not returned for %s", op.name, now.Sub(op.since).Round(time.Millisecond)), op.since)
+		return
+	}
+	if sent := w.pinged.Load(); sent != nil && w.age(now, *sent) > limit && !w.isCatchingUp(limit) {
+		w.Ops.Failure.Fail(DeathStalledMainLoop, fmt.Errorf("raft's main loop has not responded for %s", now.Sub(*sent).Round(time.Millisecond)), *sent)
+	}
+}
+
+// noticePause finds out that the process itself stood still, by SIGSTOP or on a starved
+// machine: what seems to hang then only waits its turn, and gets its time anew.
+func (w *StallWatchdog) noticePause(now time.Time) {
+	if now.Sub(w.looked) > w.Notice {
+		w.awake = now
+	} else if late := now.Sub(w.looked) - 2*w.Tick; late > 0 {
+		w.starvation.add(now, late)
+	}
+	w.looked = now
+}
+
+// age is how long something has taken of the time that this process was running.
+func (w *StallWatchdog) age(now, since time.Time) time.Duration {
+	if since.Before(w.awake) {
+		since = w.awake
+	}
+	return now.Sub(since) - w.starvation.since(since)
+}
+
+// isCatchingUp reports whether the main loop is held up by a snapshot or a long log, as it may be.
+func (w *StallWatchdog) isCatchingUp(limit time.Duration) bool {
+	return w.Ops.IsRestoring() || w.Ops.progressing(limit)
+}
+
+// IsStalled reports whether something has been hanging for long enough to say so.
+func (w *StallWatchdog) IsStalled() bool {
+	now, notice := time.Now(), w.Notice
+	if op, running := w.Ops.Oldest(); running && w.age(now, op.since) > notice {
+		return true
+	}
+	sent := w.pinged.Load()
+	return sent != nil && w.age(now, *sent) > notice && !w.isCatchingUp(notice)
+}
+
+// Ping asks the main loop for an answer again and again. To bootstrap the empty
+// configuration is refused in every state, without disk or quorum, so any answer proves
+// that the loop turns; GetConfiguration, which reads a copy, proves nothing.
+func (w *StallWatchdog) Ping(ctx context.Context, r *raft.Raft) {
+	for ctx.Err() == nil {
+		sent := time.Now()
+		w.pinged.Store(&sent)
+		answered := make(chan struct{})
+		go func() { // ends with raft, or with a main loop that hangs
+			_ = r.BootstrapCluster(raft.Configuration{}).Error()
+			close(answered)
+		}()
+		select {
+		case <-answered:
+		case <-ctx.Done():
+			return
+		}
+		w.pinged.Store(nil)
+		retry.Sleep(ctx, pingEvery)
+	}
+}
+
+// WatchFile notices a store whose file is not there any more: writes to it succeed and
+// are gone at the next start.
+func (w *StallWatchdog) WatchFile(ctx context.Context, replaced func() error) {
+	for ctx.Err() == nil {
+		if err := replaced(); err != nil {
+			w.Ops.Failure.Fail(DeathStoreGone, fmt.Errorf("log store: %w", err), time.Now())
+			return
+		}
+		retry.Sleep(ctx, fileEvery)
+	}
+}
+
+// WatchSnapshot has deleted snapshot files written back. A repair whose own files are deleted is repeated.
+func (w *StallWatchdog) WatchSnapshot(ctx context.Context, repair func() error) {
+	for ctx.Err() == nil && !w.Ops.Failure.Failed() {
+		if err := repair(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			w.Ops.Failure.Fail(DeathSnapshotStore, err, time.Now())
+		}
+		retry.Sleep(ctx, fileEvery)
+	}
+}
+
+// maxDelays bounds the record. It covers several minutes of a process that is throttled ten times a second.
+const maxDelays = 4096
+
+// starvation records when this process waited for a CPU, as seen from the monitor's late ticks. That time does not
+// count towards a stall: the work is slow, not stuck, and the other controllers are often as short of CPU.
+type starvation struct {
+	delays []delay // the oldest first
+	total  time.Duration
+}
+
+type delay struct {
+	end    time.Time
+	before time.Duration // the total of the earlier ones
+}
+
+// add records a delay that has just ended.
+func (s *starvation) add(now time.Time, length time.Duration) {
+	if len(s.delays) == maxDelays {
+		s.delays = slices.Delete(s.delays, 0, maxDelays/4)
+	}
+	s.delays = append(s.delays, delay{now, s.total})
+	s.total += length
+}
+
+// since returns the total of the delays that ended after t.
+func (s *starvation) since(t time.Time) time.Duration {
+	i, _ := slices.BinarySearchFunc(s.delays, t.Add(time.Nanosecond), func(d delay, t time.Time) int { return d.end.Compare(t) })
+	if i == len(s.delays) {
+		return 0
+	}
+	return s.total - s.delays[i].before
+}
