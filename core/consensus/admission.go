@@ -13,80 +13,16 @@ func (m *Member) newStream() *transport.Stream {
 	cfg := m.cfg
 	return transport.New(transport.Config{
 		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
-		Logger: failstop.LibraryLogger{Logger: m.logger.Named("transport"), Failure: m.failure}, Timeout: cfg.Timing.Transport,
+		Logger: failstop.LibraryLogger{Logger: m.logger.Named("transport"), Failure: m.server.Failure}, Timeout: cfg.Timing.Transport,
 		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
-		Greet:           m.hello, Admit: m.admit, OnReply: m.met, OnFailure: m.failed,
+		Greet:           m.client.RaftHello, Admit: m.admit, OnReply: m.met, OnFailure: m.failed,
 	})
-}
-
-// hello introduces this member to the server it dials for Raft.
-func (m *Member) hello(targetID, targetAddress string) (transport.Hello, error) {
-	id := m.identity.get()
-	if id.Cluster == "" {
-		return transport.Hello{}, fmt.Errorf("%s belongs to no cluster", id.ServerID())
-	}
-	if err := m.Fenced(); err != nil {
-		return transport.Hello{}, err
-	}
-	h := m.greet(targetAddress)
-	h.TargetID = targetID
-	return h, nil
-}
-
-// greet is what this member says of itself.
-func (m *Member) greet(targetAddress string) transport.Hello {
-	id := m.identity.get()
-	_, ready := m.Ready()
-	return transport.Hello{
-		Cluster: id.Cluster, ClusterName: m.cfg.Cluster,
-		SenderID: id.ServerID(), SenderAddress: m.cfg.Advertise, TargetAddress: targetAddress,
-		Nonce: m.identity.nonce, APIAddress: m.cfg.APIAddress, Version: m.cfg.Version, Level: m.cfg.Level,
-		Members: m.members(), RecoveredFrom: id.RecoveredFrom, Probes: true,
-		Serving: ready, BootstrapsAlone: m.cfg.single(), Created: id.Created,
-	}
-}
-
-// describe is what this member answers to anyone.
-func (m *Member) describe() transport.Reply {
-	id := m.identity.get()
-	a := transport.Reply{
-		ServerID: id.ServerID(), Address: m.cfg.Advertise, Nonce: m.identity.nonce,
-		Cluster: id.Cluster, ClusterName: m.cfg.Cluster, Peers: m.cfg.Peers,
-		APIAddress: m.cfg.APIAddress, Version: m.cfg.Version, Level: m.cfg.Level, Members: m.members(), RecoveredFrom: id.RecoveredFrom,
-		Short: m.cfg.Short(), Probes: true, BootstrapsAlone: m.cfg.single(), Created: id.Created,
-	}
-	a.Ready, _ = m.Ready()
-	if id.Pending != nil {
-		a.Pending = id.Pending.Cluster
-	}
-	r := m.raft.Load()
-	if r == nil {
-		return a
-	}
-	leader, _ := r.LeaderWithID()
-	a.Leading, a.LeaderAddress = m.leads(r), string(leader)
-	a.Term, a.LastIndex = r.CurrentTerm(), r.LastIndex()
-	a.AppliedIndex = m.progress.Applied(r.CommitIndex())
-	return a
-}
-
-// members is the newest roster as others get it, nil for none.
-func (m *Member) members() *transport.Members {
-	now := m.committed.Get()
-	if now.Index == 0 {
-		return nil
-	}
-	list := &transport.Members{Index: now.Index}
-	for _, s := range now.Servers {
-		list.Servers = append(list.Servers, string(s.ID))
-	}
-	return list
 }
 
 // admit answers a connection.
 func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 	err := m.serve(p, h)
-	a := m.describe()
+	a := m.client.Reply()
 	if err != nil {
 		a.Refusal = err.Error()
 	} else if p == transport.PurposeCompare {
@@ -100,8 +36,8 @@ func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 }
 
 func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
-	if m.failure.Failed() || m.stopping.Load() {
-		return m.gone()
+	if m.server.Failure.Failed() || m.server.Stopping.Load() {
+		return m.server.Gone()
 	}
 	if m.stream != nil {
 		m.stream.Peers.RecordHello(h)
@@ -138,15 +74,15 @@ func (m *Member) admitRaft(h transport.Hello) error {
 	if h.Cluster == "" {
 		return fmt.Errorf("controller %s belongs to no cluster and cannot take part in Raft", h.SenderID)
 	}
-	if err := m.refuseReplaced(h); err != nil {
+	if err := m.client.RefuseReplaced(h); err != nil {
 		return err
 	}
-	if h.TargetID == self && m.identity.get().Cluster == "" {
+	if h.TargetID == self && m.server.Identity.Get().Cluster == "" {
 		if err := m.adopt(h); err != nil {
 			return err
 		}
 	}
-	if cluster := m.identity.get().Cluster; cluster != "" && h.Cluster != cluster {
+	if cluster := m.server.Identity.Get().Cluster; cluster != "" && h.Cluster != cluster {
 		return fmt.Errorf("cluster ID mismatch: controller %s belongs to cluster %s, this is controller %s of cluster %s", h.SenderID, h.Cluster, self, cluster)
 	}
 	if h.TargetID != self {
@@ -159,7 +95,7 @@ func (m *Member) admitRaft(h transport.Hello) error {
 // takePart starts raft on a store that has just got its cluster; else it runs already.
 func (m *Member) takePart() error {
 	if err := m.startRaft(); err != nil {
-		m.failure.Fail(DeathStart, err, time.Now())
+		m.server.Failure.Fail(DeathStart, err, time.Now())
 		return err
 	}
 	return nil
@@ -167,5 +103,5 @@ func (m *Member) takePart() error {
 
 // failed is told that the listener broke.
 func (m *Member) failed(err error) {
-	m.failure.Fail(DeathTransport, err, time.Now())
+	m.server.Failure.Fail(DeathTransport, err, time.Now())
 }

@@ -15,12 +15,12 @@ import (
 // here before the call; after Barrier that is everything that was acknowledged anywhere.
 // The caller closes it. An Unavailable error says that there is none at the moment.
 func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error) {
-	if err := m.usable(); err != nil {
+	if err := m.server.Usable(); err != nil {
 		return nil, 0, err
 	}
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	if r == nil {
-		return nil, 0, m.notLeader()
+		return nil, 0, m.server.NotLeader()
 	}
 	taken := make(chan raft.SnapshotFuture, 1)
 	go func() { // ends when the snapshot is written, or with raft
@@ -33,10 +33,10 @@ func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error)
 		return m.openTaken(future)
 	case <-ctx.Done():
 		return nil, 0, core.Errorf(core.Unavailable, "take snapshot: %w", ctx.Err())
-	case <-m.failure.Done:
-		return nil, 0, m.gone()
-	case <-m.ctx.Done():
-		return nil, 0, m.gone()
+	case <-m.server.Failure.Done:
+		return nil, 0, m.server.Gone()
+	case <-m.server.Ctx.Done():
+		return nil, 0, m.server.Gone()
 	}
 }
 
@@ -53,7 +53,7 @@ func (m *Member) openTaken(future raft.SnapshotFuture) (io.ReadCloser, int64, er
 	if err == nil {
 		return snapshot, meta.Size, nil
 	}
-	if gone := m.usable(); gone != nil {
+	if gone := m.server.Usable(); gone != nil {
 		return nil, 0, gone
 	}
 	return nil, 0, core.Errorf(core.Unavailable, "take snapshot: %w", err)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
@@ -36,34 +35,20 @@ func newReads(m *Member) *reads { return &reads{member: m} }
 // before the call: what is read from it then is linearizable. It needs leadership, which
 // a quorum confirms, and no write to disk. Errors: NotLeader, Unavailable.
 func (m *Member) Barrier(ctx context.Context) error {
-	if err := m.usable(); err != nil {
+	if err := m.server.Usable(); err != nil {
 		return err
 	}
-	if m.raftState() != raft.Leader {
-		return m.notLeader()
+	if m.server.RaftState() != raft.Leader {
+		return m.server.NotLeader()
 	}
 	r := m.reads.join()
-	if err := m.waitFor(ctx, r.done); err != nil {
+	if err := m.server.Wait(ctx, r.done); err != nil {
 		return err
 	}
 	if r.err != nil {
 		return r.err
 	}
-	return m.waitFor(ctx, m.progress.Wait(r.commit))
-}
-
-// waitFor waits for done, for ctx, or for the member to end.
-func (m *Member) waitFor(ctx context.Context, done <-chan struct{}) error {
-	select {
-	case <-done:
-		return nil
-	case <-ctx.Done():
-		return core.Errorf(core.Unavailable, "confirm leadership: %w", ctx.Err())
-	case <-m.failure.Done:
-		return m.gone()
-	case <-m.ctx.Done():
-		return m.gone()
-	}
+	return m.server.Wait(ctx, m.progress.Wait(r.commit))
 }
 
 // join returns the round that begins next.
@@ -102,16 +87,16 @@ func (r *reads) run() {
 // raft v1.8.0 takes the answer to a heartbeat for a confirmation although it was sent before anybody asked for one. Whoever
 // gave it may follow another leader by now: a process that was stopped finds such answers when it goes on.
 func (m *Member) confirm() (commit uint64, err error) {
-	node := m.raft.Load()
-	if err := m.proposer.awaitEstablished(m.ctx, node); err != nil {
+	node := m.server.Raft.Load()
+	if err := m.server.AwaitEstablished(m.server.Ctx, node); err != nil {
 		return 0, err
 	}
 	commit = node.CommitIndex()
 	for began := time.Now(); ; {
 		if err := node.VerifyLeader().Error(); errors.Is(err, raft.ErrRaftShutdown) {
-			return 0, m.gone()
+			return 0, m.server.Gone()
 		} else if err != nil {
-			return 0, m.notLeader()
+			return 0, m.server.NotLeader()
 		}
 		if voters := raftstate.Latest(node).Voters(); len(m.silent(voters, began)) < (len(voters)+1)/2 {
 			return commit, nil

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -244,7 +245,7 @@ func TestRemovedServerSaysSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		nodes := trio(t)
 		leader := leaderOf(t, nodes)
-		if err := leader.raft.Load().RemoveServer(raft.ServerID(leader.ServerID()), 0, time.Second).Error(); err != nil {
+		if err := leader.server.Raft.Load().RemoveServer(raft.ServerID(leader.ServerID()), 0, time.Second).Error(); err != nil {
 			t.Fatal(err)
 		}
 		leader.awaitReady(ReadyRemoved)
@@ -257,7 +258,7 @@ func TestRemovedServerSaysSo(t *testing.T) {
 
 func TestHeartbeatsGoThroughTheMainLoop(t *testing.T) {
 	inner := &handlerRecorder{}
-	guarded := guardTransport(inner, &Member{failure: failstop.NewLatch(func() {})})
+	guarded := guardTransport(inner, &Member{server: &local.Server{Failure: failstop.NewLatch(func() {})}})
 	defer guarded.stop()
 	guarded.SetHeartbeatHandler(func(raft.RPC) {})
 	if inner.set {

@@ -20,7 +20,7 @@ const (
 func (m *Member) probeCommits(ctx context.Context) {
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, max(probeRetry, probeEvery-m.commits.Idle()))
-		if _, err := m.leading(); err == nil && m.commits.Idle() >= probeEvery {
+		if _, err := m.server.Leading(); err == nil && m.commits.Idle() >= probeEvery {
 			_, err := m.replicate(&proposal{ctx: ctx, outcome: make(chan outcome, 1)})
 			m.commits.ProbeErr.Store(&err)
 		}

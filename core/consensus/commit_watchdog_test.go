@@ -138,7 +138,7 @@ func TestLeaderWithAStuckTransferDies(t *testing.T) {
 		defer time.Sleep(time.Second) // raft's blocked goroutine ends once replication runs again
 		defer hangReplication(t, nodes)()
 		for range 2 { // past the guard in TransferLeadership
-			_ = nodes[0].raft.Load().LeadershipTransferToServer(raft.ServerID(nodes[1].ServerID()), nodes[1].transport.LocalAddr()).Error()
+			_ = nodes[0].server.Raft.Load().LeadershipTransferToServer(raft.ServerID(nodes[1].ServerID()), nodes[1].transport.LocalAddr()).Error()
 			time.Sleep(20 * time.Millisecond)
 		}
 		time.Sleep(12 * time.Second)

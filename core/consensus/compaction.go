@@ -87,14 +87,14 @@ func (c *compactor) run(ctx context.Context) {
 	every := max(m.cfg.Log.SnapshotInterval/looksAnInterval, m.cfg.inject.tick)
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, every)
-		r := m.raft.Load()
-		if r == nil || m.failure.Failed() {
+		r := m.server.Raft.Load()
+		if r == nil || m.server.Failure.Failed() {
 			continue
 		}
 		err := c.look(r)
 		if err == nil {
 			c.logged = ""
-		} else if err.Error() != c.logged && ctx.Err() == nil && !m.failure.Failed() {
+		} else if err.Error() != c.logged && ctx.Err() == nil && !m.server.Failure.Failed() {
 			c.logged = err.Error()
 			m.logger.Warn("log compaction failed, will retry", "error", err)
 		}
@@ -161,7 +161,7 @@ func (c *compactor) due(now time.Time) string {
 		return ""
 	case c.member.parts.keeper.IsTruncated():
 		return "the newest snapshot is corrupt"
-	case *c.member.monitor.word.Load() == ReadyCatchingUp: // it would delay readiness, and be outdated at once
+	case *c.member.server.Readiness.Load() == ReadyCatchingUp: // it would delay readiness, and be outdated at once
 		return ""
 	case c.tooLarge(limits.SnapshotSize, now):
 		return "size"

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -147,7 +148,7 @@ func TestLeaderOfALargeStateKeepsMoreLogForAnAbsentFollower(t *testing.T) {
 		}
 		expect := func(n *node, snapshotBytes int64, want uint64) {
 			t.Helper()
-			c, r := newCompactor(n.Member), n.raft.Load()
+			c, r := newCompactor(n.Member), n.server.Raft.Load()
 			c.base.Bytes = snapshotBytes
 			if err := c.trail(r); err != nil || r.ReloadableConfig().TrailingLogs != want {
 				t.Errorf("it keeps %d entries, want %d (%v)", r.ReloadableConfig().TrailingLogs, want, err)
@@ -165,10 +166,10 @@ func TestLeaderOfALargeStateKeepsMoreLogForAnAbsentFollower(t *testing.T) {
 }
 
 func TestNoSnapshotIsDueWhileCatchingUp(t *testing.T) {
-	m := &Member{cfg: Config{Log: Compaction{}.withDefaults()}, progress: raftstate.NewProgress(), parts: &parts{}, monitor: &monitor{}}
+	m := &Member{cfg: Config{Log: Compaction{}.withDefaults()}, progress: raftstate.NewProgress(), parts: &parts{}, server: &local.Server{}}
 	m.progress.Deliver(1)
 	for word, want := range map[string]string{ReadyCatchingUp: "", ReadyOK: "size"} {
-		m.monitor.word.Store(&word)
+		m.server.Readiness.Store(&word)
 		if got := (&compactor{member: m, size: 1 << 30}).due(time.Now()); got != want {
 			t.Errorf("%s: got %q, want %q", word, got, want)
 		}

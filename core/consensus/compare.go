@@ -42,7 +42,7 @@ func (c *comparison) run(ctx context.Context) {
 	c.since = time.Now()
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, compareEvery)
-		if _, err := c.member.leading(); err != nil {
+		if _, err := c.member.server.Leading(); err != nil {
 			c.since, c.open = time.Now(), false
 			continue
 		}
@@ -162,7 +162,7 @@ func (c *comparison) askOne(ctx context.Context, s raft.Server, index uint64) (i
 }
 
 func (c *comparison) question(s raft.Server, about identity.Checkpoint, holders []string) transport.Hello {
-	h := c.member.greet(raftstate.AddressOf(s))
+	h := c.member.client.Hello(raftstate.AddressOf(s))
 	h.TargetID, h.Checkpoint, h.Holders = string(s.ID), &about, holders
 	return h
 }
@@ -182,7 +182,7 @@ func (m *Member) ask(s raft.Server, p transport.Purpose, h transport.Hello) (tra
 // answerComparison takes the leader's question what the state was at a checkpoint, or its
 // word what it was on most voters.
 func (m *Member) answerComparison(h transport.Hello) error {
-	id := m.identity.get()
+	id := m.server.Identity.Get()
 	if h.Cluster != id.Cluster || h.TargetID != id.ServerID() || h.Checkpoint == nil {
 		return fmt.Errorf("this is controller %s of cluster %q", id.ServerID(), id.Cluster)
 	}

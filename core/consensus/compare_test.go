@@ -181,7 +181,7 @@ func TestVerdictOfAMinorityIsRefused(t *testing.T) {
 		nodes := damagedTrio(t)
 		index := nodes[1].Status().CheckpointIndex
 		about := identity.Checkpoint{Index: index, Format: 0, Sum: "ab"}
-		h := nodes[0].greet("b")
+		h := nodes[0].client.Hello("b")
 		h.TargetID, h.Checkpoint = nodes[1].ServerID(), &about
 		for _, holders := range [][]string{nil, {nodes[0].ServerID()}, {nodes[0].ServerID(), "stranger#1", "stranger#2"}} {
 			h.Holders = holders
@@ -265,7 +265,7 @@ func TestMarkThatCannotBeWrittenIsSaid(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		leader := awaitVirtualLeader(t, nodes)
 		victim := nodes[(leader+1)%3]
-		victim.identity.store = &brokenIdentity{}
+		victim.server.Identity.Store = &brokenIdentity{}
 		proposeVirtual(t, nodes[leader], "before")
 		time.Sleep(time.Second)
 		victim.journal.damage()

@@ -117,6 +117,9 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Advertise == "" && c.Listener != nil {
 		c.Advertise = c.Listener.Addr().String()
 	}
+	if c.inject.transport != nil {
+		c.Advertise = string(c.inject.transport.LocalAddr())
+	}
 	if c.Listener != nil {
 		if err := checkAdvertise(c.Advertise); err != nil {
 			return c, err

@@ -42,12 +42,12 @@ func checkContinuity(cfg Config, p *parts) error {
 // recordSnapshot notes a finished snapshot in the store, before raft drops the entries that it covers. Otherwise
 // a store with an empty log would look new after losing the snapshot, and vote as if it had acknowledged nothing.
 func (m *Member) recordSnapshot(index uint64) error {
-	m.startMu.Lock()
-	defer m.startMu.Unlock()
-	id := m.identity.get()
+	m.server.Identity.Lock()
+	defer m.server.Identity.Unlock()
+	id := m.server.Identity.Get()
 	if index <= id.SnapshotIndex {
 		return nil
 	}
 	id.SnapshotIndex = index
-	return m.identity.save(id)
+	return m.server.Identity.Save(id)
 }

@@ -25,11 +25,11 @@ const (
 // Died returns the channel that delivers the member's death, once, and is then closed.
 // It has one reader, the supervisor; everyone else asks Death. Closing a member is not
 // a death.
-func (m *Member) Died() <-chan Death { return m.failure.Died }
+func (m *Member) Died() <-chan Death { return m.server.Failure.Died }
 
 // Death returns the member's death, if it died.
 func (m *Member) Death() (Death, bool) {
-	return m.failure.Death()
+	return m.server.Failure.Death()
 }
 
 // The operations that say most of how a member does. Config.Timed hears of others too.

@@ -164,7 +164,7 @@ func TestFailingSnapshotStoreIsDeath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, disk := soloOnFaultyDisk(t)
 		disk.failSnapshot.Store(true)
-		if err := n.raft.Load().Snapshot().Error(); err == nil {
+		if err := n.server.Raft.Load().Snapshot().Error(); err == nil {
 			t.Fatal("snapshot succeeded")
 		}
 		n.mustBeDead(DeathSnapshotStore, errDisk)
@@ -229,7 +229,7 @@ func TestLeaderWithStalledDiskStopsHoldingTheOthersUp(t *testing.T) {
 		// Occupy raft's one slot for transfers. It never answers a request that is still queued at its shutdown, and
 		// the member's goroutine that waited for one would outlive the bubble.
 		synctest.Wait()
-		leader.raft.Load().LeadershipTransfer()
+		leader.server.Raft.Load().LeadershipTransfer()
 		leader.mustBeDead(DeathStalledStore, nil)
 		leaderOf(t, without(nodes, leader)).propose("after")
 	})
@@ -293,7 +293,7 @@ func TestSnapshotThatCannotBeWrittenIsDeath(t *testing.T) {
 		n.awaitReady(ReadyOK)
 		n.fsm.machine = unwritable{n.journal}
 		n.propose("x")
-		_ = n.raft.Load().Snapshot().Error()
+		_ = n.server.Raft.Load().Snapshot().Error()
 		n.mustBeDead(DeathStateMachine, errDisk)
 	})
 }
@@ -309,7 +309,7 @@ func TestRaftThatStopsByItselfIsDeath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := open(t, config(t, "solo"))
 		n.awaitReady(ReadyOK)
-		n.raft.Load().Shutdown()
+		n.server.Raft.Load().Shutdown()
 		n.mustBeDead(DeathRaftStopped, nil)
 	})
 }
@@ -360,7 +360,7 @@ func TestMainLoopThatHangsIsDeath(t *testing.T) {
 		n.awaitReady(ReadyOK)
 		hang := make(chan struct{})
 		defer close(hang)
-		node := n.raft.Load()
+		node := n.server.Raft.Load()
 		node.RegisterObserver(raft.NewObserver(nil, true, func(*raft.Observation) bool {
 			<-hang // on the main loop's goroutine
 			return false

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -23,18 +24,18 @@ const (
 
 // sendErrand has the new leader do to this server what the errand says.
 func (m *Member) sendErrand(ctx context.Context, errand string) error {
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	var last error
-	for ctx.Err() == nil && m.ctx.Err() == nil {
+	for ctx.Err() == nil && m.server.Ctx.Err() == nil {
 		address, id := r.LeaderWithID()
 		if id != "" && string(id) != m.ServerID() {
-			h := m.greet(string(address))
+			h := m.client.Hello(string(address))
 			h.TargetID, h.Operation = string(id), errand
 			if _, last = m.stream.Call(string(address), transport.PurposeDelegate, h); last == nil {
 				return nil
 			}
 		}
-		retry.Sleep(ctx, establishPoll*10)
+		retry.Sleep(ctx, local.Poll*10)
 	}
 	return core.Errorf(core.Unavailable, "leadership was transferred, but the new leader did not %s %s; retry there: %w (%v)",
 		errand, m.cfg.Name, context.Cause(ctx), last)
@@ -42,10 +43,10 @@ func (m *Member) sendErrand(ctx context.Context, errand string) error {
 
 // runErrand does to the sender, the leader before this one, what it was asked for.
 func (m *Member) runErrand(h transport.Hello) error {
-	if id := m.identity.get(); h.Cluster != id.Cluster || h.TargetID != id.ServerID() {
-		return fmt.Errorf("this is controller %s of cluster %q", id.ServerID(), id.Cluster)
+	if err := m.client.CheckTarget(h); err != nil {
+		return err
 	}
-	ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Timing.Transport*4/5)
+	ctx, cancel := context.WithTimeout(m.server.Ctx, m.cfg.Timing.Transport*4/5)
 	defer cancel()
 	switch h.Operation {
 	case errandRemove:
@@ -65,6 +66,6 @@ func (m *Member) dismiss(s raft.Server) {
 	}
 	go func() { // ends with the stream at the latest
 		address := raftstate.AddressOf(s)
-		_, _ = m.stream.Call(address, transport.PurposeIdentity, m.greet(address)) // its greeting has the members
+		_, _ = m.client.Identify(address) // its greeting has the members
 	}()
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -37,18 +38,18 @@ func newFormation(m *Member) *formation { return &formation{member: m} }
 // run looks at the peers until the store belongs to a cluster or ctx is done.
 func (f *formation) run(ctx context.Context) {
 	m := f.member
-	for ctx.Err() == nil && m.identity.get().Cluster == "" && !m.failure.Failed() {
+	for ctx.Err() == nil && m.server.Identity.Get().Cluster == "" && !m.server.Failure.Failed() {
 		if waits := f.attempt(); waits != nil {
 			f.wait(waits.Error())
 		}
 		retry.Sleep(ctx, m.cfg.Timing.Poll)
 	}
-	m.monitor.waitFor("")
+	m.server.WaitsFor.Store(new(""))
 }
 
 // wait notes for whom the member waits, and logs it when that changes.
 func (f *formation) wait(reason string) {
-	f.member.monitor.waitFor(reason)
+	f.member.server.WaitsFor.Store(&reason)
 	if reason == f.logged {
 		return
 	}
@@ -61,8 +62,8 @@ func (f *formation) wait(reason string) {
 // what is missing.
 func (f *formation) attempt() error {
 	m := f.member
-	found := m.survey(m.cfg.Peers)
-	if slices.ContainsFunc(found, sighting.isMember) {
+	found := m.client.Survey(m.cfg.Peers)
+	if slices.ContainsFunc(found, local.Answer.IsMember) {
 		return m.requestJoin(found)
 	}
 	if m.cfg.JoinOnly {
@@ -84,19 +85,19 @@ func (f *formation) attempt() error {
 
 // founders returns all servers in the order of their addresses, if they are ready to
 // form a cluster.
-func (f *formation) founders(found []sighting) ([]identity.Server, error) {
+func (f *formation) founders(found []local.Answer) ([]identity.Server, error) {
 	m := f.member
 	servers := []identity.Server{{ID: m.ServerID(), Address: m.cfg.Advertise}}
 	alias := ""
 	for _, s := range found {
-		if s.err == nil && m.isSelf(s.Reply) {
-			alias = s.address
+		if s.Err == nil && m.client.IsSelf(s.Reply) {
+			alias = s.Target
 			continue
 		}
-		if s.err != nil {
+		if s.Err != nil {
 			continue
 		}
-		if err := m.agrees(s.address, s.Reply); err != nil {
+		if err := m.agrees(s.Target, s.Reply); err != nil {
 			return nil, err
 		}
 		if known := (identity.Server{ID: s.ServerID, Address: s.Address}); !slices.Contains(servers, known) {
@@ -157,13 +158,6 @@ func including(peers []string, self string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(peers), self))))
 }
 
-func (m *Member) pendingCluster() string {
-	if p := m.identity.get().Pending; p != nil {
-		return p.Cluster
-	}
-	return ""
-}
-
 // propose forms the cluster.
 func (f *formation) propose(servers []identity.Server) error {
 	m := f.member
@@ -172,7 +166,7 @@ func (f *formation) propose(servers []identity.Server) error {
 		if s.ID == m.ServerID() {
 			continue
 		}
-		h := m.greet(s.Address)
+		h := m.client.Hello(s.Address)
 		h.TargetID, h.Propose = s.ID, p
 		if _, err := m.stream.Call(s.Address, transport.PurposePrepare, h); err != nil {
 			return fmt.Errorf("prepare %s: %w", identity.NameOf(s.ID), err)
@@ -181,7 +175,7 @@ func (f *formation) propose(servers []identity.Server) error {
 	if err := m.found(p); errors.Is(err, errHasCluster) {
 		return err // invited by another meanwhile
 	} else if err != nil {
-		m.failure.Fail(DeathStart, err, time.Now())
+		m.server.Failure.Fail(DeathStart, err, time.Now())
 		return err
 	}
 	return m.takePart()
@@ -191,15 +185,15 @@ var errHasCluster = errors.New("this controller already belongs to a cluster")
 
 // alone is the cluster of this server only.
 func (m *Member) alone() *identity.Proposal {
-	self := identity.Server{ID: m.ServerID(), Address: m.address()}
+	self := identity.Server{ID: m.ServerID(), Address: m.cfg.Advertise}
 	return &identity.Proposal{Cluster: identity.RandomID(), Proposer: self.ID, Servers: []identity.Server{self}}
 }
 
 // found makes this server the first of the proposed cluster.
 func (m *Member) found(p *identity.Proposal) error {
-	m.startMu.Lock()
-	defer m.startMu.Unlock()
-	id := m.identity.get()
+	m.server.Identity.Lock()
+	defer m.server.Identity.Unlock()
+	id := m.server.Identity.Get()
 	if id.Cluster != "" {
 		return fmt.Errorf("bootstrap cluster %s: %w: %s", p.Cluster, errHasCluster, id.Cluster)
 	}
@@ -208,7 +202,7 @@ func (m *Member) found(p *identity.Proposal) error {
 	if err != nil {
 		return err
 	}
-	if err := m.identity.bootstrap(id, entries); err != nil {
+	if err := m.server.Identity.Bootstrap(id, entries); err != nil {
 		return err
 	}
 	m.logger.Info("formed cluster", "cluster_id", p.Cluster, "servers", len(p.Servers))
@@ -221,15 +215,15 @@ func (m *Member) prepare(h transport.Hello) error {
 	if err := m.checkProposal(h); err != nil {
 		return err
 	}
-	m.startMu.Lock()
-	defer m.startMu.Unlock()
-	id := m.identity.get()
+	m.server.Identity.Lock()
+	defer m.server.Identity.Unlock()
+	id := m.server.Identity.Get()
 	if id.Cluster != "" {
 		return fmt.Errorf("controller %s already belongs to cluster %s", id.ServerID(), id.Cluster)
 	}
 	id.Pending = p
-	if err := m.identity.save(id); err != nil {
-		m.failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
+	if err := m.server.Identity.Save(id); err != nil {
+		m.server.Failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
 		return err
 	}
 	m.logger.Info("prepared for cluster", "cluster_id", p.Cluster, "proposer", p.Proposer)
@@ -256,9 +250,9 @@ func (m *Member) checkProposal(h transport.Hello) error {
 
 // adopt joins the cluster that this store was prepared for.
 func (m *Member) adopt(h transport.Hello) error {
-	m.startMu.Lock()
-	defer m.startMu.Unlock()
-	id := m.identity.get()
+	m.server.Identity.Lock()
+	defer m.server.Identity.Unlock()
+	id := m.server.Identity.Get()
 	if id.Cluster != "" {
 		return nil
 	}
@@ -267,10 +261,24 @@ func (m *Member) adopt(h transport.Hello) error {
 			id.ServerID(), h.Cluster, h.SenderID)
 	}
 	id.Cluster, id.Pending = h.Cluster, nil
-	if err := m.identity.save(id); err != nil {
-		m.failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
+	if err := m.server.Identity.Save(id); err != nil {
+		m.server.Failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
 		return err
 	}
 	m.logger.Info("joined cluster", "cluster_id", id.Cluster, "leader", h.SenderID)
 	return nil
+}
+
+// missing lists the addresses without an answer, "" if there are none.
+func missing(found []local.Answer) string {
+	var list []string
+	for _, s := range found {
+		if s.Err != nil {
+			list = append(list, fmt.Sprintf("%s (%v)", s.Target, s.Err))
+		}
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return ": " + strings.Join(list, ", ")
 }

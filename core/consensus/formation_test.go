@@ -105,7 +105,7 @@ func TestServerOfAnotherClusterIsRefusedWithBothIDs(t *testing.T) {
 		one, other := open(t, config(t, "one")), open(t, config(t, "other"))
 		one.awaitReady(ReadyOK)
 		other.awaitReady(ReadyOK)
-		h, err := one.hello(other.ServerID(), other.cfg.Advertise)
+		h, err := one.client.RaftHello(other.ServerID(), other.cfg.Advertise)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -127,7 +127,7 @@ func TestConnectionMeantForAnotherServerIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := open(t, config(t, "solo"))
 		n.awaitReady(ReadyOK)
-		h, err := n.hello("solo#before-the-wipe", n.cfg.Advertise)
+		h, err := n.client.RaftHello("solo#before-the-wipe", n.cfg.Advertise)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -160,7 +160,7 @@ func TestPreparedStoreTakesALaterProposal(t *testing.T) {
 			}
 		}
 		n.restart() // what was prepared is on disk
-		if got := n.pendingCluster(); got != "second" {
+		if got := n.client.Reply().Pending; got != "second" {
 			t.Fatalf("prepared for %q, want the later proposal", got)
 		}
 		join := transport.Hello{Cluster: "second", SenderID: "a#1", TargetID: n.ServerID()}
@@ -234,7 +234,7 @@ func TestClonedStoreIsNoticed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		configs := trioConfigs(t)
 		n := open(t, configs[0])
-		peer := n.describe()
+		peer := n.client.Reply()
 		peer.Nonce = "of another process"
 		if err := n.agrees("elsewhere:1", peer); err == nil || !strings.Contains(err.Error(), "copy of this controller's store") {
 			t.Fatalf("a clone is answered %v", err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -30,15 +31,15 @@ func (m *Member) expectedElsewhere() (bool, error) {
 		}
 	}
 	for deadline := time.Now().Add(m.cfg.FoundingDelay); time.Now().Before(deadline) && len(m.neighbors.seeds()) == 0; {
-		retry.Sleep(m.ctx, m.cfg.inject.tick)
+		retry.Sleep(m.server.Ctx, m.cfg.inject.tick)
 	}
 	return len(m.neighbors.seeds()) > 0, nil
 }
 
 // rejoin asks the cluster that expects this empty server to take it in. found is false if no member answers.
 func (m *Member) rejoin() (found bool, err error) {
-	answers := m.survey(m.neighbors.seeds())
-	if found = slices.ContainsFunc(answers, sighting.isMember); found {
+	answers := m.client.Survey(m.neighbors.seeds())
+	if found = slices.ContainsFunc(answers, local.Answer.IsMember); found {
 		err = m.requestJoin(answers)
 	} else {
 		err = fmt.Errorf("its controllers are unreachable%s", missing(answers))

@@ -10,7 +10,7 @@ import (
 // SyncedAt returns a time such that the state machine holds every write that was acknowledged before it, by any leader.
 // It is zero until the member has caught up after its start, and stops advancing while the member is cut off.
 func (m *Member) SyncedAt() time.Time {
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	if r == nil {
 		return time.Time{}
 	}
@@ -20,7 +20,7 @@ func (m *Member) SyncedAt() time.Time {
 // ledQuorumAt returns when a quorum last confirmed this member as its leader, or zero if it does not lead. A leader
 // applies each write before it acknowledges it.
 func (m *Member) ledQuorumAt(r *raft.Raft) time.Time {
-	if !m.leads(r) {
+	if !m.server.Leads(r) {
 		return time.Time{}
 	}
 	var confirmed []time.Time

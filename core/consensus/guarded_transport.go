@@ -34,7 +34,7 @@ type guardedTransport struct {
 
 func guardTransport(inner raft.Transport, m *Member) *guardedTransport {
 	t := &guardedTransport{
-		Transport: inner, progress: m.progress, contacts: m.contacts, failure: m.failure, release: m.release, await: m.awaitReachable,
+		Transport: inner, progress: m.progress, contacts: m.contacts, failure: m.server.Failure, release: m.release, await: m.awaitReachable,
 		rpcs: make(chan raft.RPC), closed: make(chan struct{}), receiving: new(atomic.Bool), fresh: &m.freshness,
 	}
 	if m.stream != nil {

@@ -176,7 +176,7 @@ func (n *node) reopen() error {
 		return err
 	}
 	n.Member = m
-	m.wg.Go(func() { skipFirstTimeout(m) })
+	m.server.Tasks.Go(func() { skipFirstTimeout(m) })
 	n.t.Cleanup(func() {
 		if n.Member == m {
 			n.close()
@@ -191,12 +191,12 @@ func (n *node) reopen() error {
 // skipFirstTimeout starts the election of a founder or sole voter at once, because no leader can contact it.
 // raft's follower loop checks for a timeout whenever the timeout is lowered.
 func skipFirstTimeout(m *Member) {
-	for m.raft.Load() == nil {
-		if !retry.Sleep(m.ctx, 10*time.Millisecond) {
+	for m.server.Raft.Load() == nil {
+		if !retry.Sleep(m.server.Ctx, 10*time.Millisecond) {
 			return
 		}
 	}
-	if r := m.raft.Load(); r.CurrentTerm() == 1 || len(raftstate.Latest(r).Servers) == 1 {
+	if r := m.server.Raft.Load(); r.CurrentTerm() == 1 || len(raftstate.Latest(r).Servers) == 1 {
 		config := r.ReloadableConfig()
 		config.HeartbeatTimeout--
 		_ = r.ReloadConfig(config) // fails if the timeout equals the lease; the election then starts as usual

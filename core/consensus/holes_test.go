@@ -40,7 +40,7 @@ func TestWipedVoterGrantsNoVotes(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, target := range []string{old, wiped.ServerID()} {
-			h, err := candidate.hello(target, wiped.cfg.Advertise)
+			h, err := candidate.client.RaftHello(target, wiped.cfg.Advertise)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -48,7 +48,7 @@ func TestWipedVoterGrantsNoVotes(t *testing.T) {
 				t.Errorf("the wiped store of %s takes Raft's messages for %s", wiped.ServerID(), target)
 			}
 		}
-		if wiped.raft.Load() != nil {
+		if wiped.server.Raft.Load() != nil {
 			t.Error("Raft runs on a store that belongs to no cluster")
 		}
 	})
@@ -64,7 +64,7 @@ func TestRestartWithMoreEntriesThanTheQueueHolds(t *testing.T) {
 		cfg.Log.SnapshotThreshold = 1_000_000
 		n := open(t, cfg)
 		n.awaitReady(ReadyOK)
-		r := n.raft.Load()
+		r := n.server.Raft.Load()
 		var wg sync.WaitGroup
 		for range callers { // together, so that entries share a write to disk
 			wg.Go(func() {
@@ -139,7 +139,7 @@ func TestOldLeaderThatHearsHeartbeatsOnlyDoesNotDiverge(t *testing.T) {
 		}
 		late := 0
 		path.passed = func() { // of callers whose turn comes when the heartbeat has just been heard
-			old.raft.Load().Apply(stale, time.Second)
+			old.server.Raft.Load().Apply(stale, time.Second)
 			late++
 		}
 		path.heartbeatsOnly.Store(true)
@@ -292,7 +292,7 @@ func TestNobodyHasToReadWhatRaftTells(t *testing.T) {
 		for i, n := range nodes {
 			awaitVirtualLeader(t, nodes)
 			deaf[i] = newMonitor(n.Member)
-			deaf[i].attach(n.raft.Load())
+			deaf[i].attach(n.server.Raft.Load())
 		}
 		full := 0
 		for range 40 {

@@ -34,7 +34,7 @@ func stopped(t *testing.T) Config {
 	for i := range 3 {
 		n.propose(fmt.Sprintf("early %d", i))
 	}
-	if err := n.raft.Load().Snapshot().Error(); err != nil {
+	if err := n.server.Raft.Load().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 2 {

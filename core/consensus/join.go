@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
@@ -24,24 +25,24 @@ import (
 // leader that finds a server of its configuration without a cluster invites it again.
 
 // requestJoin asks the leader of the cluster that was found to take this server in.
-func (m *Member) requestJoin(found []sighting) error {
+func (m *Member) requestJoin(found []local.Answer) error {
 	var cluster, leader string
 	var seen []string
 	for _, s := range found {
 		switch {
-		case !s.isMember() || m.isSelf(s.Reply):
+		case !s.IsMember() || m.client.IsSelf(s.Reply):
 			continue
 		case s.ServerID == m.ServerID():
-			return fmt.Errorf("%s has a copy of this controller's store (%s): empty one of the two data directories", s.address, s.ServerID)
+			return fmt.Errorf("%s has a copy of this controller's store (%s): empty one of the two data directories", s.Target, s.ServerID)
 		case s.ClusterName != m.cfg.Cluster:
-			return fmt.Errorf("%s (%s) is configured for cluster %q, this controller for %q", s.ServerID, s.address, s.ClusterName, m.cfg.Cluster)
+			return fmt.Errorf("%s (%s) is configured for cluster %q, this controller for %q", s.ServerID, s.Target, s.ClusterName, m.cfg.Cluster)
 		case cluster != "" && s.Cluster != cluster:
 			return fmt.Errorf("the peers belong to two clusters, %s and %s: list the controllers of only one", cluster, s.Cluster)
 		}
 		cluster = s.Cluster
 		seen = append(seen, identity.NameOf(s.ServerID))
 		if s.Leading {
-			leader = s.address
+			leader = s.Target
 		} else if leader == "" {
 			leader = s.LeaderAddress
 		}
@@ -50,7 +51,7 @@ func (m *Member) requestJoin(found []sighting) error {
 		return fmt.Errorf("no quorum: cluster %s has no leader (its member %s is reachable); a majority of its voters must run before this controller can join",
 			cluster, seen)
 	}
-	h := m.greet(leader)
+	h := m.client.Hello(leader)
 	if _, err := m.stream.Call(leader, transport.PurposeJoin, h); err != nil {
 		return fmt.Errorf("join cluster %s: %w", cluster, err)
 	}
@@ -59,27 +60,27 @@ func (m *Member) requestJoin(found []sighting) error {
 
 // enrol takes a server in that asks for it, or notes that a member has moved.
 func (m *Member) enrol(h transport.Hello) error {
-	if _, err := m.leading(); err != nil {
+	if _, err := m.server.Leading(); err != nil {
 		return err
 	}
-	if err := m.refuseReplaced(h); err != nil {
+	if err := m.client.RefuseReplaced(h); err != nil {
 		return err
 	}
-	id := m.identity.get()
+	id := m.server.Identity.Get()
 	switch {
 	case h.ClusterName != m.cfg.Cluster:
 		return fmt.Errorf("controller %s is configured for cluster %q, this one is %q", h.SenderID, h.ClusterName, m.cfg.Cluster)
 	case h.Cluster != "" && h.Cluster != id.Cluster:
 		return fmt.Errorf("controller %s belongs to cluster %s, this is %s", h.SenderID, h.Cluster, id.Cluster)
 	}
-	a, err := m.stream.Call(h.SenderAddress, transport.PurposeIdentity, m.greet(h.SenderAddress))
+	a, err := m.client.Identify(h.SenderAddress)
 	if err != nil {
 		return fmt.Errorf("controller %s is unreachable at its advertised address: %w", h.SenderID, err)
 	}
 	if a.ServerID != h.SenderID || a.Nonce != h.Nonce {
 		return fmt.Errorf("%s, the advertised address of controller %s, belongs to another process (%s)", h.SenderAddress, h.SenderID, a.ServerID)
 	}
-	ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Timing.Transport*4/5)
+	ctx, cancel := context.WithTimeout(m.server.Ctx, m.cfg.Timing.Transport*4/5)
 	defer cancel()
 	if h.Cluster != "" {
 		return m.relocate(ctx, a)
@@ -92,12 +93,12 @@ func (m *Member) enrol(h transport.Hello) error {
 // or one that was removed from this cluster. It returns when the server is a non-voter;
 // the leader gives it a vote once it is caught up and stable. Errors: see PromoteServer.
 func (m *Member) AddServer(ctx context.Context, address string) (Server, error) {
-	r, err := m.leading()
+	r, err := m.server.Leading()
 	if err != nil {
 		return Server{}, err
 	}
-	a, err := m.stream.Call(address, transport.PurposeIdentity, m.greet(address))
-	switch id := m.identity.get(); {
+	a, err := m.client.Identify(address)
+	switch id := m.server.Identity.Get(); {
 	case err != nil:
 		return Server{}, core.Errorf(core.Conflict, "cannot connect to a controller at %s (%w): check that this is its Raft port (raft.listen)", address, err)
 	case a.ServerID == id.ServerID():
@@ -151,7 +152,7 @@ func (m *Member) addNonvoter(ctx context.Context, a transport.Reply) error {
 		return err
 	}
 	defer m.endTurn()
-	r, err := m.leading()
+	r, err := m.server.Leading()
 	if err != nil {
 		return err
 	}
@@ -182,7 +183,7 @@ func (m *Member) retireNamesake(ctx context.Context, a transport.Reply) error {
 	id := string(old.ID)
 	alive := id == m.ServerID() || m.contacts.IsAnswering(id)
 	if !alive {
-		there, err := m.stream.Call(raftstate.AddressOf(old), transport.PurposeIdentity, m.greet(raftstate.AddressOf(old)))
+		there, err := m.client.Identify(raftstate.AddressOf(old))
 		alive = err == nil && there.ServerID == id
 	}
 	if alive {
@@ -211,7 +212,7 @@ func (m *Member) relocate(ctx context.Context, a transport.Reply) error {
 		if raftstate.AddressOf(s) == a.Address {
 			return noChange{}, nil
 		}
-		there, err := m.stream.Call(raftstate.AddressOf(s), transport.PurposeIdentity, m.greet(raftstate.AddressOf(s)))
+		there, err := m.client.Identify(raftstate.AddressOf(s))
 		if err == nil && there.ServerID == a.ServerID && there.Nonce != a.Nonce {
 			return nil, core.Errorf(core.Conflict, "controller %s runs at both %s and %s: one has a copy of the other's store; empty its data directory",
 				a.ServerID, raftstate.AddressOf(s), a.Address)
@@ -241,7 +242,7 @@ func (noChange) Index() uint64 { return 0 }
 
 // invite tells a server that it is a member.
 func (m *Member) invite(id, address string) error {
-	h := m.greet(address)
+	h := m.client.Hello(address)
 	h.TargetID = id
 	if _, err := m.stream.Call(address, transport.PurposeInvite, h); err != nil {
 		return core.Errorf(core.Unavailable, "%s was added but did not accept the invitation, which will be sent again: %w",
@@ -270,9 +271,9 @@ func (m *Member) acceptInvitation(h transport.Hello) error {
 }
 
 func (m *Member) accept(h transport.Hello) error {
-	m.startMu.Lock()
-	defer m.startMu.Unlock()
-	id := m.identity.get()
+	m.server.Identity.Lock()
+	defer m.server.Identity.Unlock()
+	id := m.server.Identity.Get()
 	if id.Cluster != "" && id.Cluster != h.Cluster {
 		return fmt.Errorf("cluster ID mismatch: controller %s belongs to cluster %s, this is controller %s of cluster %s",
 			h.SenderID, h.Cluster, id.ServerID(), id.Cluster)
@@ -283,8 +284,8 @@ func (m *Member) accept(h transport.Hello) error {
 	fresh := id.Cluster == ""
 	id.Cluster, id.Pending, id.InvitedAt = h.Cluster, nil, h.Members.Index
 	id.RecoveredFrom = h.RecoveredFrom
-	if err := m.identity.save(id); err != nil {
-		m.failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
+	if err := m.server.Identity.Save(id); err != nil {
+		m.server.Failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
 		return err
 	}
 	if fresh {

@@ -169,7 +169,7 @@ func TestTwoWipedServersOfThreeAreRefusedForGood(t *testing.T) {
 		settle := time.After(5 * quick.Heartbeat)
 		<-settle
 		for _, n := range wiped {
-			if n.ClusterID() != "" || n.raft.Load() != nil {
+			if n.ClusterID() != "" || n.server.Raft.Load() != nil {
 				t.Errorf("%s took part in cluster %q", n.cfg.Name, n.ClusterID())
 			}
 		}
@@ -204,34 +204,34 @@ func TestInterruptedJoinConverges(t *testing.T) {
 		ruin func(t *testing.T, leader, late *node)
 	}{
 		{"the joiner asked and died", func(t *testing.T, leader, late *node) {
-			if err := leader.enrol(late.greet(leader.cfg.Advertise)); err != nil {
+			if err := leader.enrol(late.client.Hello(leader.cfg.Advertise)); err != nil {
 				t.Fatal(err)
 			}
 		}},
 		{"the leader added it and died before the invitation", func(t *testing.T, leader, late *node) {
-			if err := leader.addNonvoter(t.Context(), late.describe()); err != nil {
+			if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil {
 				t.Fatal(err)
 			}
 			leader.restart()
 		}},
 		{"the joiner was added and its invitation got lost with it", func(t *testing.T, leader, late *node) {
-			if err := leader.addNonvoter(t.Context(), late.describe()); err != nil {
+			if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil {
 				t.Fatal(err)
 			}
 			late.restart()
 		}},
 		{"the joiner wrote the cluster down and died before raft ran", func(t *testing.T, leader, late *node) {
-			if err := leader.addNonvoter(t.Context(), late.describe()); err != nil {
+			if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil {
 				t.Fatal(err)
 			}
-			h := leader.greet(late.cfg.Advertise)
+			h := leader.client.Hello(late.cfg.Advertise)
 			if err := late.accept(h); err != nil {
 				t.Fatal(err)
 			}
 			late.restart()
 		}},
 		{"the joiner was wiped between its steps", func(t *testing.T, leader, late *node) {
-			if err := leader.addNonvoter(t.Context(), late.describe()); err != nil {
+			if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil {
 				t.Fatal(err)
 			}
 			late.close()
@@ -295,8 +295,8 @@ func TestServerWithoutAClusterTakesNoInvitationMeantForAnother(t *testing.T) {
 		if _, err := n.stream.Call(n.cfg.Advertise, transport.PurposeInvite, good); err != nil {
 			t.Fatal(err)
 		}
-		if n.ClusterID() != "c1" || n.identity.get().InvitedAt != 7 {
-			t.Errorf("identity %+v", n.identity.get())
+		if n.ClusterID() != "c1" || n.server.Identity.Get().InvitedAt != 7 {
+			t.Errorf("identity %+v", n.server.Identity.Get())
 		}
 		other := good
 		other.Cluster = "c2"

@@ -48,20 +48,14 @@ func (b *board) publish(l Leadership) (changed bool) {
 	return true
 }
 
-// leads reports whether this member may act as leader: it is one, and holds everything
-// that was committed before it became it.
-func (m *Member) leads(r *raft.Raft) bool {
-	return r.State() == raft.Leader && m.progress.Established(r.CurrentTerm(), r.CommitIndex())
-}
-
 // look reads the leadership off raft.
 func (m *Member) look(r *raft.Raft) Leadership {
-	if r == nil || m.stopping.Load() || m.failure.Failed() || m.Fenced() != nil {
+	if r == nil || m.server.Stopping.Load() || m.server.Failure.Failed() || m.Fenced() != nil {
 		return Leadership{}
 	}
 	address, id := r.LeaderWithID()
 	return Leadership{
-		Leading:  m.leads(r),
+		Leading:  m.server.Leads(r),
 		LeaderID: string(id), LeaderName: identity.NameOf(string(id)), LeaderAddress: string(address),
 		Term: r.CurrentTerm(),
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
-	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -52,7 +51,7 @@ func (l *level) follows(at uint32) error {
 // encode returns the command's bytes as every member of the cluster understands them.
 func (m *Member) encode(ctx context.Context, command core.Command) ([]byte, error) {
 	if m.level.cluster.Load() < m.level.known { // a leader that was just elected may not have heard how far the cluster is
-		if err := m.proposer.awaitEstablished(ctx, m.raft.Load()); err != nil {
+		if err := m.server.AwaitEstablished(ctx, m.server.Raft.Load()); err != nil {
 			return nil, err
 		}
 	}
@@ -66,7 +65,7 @@ func (m *Member) encode(ctx context.Context, command core.Command) ([]byte, erro
 // firstEntries is what the log of a new cluster begins with: its servers and its level.
 func (m *Member) firstEntries(servers raft.Configuration) ([]*raft.Log, error) {
 	entries := []*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(servers)}}
-	common := m.commonLevel(servers.Servers)
+	common := m.client.CommonLevel(servers.Servers)
 	if common <= 1 {
 		return entries, nil
 	}
@@ -74,32 +73,9 @@ func (m *Member) firstEntries(servers raft.Configuration) ([]*raft.Log, error) {
 	return append(entries, &raft.Log{Index: 2, Term: 1, Type: raft.LogCommand, Data: data}), err
 }
 
-// commonLevel returns the highest level that all of the servers know.
-func (m *Member) commonLevel(servers []raft.Server) uint32 {
-	common := m.level.known
-	for _, s := range servers {
-		if id := string(s.ID); id != m.ServerID() {
-			common = min(common, m.announced(id))
-		}
-	}
-	return common
-}
-
-// announced returns the level that a server said it knows, 0 if it has said nothing yet.
-func (m *Member) announced(id string) uint32 {
-	if m.stream == nil {
-		return 0
-	}
-	p := m.stream.Peers.Profile(id)
-	if p == (transport.Profile{}) {
-		return 0
-	}
-	return max(p.Level, 1) // the first version had no word for it
-}
-
 // raiseLevel raises the cluster's level to the highest that all members know.
 func (m *Member) raiseLevel(now raftstate.Configuration) error {
-	common := m.commonLevel(now.Servers)
+	common := m.client.CommonLevel(now.Servers)
 	if common <= m.level.cluster.Load() {
 		return nil
 	}

@@ -1,8 +1,6 @@
 package consensus
 
-import (
-	"slices"
-)
+import "slices"
 
 // RecoveredFrom returns the IDs of the clusters that this one replaced by recovery, oldest first.
-func (m *Member) RecoveredFrom() []string { return slices.Clone(m.identity.get().RecoveredFrom) }
+func (m *Member) RecoveredFrom() []string { return slices.Clone(m.server.Identity.Get().RecoveredFrom) }

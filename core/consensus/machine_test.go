@@ -88,7 +88,7 @@ func TestCloseWaitsForNoSnapshot(t *testing.T) {
 		n.propose("x")
 		machine := endless{n.journal, make(chan struct{})}
 		n.fsm.machine = machine
-		go n.raft.Load().Snapshot()
+		go n.server.Raft.Load().Snapshot()
 		<-machine.begun
 		n.restart()
 		if death, dead := n.Death(); dead {

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
@@ -19,11 +19,11 @@ import (
 // before the cluster has formed and after the member died or was closed.
 type Member struct {
 	cfg       Config
+	server    *local.Server
+	client    *local.Client
 	logger    hclog.Logger
 	parts     *parts
-	identity  *credentials
 	fsm       *fsm
-	failure   *failstop.Latch
 	ops       *failstop.Operations
 	progress  *raftstate.Progress
 	stream    *transport.Stream // nil with an injected transport
@@ -40,23 +40,17 @@ type Member struct {
 
 	freshness raftstate.Freshness
 	neighbors *neighbors
-	fenced    atomic.Pointer[error] // see Fenced
 
 	checkpoints *checkpoints
 	agreed      atomic.Uint64 // the last checkpoint that a majority of the voters shared, while this member led
 	dissenters  atomic.Int64  // servers with another state at the last one; likewise
 
 	snapshots *raftstate.NewestSnapshot
-	changing  chan struct{}             // has room while no change of the membership is under way
-	raft      atomic.Pointer[raft.Raft] // nil until the store belongs to a cluster
-	wire      *guardedTransport         // raft's; guarded by startMu
+	changing  chan struct{}     // has room while no change of the membership is under way
+	wire      *guardedTransport // raft's; guarded by startMu
 
-	startMu  sync.Mutex  // held while raft is being built
 	starting atomic.Bool // raft is being built: its panics are the caller's errors
-	stopping atomic.Bool
-	ctx      context.Context // done when the member closes
 	cancel   context.CancelFunc
-	wg       sync.WaitGroup // the member's own goroutines
 }
 
 // Open locks the data directory, opens or makes its store and takes up the member's
@@ -112,30 +106,35 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &Member{
 		cfg: cfg, logger: cfg.Logger, parts: parts, progress: raftstate.NewProgress(),
-		identity: newCredentials(parts.identity), ctx: ctx, cancel: cancel, neighbors: newNeighbors(),
+		cancel: cancel, neighbors: newNeighbors(),
 		level: newLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &checkpoints{}, removal: newRemoval(), snapshots: &raftstate.NewestSnapshot{}, changing: make(chan struct{}, 1),
 	}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
 	m.paths = &paths{member: m}
-	m.failure = failstop.NewLatch(m.cutOff)
-	m.ops = failstop.NewOperations(m.failure, cfg.Timed, machine)
+	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.cutOff), m.progress)
+	m.client = &local.Client{
+		Server: m.server, Committed: m.committed, Name: cfg.Name, ClusterName: cfg.Cluster, Advertise: cfg.Advertise,
+		APIAddress: cfg.APIAddress, Version: cfg.Version, Level: cfg.Level, Peers: cfg.Peers, BootstrapsAlone: cfg.single(), Short: cfg.Short,
+	}
+	m.ops = failstop.NewOperations(m.server.Failure, cfg.Timed, machine)
 	clock := &clock{now: cfg.Now}
 	machine.Reach(m.level.cluster.Load())
 	m.fsm = &fsm{
 		machine: machine, ops: m.ops, progress: m.progress, clock: clock, committed: m.committed,
-		cluster:     func() string { return m.identity.get().Cluster },
+		cluster:     m.server.ClusterID,
 		label:       SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
 		checkpoints: m.checkpoints,
 		level:       m.level,
 	}
 	if cfg.inject.transport == nil {
 		m.stream = m.newStream()
+		m.client.Stream = m.stream
 	}
 	m.proposer = newProposer(m, clock)
 	m.reads = newReads(m)
 	m.monitor = newMonitor(m)
 	m.stalls = &failstop.StallWatchdog{
-		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.stopping.Load,
+		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.server.Stopping.Load,
 	}
 	m.commits = failstop.NewCommitWatchdog(failstop.CommitConfig{
 		ServerID: m.ServerID(), Stalls: m.stalls, Progress: m.progress, Contacts: m.contacts, Logger: m.logger,
@@ -148,7 +147,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 
 // begin starts the member's goroutines and, if the store has a cluster, raft.
 func (m *Member) begin() error {
-	id := m.identity.get()
+	id := m.server.Identity.Get()
 	m.logger.Info("opened store", "server", id.ServerID(), "cluster_id", id.Cluster)
 	if err := m.restoreFence(); err != nil {
 		return err
@@ -156,18 +155,18 @@ func (m *Member) begin() error {
 	if m.stream != nil {
 		m.stream.Start()
 	}
-	m.wg.Go(m.monitor.run)
-	m.wg.Go(m.proposer.run)
-	m.wg.Go(func() { m.probeCommits(m.ctx) })
-	m.wg.Go(func() { (&tenure{member: m}).run(m.ctx) })
-	m.wg.Go(func() { newCompactor(m).run(m.ctx) })
-	m.wg.Go(func() { (&succession{member: m}).run(m.ctx) })
+	m.server.Tasks.Go(m.monitor.run)
+	m.server.Tasks.Go(m.proposer.run)
+	m.server.Tasks.Go(func() { m.probeCommits(m.server.Ctx) })
+	m.server.Tasks.Go(func() { (&tenure{member: m}).run(m.server.Ctx) })
+	m.server.Tasks.Go(func() { newCompactor(m).run(m.server.Ctx) })
+	m.server.Tasks.Go(func() { (&succession{member: m}).run(m.server.Ctx) })
 	if m.stream != nil {
-		m.wg.Go(func() { (&scout{member: m}).run(m.ctx) })
-		m.wg.Go(func() { m.callNeighbors(m.ctx) })
+		m.server.Tasks.Go(func() { (&scout{member: m}).run(m.server.Ctx) })
+		m.server.Tasks.Go(func() { m.callNeighbors(m.server.Ctx) })
 	}
 	if m.stream != nil || m.cfg.inject.ask != nil {
-		m.wg.Go(func() { (&comparison{member: m}).run(m.ctx) })
+		m.server.Tasks.Go(func() { (&comparison{member: m}).run(m.server.Ctx) })
 	}
 	if id.Cluster == "" {
 		joins := !m.cfg.single()
@@ -178,7 +177,7 @@ func (m *Member) begin() error {
 			}
 		}
 		if joins {
-			m.wg.Go(func() { newFormation(m).run(m.ctx) })
+			m.server.Tasks.Go(func() { newFormation(m).run(m.server.Ctx) })
 			return nil
 		}
 		if err := m.found(m.alone()); err != nil {
@@ -191,9 +190,9 @@ func (m *Member) begin() error {
 // startRaft builds the raft instance on a store that belongs to a cluster. It does
 // nothing if that is done already.
 func (m *Member) startRaft() (err error) {
-	m.startMu.Lock()
-	defer m.startMu.Unlock()
-	if m.raft.Load() != nil || m.stopping.Load() {
+	m.server.Identity.Lock()
+	defer m.server.Identity.Unlock()
+	if m.server.Raft.Load() != nil || m.server.Stopping.Load() {
 		return nil
 	}
 	m.starting.Store(true)
@@ -201,26 +200,26 @@ func (m *Member) startRaft() (err error) {
 	if err := m.refuseNewerLog(); err != nil {
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
-	id := raft.ServerID(m.identity.get().ServerID())
+	id := raft.ServerID(m.server.ID)
 	trans := m.cfg.inject.transport
 	if trans == nil {
 		trans = m.stream.NewRaftTransport()
 	}
 	guarded := guardTransport(trans, m)
 	r, err := m.newRaft(id, guarded)
-	if err == nil && m.failure.Failed() { // raft passes over a snapshot that cannot be restored
+	if err == nil && m.server.Failure.Failed() { // raft passes over a snapshot that cannot be restored
 		_ = r.Shutdown()
 		err = failstop.ErrFailed
 	}
 	if err != nil {
-		m.wg.Go(func() { _ = guarded.Close() }) // waits for handshakes, one of which may have called
+		m.server.Tasks.Go(func() { _ = guarded.Close() }) // waits for handshakes, one of which may have called
 		if death, dead := m.Death(); dead {
 			err = death.Cause
 		}
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
 	m.wire = guarded
-	m.raft.Store(r)
+	m.server.Raft.Store(r)
 	m.monitor.attach(r)
 	return nil
 }
@@ -237,36 +236,28 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 	}()
 	started := func() bool { return !m.starting.Load() }
 	conf := m.cfg.raftConfig(id)
-	conf.Logger = failstop.LibraryLogger{Logger: m.logger.Named("raft"), Failure: m.failure}
+	conf.Logger = failstop.LibraryLogger{Logger: m.logger.Named("raft"), Failure: m.server.Failure}
 	return raft.NewRaft(conf, m.fsm,
 		&failstop.LogStore{LogStore: m.parts.log, Ops: m.ops, Progress: m.progress, Started: started, Appended: m.proposer.stored},
 		&failstop.StableStore{StableStore: m.parts.stable, Ops: m.ops, Started: started},
 		&failstop.SnapshotStore{
 			SnapshotStore: m.parts.snapshots, Ops: m.ops, Committed: m.committed, Newest: m.snapshots,
-			Started: started, Stopping: m.stopping.Load, Record: m.recordSnapshot,
+			Started: started, Stopping: m.server.Stopping.Load, Record: m.recordSnapshot,
 		}, trans)
 }
 
 // transport returns raft's transport, nil until raft runs.
 func (m *Member) transport() *guardedTransport {
-	m.startMu.Lock()
-	defer m.startMu.Unlock()
+	m.server.Identity.Lock()
+	defer m.server.Identity.Unlock()
 	return m.wire
 }
 
-// address is where the others reach this member.
-func (m *Member) address() string {
-	if m.cfg.inject.transport != nil {
-		return string(m.cfg.inject.transport.LocalAddr())
-	}
-	return m.cfg.Advertise
-}
-
 // ServerID returns name#incarnation: the identity of this member's store.
-func (m *Member) ServerID() string { return m.identity.get().ServerID() }
+func (m *Member) ServerID() string { return m.server.ID }
 
 // ClusterID returns the ID of the cluster that the store belongs to, "" for none yet.
-func (m *Member) ClusterID() string { return m.identity.get().Cluster }
+func (m *Member) ClusterID() string { return m.server.ClusterID() }
 
 // cutOff ends the member's part in the cluster at its death.
 func (m *Member) cutOff() {
@@ -280,7 +271,7 @@ func (m *Member) cutOff() {
 // ctx's error, and leaves behind what hangs, if that takes longer than ctx allows. It
 // does not hand leadership over; see TransferLeadership.
 func (m *Member) Close(ctx context.Context) error {
-	m.stopping.Store(true)
+	m.server.Stopping.Store(true)
 	m.proposer.drain(ctx)
 	m.cancel()
 	done := make(chan error, 1)
@@ -295,9 +286,9 @@ func (m *Member) Close(ctx context.Context) error {
 
 // shutDown may block for as long as a disk does.
 func (m *Member) shutDown() error {
-	m.startMu.Lock() // a start that is under way finishes first
-	r, trans := m.raft.Load(), m.wire
-	m.startMu.Unlock()
+	m.server.Identity.Lock() // a start that is under way finishes first
+	r, trans := m.server.Raft.Load(), m.wire
+	m.server.Identity.Unlock()
 	var stopped raft.Future
 	if r != nil {
 		stopped = r.Shutdown()
@@ -314,6 +305,6 @@ func (m *Member) shutDown() error {
 	if stopped != nil {
 		err = stopped.Error()
 	}
-	m.wg.Wait()
+	m.server.Tasks.Wait()
 	return errors.Join(err, m.parts.close())
 }

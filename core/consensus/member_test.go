@@ -188,7 +188,7 @@ func TestSnapshotRightAfterAConfigurationEntrySucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := open(t, config(t, "solo"))
 		n.awaitReady(ReadyOK)
-		if err := n.raft.Load().Snapshot().Error(); err != nil {
+		if err := n.server.Raft.Load().Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
 		n.restart()

@@ -96,7 +96,7 @@ func (m *Member) RemoveServer(ctx context.Context, ref string) error {
 // leave returns the server, or none after having had the errand done by a successor
 // because the server is this one.
 func (m *Member) leave(ctx context.Context, ref string, errand string) (raft.Server, error) {
-	if _, err := m.leading(); err != nil {
+	if _, err := m.server.Leading(); err != nil {
 		return raft.Server{}, err
 	}
 	now := m.committed.Get()
@@ -113,18 +113,6 @@ func (m *Member) leave(ctx context.Context, ref string, errand string) (raft.Ser
 	return raft.Server{}, m.sendErrand(ctx, errand)
 }
 
-// leading returns raft if this member is an established leader.
-func (m *Member) leading() (*raft.Raft, error) {
-	if err := m.usable(); err != nil {
-		return nil, err
-	}
-	r := m.raft.Load()
-	if r == nil || !m.leads(r) {
-		return nil, m.notLeader()
-	}
-	return r, nil
-}
-
 // reconfigure makes one change of the configuration that concerns one server, and
 // returns when it is committed. Changes take turns; each is guarded by the index of the
 // configuration that it was decided on.
@@ -135,7 +123,7 @@ func (m *Member) reconfigure(ctx context.Context, ref string,
 		return err
 	}
 	defer m.endTurn()
-	r, err := m.leading()
+	r, err := m.server.Leading()
 	if err != nil {
 		return err
 	}
@@ -175,9 +163,9 @@ func (m *Member) awaitChange(ctx context.Context, future raft.IndexFuture) error
 	}
 	switch {
 	case err == nil:
-		return m.waitFor(ctx, m.progress.Wait(future.Index()))
+		return m.server.Wait(ctx, m.progress.Wait(future.Index()))
 	case errors.Is(err, raft.ErrNotLeader):
-		return m.notLeader()
+		return m.server.NotLeader()
 	case errors.Is(err, raft.ErrEnqueueTimeout), errors.Is(err, raft.ErrRaftShutdown):
 		return core.Errorf(core.Unavailable, "change the membership: %w", err)
 	case errors.Is(err, raft.ErrLeadershipLost):

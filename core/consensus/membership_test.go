@@ -210,7 +210,7 @@ func TestPromotionOfAServerThatLagsIsRefused(t *testing.T) {
 		cfg := config(t, "b")
 		cfg.JoinOnly = true
 		late := open(t, cfg)
-		if err := leader.addNonvoter(t.Context(), late.describe()); err != nil { // and not invited
+		if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil { // and not invited
 			t.Fatal(err)
 		}
 		id := late.ServerID()

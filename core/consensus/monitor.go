@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -15,9 +14,6 @@ type monitor struct {
 	board  *board
 	wake   chan raft.Observation // Raft changed state or leader; may overflow, ticks make up for it
 
-	word  atomic.Pointer[string] // what Ready answers
-	waits atomic.Pointer[string] // for whom the member waits, "" for nobody
-
 	target   uint64    // commit index to reach after the start; only run
 	caughtUp bool      // only run
 	followed time.Time // when a leader was last followed; only run
@@ -25,10 +21,7 @@ type monitor struct {
 }
 
 func newMonitor(m *Member) *monitor {
-	mon := &monitor{member: m, board: newBoard(), wake: make(chan raft.Observation, 16)}
-	mon.setWord(ReadyJoining)
-	mon.waitFor("")
-	return mon
+	return &monitor{member: m, board: newBoard(), wake: make(chan raft.Observation, 16)}
 }
 
 // attach begins to watch raft.
@@ -40,12 +33,12 @@ func (mon *monitor) attach(r *raft.Raft) {
 		}
 		return false
 	}))
-	mon.member.wg.Go(func() { mon.member.stalls.Ping(mon.member.ctx, r) })
+	mon.member.server.Tasks.Go(func() { mon.member.stalls.Ping(mon.member.server.Ctx, r) })
 	if mon.member.parts.replaced != nil {
-		mon.member.wg.Go(func() { mon.member.stalls.WatchFile(mon.member.ctx, mon.member.parts.replaced) })
+		mon.member.server.Tasks.Go(func() { mon.member.stalls.WatchFile(mon.member.server.Ctx, mon.member.parts.replaced) })
 	}
 	if mon.member.parts.keeper != nil {
-		mon.member.wg.Go(func() { mon.member.stalls.WatchSnapshot(mon.member.ctx, mon.member.parts.keeper.Repair) })
+		mon.member.server.Tasks.Go(func() { mon.member.stalls.WatchSnapshot(mon.member.server.Ctx, mon.member.parts.keeper.Repair) })
 	}
 }
 
@@ -60,11 +53,11 @@ func (mon *monitor) run() {
 		select {
 		case <-ticker.C:
 		case <-mon.wake:
-		case <-m.failure.Done:
+		case <-m.server.Failure.Done:
 			mon.board.publish(Leadership{})
-			mon.setWord(ReadyDead)
+			m.server.Readiness.Store(new(ReadyDead))
 			return
-		case <-m.ctx.Done():
+		case <-m.server.Ctx.Done():
 			mon.board.publish(Leadership{})
 			return
 		}
@@ -73,7 +66,7 @@ func (mon *monitor) run() {
 
 func (mon *monitor) look() {
 	m := mon.member
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	m.stalls.Check(r)
 	if r != nil && m.Fenced() == nil {
 		m.lookForRemoval(r)
@@ -84,20 +77,7 @@ func (mon *monitor) look() {
 	if mon.board.publish(l) {
 		m.logger.Info("leadership changed", "leader", l.LeaderName, "addr", l.LeaderAddress, "term", l.Term, "leading", l.Leading)
 	}
-	if word := mon.judge(r, l); word != mon.setWord(word) {
+	if word := mon.judge(r, l); word != *m.server.Readiness.Swap(&word) {
 		m.logger.Info("readiness changed", "ready", word)
 	}
 }
-
-// setWord replaces the word and returns the one before.
-func (mon *monitor) setWord(word string) (before string) {
-	if old := mon.word.Swap(&word); old != nil {
-		return *old
-	}
-	return ""
-}
-
-// waitFor sets for whom the member waits.
-func (mon *monitor) waitFor(whom string) { mon.waits.Store(&whom) }
-
-func (mon *monitor) waitsFor() string { return *mon.waits.Load() }

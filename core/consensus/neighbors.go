@@ -97,8 +97,8 @@ func (n *neighbors) unverified(addresses []string, period time.Duration) []strin
 func (m *Member) callNeighbors(ctx context.Context) {
 	var logged bool
 	for ; ctx.Err() == nil; retry.Sleep(ctx, m.cfg.Timing.Poll) {
-		r := m.raft.Load()
-		if r == nil || m.usable() != nil || m.isRemoved() {
+		r := m.server.Raft.Load()
+		if r == nil || m.server.Usable() != nil || m.isRemoved() {
 			continue
 		}
 		addresses := slices.Clone(m.cfg.Peers)
@@ -114,14 +114,14 @@ func (m *Member) callNeighbors(ctx context.Context) {
 		}
 		for _, address := range addresses {
 			if address != m.cfg.Advertise && !m.stream.IsBusy(address) {
-				m.wg.Go(func() { m.callNeighbor(address) }) // ends within Timing.Transport; an unreachable one delays no other
+				m.server.Tasks.Go(func() { m.callNeighbor(address) }) // ends within Timing.Transport; an unreachable one delays no other
 			}
 		}
 	}
 }
 
 func (m *Member) callNeighbor(address string) {
-	h := m.greet(address)
+	h := m.client.Hello(address)
 	h.Expects = true
 	a, err := m.stream.Call(address, transport.PurposeIdentity, h)
 	switch {

@@ -2,14 +2,12 @@ package consensus
 
 import (
 	"errors"
-	"fmt"
-	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
-	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
@@ -20,18 +18,10 @@ type parts struct {
 	stable    raft.StableStore
 	snapshots raft.SnapshotStore
 	keeper    *snapfile.Store // nil without a disk
-	identity  identityStore
+	identity  local.IdentityStore
 	empty     func() (bool, error) // never part of a cluster
 	replaced  func() error         // an error once the store's file is gone
 	close     func() error
-}
-
-// identityStore keeps the identity beside the log.
-type identityStore interface {
-	Identity() (identity.Record, error)
-	SaveIdentity(id identity.Record) error
-	// Bootstrap makes the empty store the first of its cluster, with the entries that its log begins with.
-	Bootstrap(id identity.Record, entries []*raft.Log) error
 }
 
 // openParts opens the data directory.
@@ -64,42 +54,4 @@ func openParts(cfg Config) (*parts, error) {
 		cfg.inject.wrap(p)
 	}
 	return p, nil
-}
-
-// credentials is the member's identity in memory, kept equal to the one on disk.
-type credentials struct {
-	store   identityStore
-	current atomic.Pointer[identity.Record]
-	nonce   string // of this process
-}
-
-// newCredentials reads the identity, which whoever opened the store has checked.
-func newCredentials(store identityStore) *credentials {
-	c := &credentials{store: store, nonce: identity.RandomID()}
-	id, err := store.Identity()
-	if err != nil {
-		panic(fmt.Sprintf("identity changed while it was open: %v", err))
-	}
-	c.current.Store(&id)
-	return c
-}
-
-func (c *credentials) get() identity.Record { return *c.current.Load() }
-
-// save makes id durable and then current. Callers take turns, see Member.startMu.
-func (c *credentials) save(id identity.Record) error {
-	if err := c.store.SaveIdentity(id); err != nil {
-		return err
-	}
-	c.current.Store(&id)
-	return nil
-}
-
-// bootstrap is save for the first member of a cluster.
-func (c *credentials) bootstrap(id identity.Record, entries []*raft.Log) error {
-	if err := c.store.Bootstrap(id, entries); err != nil {
-		return err
-	}
-	c.current.Store(&id)
-	return nil
 }

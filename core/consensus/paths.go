@@ -112,7 +112,7 @@ func (p *paths) interval(to *path) time.Duration {
 // probeRaft sends a large handshake to a server's Raft port, which an older version answers with a small one.
 func (p *paths) probeRaft(s raft.Server) error {
 	m, address := p.member, raftstate.AddressOf(s)
-	h := m.greet(address)
+	h := m.client.Hello(address)
 	h.Padding, h.Reach = strings.Repeat("x", probeBytes), p.report()
 	reply, err := m.stream.Call(address, transport.PurposeIdentity, h)
 	switch {

@@ -3,12 +3,10 @@ package consensus
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
 // Bounds of the way in.
@@ -67,11 +65,11 @@ func (m *Member) ProposeEach(ctx context.Context, commands []core.Command) []cor
 
 // pack returns a command's bytes, or why it cannot be proposed here.
 func (m *Member) pack(ctx context.Context, command core.Command) ([]byte, error) {
-	if err := m.usable(); err != nil {
+	if err := m.server.Usable(); err != nil {
 		return nil, err
 	}
-	if m.raftState() != raft.Leader {
-		return nil, m.notLeader()
+	if m.server.RaftState() != raft.Leader {
+		return nil, m.server.NotLeader()
 	}
 	if m.commits.Refusing.Load() {
 		return nil, core.Errorf(core.Unavailable, "command was not replicated: %s", m.commits.Stall())
@@ -86,7 +84,7 @@ func (m *Member) pack(ctx context.Context, command core.Command) ([]byte, error)
 // replicate has a proposal applied.
 func (m *Member) replicate(p *proposal) ([]core.Result, error) {
 	if !m.proposer.enqueue(p) {
-		if err := m.usable(); err != nil {
+		if err := m.server.Usable(); err != nil {
 			return nil, err
 		}
 		return nil, core.Errorf(core.Exhausted, "too many pending proposals (%d): slow down and try again", maxQueued)
@@ -102,8 +100,8 @@ func (m *Member) await(p *proposal) ([]core.Result, error) {
 		return o.results, o.err
 	case <-p.ctx.Done():
 		cause = p.ctx.Err()
-	case <-m.failure.Done:
-		cause = m.usable()
+	case <-m.server.Failure.Done:
+		cause = m.server.Usable()
 	}
 	if p.withdraw() {
 		return nil, core.Errorf(core.Unavailable, "command was not replicated: %w", cause)
@@ -116,51 +114,11 @@ func (m *Member) await(p *proposal) ([]core.Result, error) {
 	}
 }
 
-// usable returns the reason why this member serves nobody, if there is one.
-func (m *Member) usable() error {
-	if death, dead := m.Death(); dead {
-		return core.Errorf(core.Unavailable, "this controller's Raft core has failed (%s): %w", death.Kind, death.Cause)
-	}
-	if m.stopping.Load() {
-		return core.Errorf(core.Unavailable, "this controller is stopping")
-	}
-	return m.Fenced()
-}
-
-// gone is usable for a member that is known not to be.
-func (m *Member) gone() error {
-	if err := m.usable(); err != nil {
-		return err
-	}
-	return core.Errorf(core.Unavailable, "this controller is stopping")
-}
-
-// notLeader says whom to ask instead.
-func (m *Member) notLeader() error {
-	r := m.raft.Load()
-	if r == nil {
-		return core.Errorf(core.Unavailable, "this controller has not joined a cluster yet: %s", m.monitor.waitsFor())
-	}
-	address, id := r.LeaderWithID()
-	if id == "" || string(id) == m.ServerID() {
-		return core.Errorf(core.NotLeader, "this controller is not the leader, and no leader is known yet")
-	}
-	return core.Errorf(core.NotLeader, "this controller is not the leader: the leader is %s at %s", identity.NameOf(string(id)), address)
-}
-
-// raftState returns raft's state, Follower before there is one.
-func (m *Member) raftState() raft.RaftState {
-	if r := m.raft.Load(); r != nil {
-		return r.State()
-	}
-	return raft.Follower
-}
-
 // explain gives an error of raft the kind that tells a caller what to do.
 func (m *Member) explain(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader):
-		return m.notLeader()
+		return m.server.NotLeader()
 	case errors.Is(err, raft.ErrEnqueueTimeout), errors.Is(err, raft.ErrLeadershipTransferInProgress),
 		errors.Is(err, raft.ErrRaftShutdown):
 		return core.Errorf(core.Unavailable, "command was not replicated: %w", err)
@@ -172,6 +130,3 @@ func (m *Member) explain(err error) error {
 func unknown(cause error) error {
 	return core.Errorf(core.Unknown, "outcome unknown, retry with the same idempotency key or check whether the request was applied: %w", cause)
 }
-
-// establishPoll is how often the proposer of a new leader looks whether it may stamp.
-const establishPoll = 2 * time.Millisecond

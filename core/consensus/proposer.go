@@ -12,7 +12,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/batchdelay"
-	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -82,7 +81,7 @@ func (p *proposer) run() {
 	for first := range p.queue {
 		if !p.takeSlot() { // before collecting: what comes meanwhile joins this batch
 			if first.withdraw() {
-				settle([]*proposal{first}, p.member.gone())
+				settle([]*proposal{first}, p.member.server.Gone())
 			}
 			continue
 		}
@@ -124,8 +123,8 @@ func (p *proposer) awaitStored(finished <-chan struct{}) {
 	case <-time.After(p.member.cfg.Timing.Enqueue / 10):
 	case <-p.stored:
 	case <-finished:
-	case <-p.member.failure.Done:
-	case <-p.member.ctx.Done():
+	case <-p.member.server.Failure.Done:
+	case <-p.member.server.Ctx.Done():
 	}
 }
 
@@ -134,9 +133,9 @@ func (p *proposer) takeSlot() bool {
 	select {
 	case p.slots <- struct{}{}:
 		return true
-	case <-p.member.failure.Done:
+	case <-p.member.server.Failure.Done:
 		return false
-	case <-p.member.ctx.Done():
+	case <-p.member.server.Ctx.Done():
 		return false
 	}
 }
@@ -184,8 +183,8 @@ func (p *proposer) submit(batch []*proposal) (raft.ApplyFuture, error) {
 // enter is submit for an entry that only lacks its time.
 func (p *proposer) enter(entry *wire.Entry) (raft.ApplyFuture, error) {
 	m := p.member
-	r := m.raft.Load()
-	if err := p.awaitEstablished(m.ctx, r); err != nil {
+	r := m.server.Raft.Load()
+	if err := m.server.AwaitEstablished(m.server.Ctx, r); err != nil {
 		return nil, err
 	}
 	at := p.clock.latest() // a probe must not carry a briefly wrong clock into an idle cluster's time
@@ -198,27 +197,6 @@ func (p *proposer) enter(entry *wire.Entry) (raft.ApplyFuture, error) {
 		return nil, core.Errorf(core.Internal, "encode entry: %w", err)
 	}
 	return r.Apply(data, m.cfg.Timing.Enqueue), nil
-}
-
-// awaitEstablished waits until this leader has applied what its predecessors committed:
-// before that it could stamp an entry with an older time than theirs.
-func (p *proposer) awaitEstablished(ctx context.Context, r *raft.Raft) error {
-	m := p.member
-	for {
-		if m.failure.Failed() || m.ctx.Err() != nil {
-			return m.gone()
-		}
-		if r.State() != raft.Leader {
-			return m.notLeader()
-		}
-		if m.leads(r) {
-			return nil
-		}
-		if ctx.Err() != nil {
-			return core.Errorf(core.Unavailable, "command was not replicated: %w", ctx.Err())
-		}
-		retry.Sleep(ctx, establishPoll)
-	}
 }
 
 // finish waits for the entry's result and gives every caller its own.
@@ -265,6 +243,6 @@ func (p *proposer) drain(ctx context.Context) {
 	select {
 	case <-done:
 	case <-ctx.Done():
-	case <-p.member.failure.Done:
+	case <-p.member.server.Failure.Done:
 	}
 }

@@ -61,18 +61,18 @@ func (m *Member) heed(agreed identity.Checkpoint, holders []string) {
 	if err := m.setAside(q); err != nil {
 		cause = fmt.Errorf("%s; the store in %s could not be quarantined, do not start it again: %w", q, m.cfg.DataDir, err)
 	}
-	m.failure.Fail(DeathDiverged, cause, time.Now())
+	m.server.Failure.Fail(DeathDiverged, cause, time.Now())
 }
 
 // setAside writes the mark, before the death ends the process.
 func (m *Member) setAside(q identity.Quarantine) error {
 	done := make(chan error, 1)
 	go func() { // outlives the call only on a disk that hangs
-		m.startMu.Lock()
-		defer m.startMu.Unlock()
-		id := m.identity.get()
+		m.server.Identity.Lock()
+		defer m.server.Identity.Unlock()
+		id := m.server.Identity.Get()
 		id.Quarantine = &q
-		done <- m.identity.save(id)
+		done <- m.server.Identity.Save(id)
 	}()
 	select {
 	case err := <-done:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -26,7 +27,7 @@ func (m *Member) spare(ctx context.Context, now raftstate.Configuration, id stri
 	if problems == "" {
 		return nil
 	}
-	if _, err := m.leading(); err != nil { // it lost its voice, not they: ask who leads now
+	if _, err := m.server.Leading(); err != nil { // it lost its voice, not they: ask who leads now
 		return err
 	}
 	return core.Errorf(core.Conflict, "without %s there would be %d voters with a quorum of %d, and %s: the cluster would lose its quorum",
@@ -48,7 +49,7 @@ func (m *Member) verifyReplicas(ctx context.Context, servers []raft.Server, need
 		}
 		go func() { probed[i].Store(new(m.paths.probeRaft(s))) }() // ends within Timing.Transport
 	}
-	for deadline := time.Now().Add(2 * m.cfg.Timing.Election); ; retry.Sleep(ctx, establishPoll) {
+	for deadline := time.Now().Add(2 * m.cfg.Timing.Election); ; retry.Sleep(ctx, local.Poll) {
 		var silent, stuck, narrow []string
 		probing := false
 		for i, s := range servers {

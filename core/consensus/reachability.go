@@ -45,7 +45,7 @@ func (m *Member) WatchReachability(ctx context.Context, cfg ReachabilityConfig) 
 			return nil
 		}
 		var verdict reach.Verdict
-		if r := m.raft.Load(); r != nil && m.usable() == nil && !m.isRemoved() {
+		if r := m.server.Raft.Load(); r != nil && m.server.Usable() == nil && !m.isRemoved() {
 			verdict = w.check(ctx, raftstate.Latest(r))
 		}
 		cfg.Publish(verdict)
@@ -139,7 +139,7 @@ func (w *reachability) follow(ctx context.Context, matrix reach.Matrix, leader s
 	m := w.member
 	rank := slices.Index(matrix.Successors(leader, 0), m.ServerID())
 	waited := holds(&w.misplaced, leader != "" && matrix.CutOff(leader) && rank >= 0)
-	if r := m.raft.Load(); waited > time.Duration(2+max(0, rank))*confirmAfter && r.State() == raft.Follower {
+	if r := m.server.Raft.Load(); waited > time.Duration(2+max(0, rank))*confirmAfter && r.State() == raft.Follower {
 		m.logger.Warn("starting an election, because the leader cannot be reached", "leader", identity.NameOf(leader))
 		w.misplaced = 0
 		m.campaign(ctx)
@@ -157,7 +157,7 @@ func (m *Member) withholdsVote(r *raft.Raft, candidate string, heard time.Time) 
 func (w *reachability) warnings(matrix reach.Matrix, census reach.Census, leadership Leadership) (warnings []string) {
 	const remedy = ": check the firewall, the MTU and the advertised addresses"
 	m := w.member
-	for _, s := range raftstate.Latest(m.raft.Load()).Servers {
+	for _, s := range raftstate.Latest(m.server.Raft.Load()).Servers {
 		id := string(s.ID)
 		report, alive := matrix.Reports[id]
 		// The leader has its own warning about a member that is down.

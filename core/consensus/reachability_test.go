@@ -31,8 +31,8 @@ func (c slowConn) Write(p []byte) (int, error) {
 // watchWithBlockedAPI runs WatchReachability on the nodes. They cannot reach the API of blocked.
 func watchWithBlockedAPI(nodes []*node, blocked *node) {
 	for _, n := range nodes {
-		n.wg.Go(func() {
-			_ = n.WatchReachability(n.ctx, ReachabilityConfig{
+		n.server.Tasks.Go(func() {
+			_ = n.WatchReachability(n.server.Ctx, ReachabilityConfig{
 				Agents: new(reach.Agents), Publish: func(reach.Verdict) {},
 				ProbeAPI: func(_ context.Context, name, _ string, _ int) error {
 					if name == blocked.cfg.Name {
@@ -67,13 +67,13 @@ func TestAnUnreachableLeaderIsNotElectedAgain(t *testing.T) {
 					n.awaitReady(ReadyOK)
 				}
 				old := leaderOf(t, nodes)
-				rest, term := without(nodes, old), old.raft.Load().CurrentTerm()
+				rest, term := without(nodes, old), old.server.Raft.Load().CurrentTerm()
 				slowPath.Store(old.cfg.Name + rest[0].cfg.Advertise)
 				watchWithBlockedAPI(rest, old)
 				time.Sleep(8 * time.Second)
-				old.wg.Go(func() {
-					for retry.Sleep(old.ctx, 70*time.Millisecond) {
-						_, _ = old.Propose(old.ctx, say("busy"))
+				old.server.Tasks.Go(func() {
+					for retry.Sleep(old.server.Ctx, 70*time.Millisecond) {
+						_, _ = old.Propose(old.server.Ctx, say("busy"))
 					}
 				})
 				eventually(t, "the leader's term to end", func() bool { l, _ := old.Leadership(); return !l.Leading || l.Term > term })

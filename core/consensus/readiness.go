@@ -9,41 +9,11 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
-// The words that Ready answers.
-const (
-	ReadyOK         = "ok"
-	ReadyDead       = "dead"        // see Death
-	ReadyStopping   = "stopping"    // Close was called
-	ReadyJoining    = "joining"     // the store belongs to no cluster yet, or has not got the entry that makes it a member
-	ReadyRemoved    = "removed"     // the cluster's configuration does not have this server any more
-	ReadyRestoring  = "restoring"   // the state machine takes on a snapshot
-	ReadyStalled    = "stalled"     // the store, the state machine or Raft's main loop hangs, or no entry commits
-	ReadyNoLeader   = "no-leader"   // none is known, or a leader has not confirmed itself
-	ReadyCatchingUp = "catching-up" // entries committed before the start are not applied yet
-	ReadySplitBrain = "split-brain" // see Fenced
-)
-
-// Ready reports whether this member can serve requests, itself or through the leader,
-// and the word that says why not. It reads memory only and never blocks.
-func (m *Member) Ready() (word string, ok bool) {
-	switch {
-	case m.failure.Failed():
-		word = ReadyDead
-	case m.stopping.Load():
-		word = ReadyStopping
-	case m.Fenced() != nil:
-		word = ReadySplitBrain
-	default:
-		word = *m.monitor.word.Load()
-	}
-	return word, word == ReadyOK
-}
-
 // judge finds the word. Only the monitor's run goroutine calls it.
 func (mon *monitor) judge(r *raft.Raft, l Leadership) string {
 	m := mon.member
 	switch {
-	case m.failure.Failed():
+	case m.server.Failure.Failed():
 		return ReadyDead
 	case m.Fenced() != nil:
 		return ReadySplitBrain
@@ -75,8 +45,8 @@ func (mon *monitor) judgeStall(r *raft.Raft) bool {
 	m := mon.member
 	stalled := m.stalls.IsStalled()
 	if stalled && !mon.stalled && r.State() == raft.Leader {
-		m.wg.Go(func() {
-			ctx, cancel := context.WithTimeout(m.ctx, m.cfg.Timing.Stall)
+		m.server.Tasks.Go(func() {
+			ctx, cancel := context.WithTimeout(m.server.Ctx, m.cfg.Timing.Stall)
 			defer cancel()
 			if err := m.TransferLeadership(ctx, ""); err != nil {
 				m.logger.Warn("cannot transfer leadership while stalled", "error", err)

@@ -52,8 +52,8 @@ func (m *Member) Removed() <-chan struct{} { return m.removal.news }
 // hear takes another server's word for who the members are. A server that is cut off
 // while it is removed never gets the entry that says so.
 func (m *Member) hear(cluster string, list *transport.Members) {
-	id := m.identity.get()
-	if list == nil || cluster == "" || cluster != id.Cluster || m.raft.Load() == nil {
+	id := m.server.Identity.Get()
+	if list == nil || cluster == "" || cluster != id.Cluster || m.server.Raft.Load() == nil {
 		return
 	}
 	if list.Index < max(id.InvitedAt, m.committed.Get().Index) || slices.Contains(list.Servers, id.ServerID()) {
@@ -66,7 +66,7 @@ func (m *Member) hear(cluster string, list *transport.Members) {
 // up passes configurations from before it was a member, and may pass its own removal on
 // the way to where it was added again: then a leader goes on talking to it.
 func (m *Member) lookForRemoval(r *raft.Raft) {
-	now, id := m.committed.Get(), m.identity.get()
+	now, id := m.committed.Get(), m.server.Identity.Get()
 	if now.Index == 0 || now.Index < id.InvitedAt || m.isFollowing(r) {
 		return
 	}
@@ -85,7 +85,7 @@ func (m *Member) wasRemoved(index uint64) {
 // isRemoved reports whether this server is not a member any more, as far as it knows.
 func (m *Member) isRemoved() bool {
 	at := m.removal.index()
-	if at == 0 || m.identity.get().InvitedAt > at { // invited again
+	if at == 0 || m.server.Identity.Get().InvitedAt > at { // invited again
 		return false
 	}
 	now := m.committed.Get()

@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -18,22 +17,12 @@ import (
 // that dials one of its own cluster and finds it in a cluster that replaced its own takes
 // itself out: there must not be two clusters, and an operator said which it is to be.
 
-// refuseReplaced keeps servers out of a cluster that this one took the place of.
-func (m *Member) refuseReplaced(h transport.Hello) error {
-	id := m.identity.get()
-	if h.Cluster == "" || !slices.Contains(id.RecoveredFrom, h.Cluster) {
-		return nil
-	}
-	return fmt.Errorf("controller %s belongs to cluster %s, from which cluster %s was recovered without it: move its data directory away and restart it to rejoin with an empty store",
-		h.SenderID, h.Cluster, id.Cluster)
-}
-
 // met takes the word of a server at an address of this cluster, under the name that the
 // configuration has there, that its cluster took the place of this one. Nobody else's
 // counts: a copy of the data that is recovered elsewhere, to try something, is no
 // replacement.
 func (m *Member) met(address string, a transport.Reply) {
-	r, id := m.raft.Load(), m.identity.get()
+	r, id := m.server.Raft.Load(), m.server.Identity.Get()
 	if r == nil || id.Cluster == "" || !slices.Contains(a.RecoveredFrom, id.Cluster) {
 		return
 	}

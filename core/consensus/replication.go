@@ -14,8 +14,8 @@ import (
 // short when the server returns: a returning voter that completes the quorum would stall commits that long.
 // A refused heartbeat ends the wait too, because raft notices a higher term only in replication.
 func (m *Member) awaitReachable(id raft.ServerID, term uint64) {
-	for failed := time.Now(); m.ctx.Err() == nil && !m.failure.Failed(); retry.Sleep(m.ctx, m.cfg.inject.tick) {
-		r := m.raft.Load()
+	for failed := time.Now(); m.server.Ctx.Err() == nil && !m.server.Failure.Failed(); retry.Sleep(m.server.Ctx, m.cfg.inject.tick) {
+		r := m.server.Raft.Load()
 		if r == nil || r.State() != raft.Leader || r.CurrentTerm() != term || !raftstate.IsListed(r, string(id)) ||
 			m.contacts.Get(string(id)).Reached.After(failed) {
 			return

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -25,7 +26,7 @@ type scout struct {
 func (s *scout) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		pause := s.member.cfg.Timing.Poll
-		if r := s.member.raft.Load(); r != nil && s.needed(r) {
+		if r := s.member.server.Raft.Load(); r != nil && s.needed(r) {
 			s.look(r)
 			pause = s.member.cfg.Timing.scoutPause()
 		}
@@ -35,7 +36,7 @@ func (s *scout) run(ctx context.Context) {
 
 func (s *scout) needed(r *raft.Raft) bool {
 	m := s.member
-	if m.failure.Failed() || r.State() == raft.Leader {
+	if m.server.Failure.Failed() || r.State() == raft.Leader {
 		return false
 	}
 	return !m.isFollowing(r) || s.hasMoved(r)
@@ -55,10 +56,10 @@ func (s *scout) look(r *raft.Raft) {
 		addresses = append(addresses, raftstate.AddressOf(server))
 	}
 	slices.Sort(addresses)
-	found := m.survey(slices.Compact(addresses))
-	for _, sighting := range found {
-		if sighting.err == nil && sighting.Cluster == m.ClusterID() && !m.isSelf(sighting.Reply) {
-			m.hear(sighting.Cluster, sighting.Members)
+	found := m.client.Survey(slices.Compact(addresses))
+	for _, answer := range found {
+		if answer.Err == nil && answer.Cluster == m.ClusterID() && !m.client.IsSelf(answer.Reply) {
+			m.hear(answer.Cluster, answer.Members)
 		}
 	}
 	s.learn(known, found)
@@ -69,38 +70,38 @@ func (s *scout) look(r *raft.Raft) {
 
 // learn notes which servers answer elsewhere than where they should be. A server that is
 // where it should be is not looked for elsewhere: what answers there is a copy of it.
-func (s *scout) learn(known raftstate.Configuration, found []sighting) {
+func (s *scout) learn(known raftstate.Configuration, found []local.Answer) {
 	m := s.member
 	home := make(map[string]bool)
-	for _, sighting := range found {
-		if server, listed := known.Find(sighting.ServerID); listed && sighting.err == nil && raftstate.AddressOf(server) == sighting.address {
-			home[sighting.ServerID] = true
-			m.stream.Peers.ClearAltAddress(sighting.ServerID)
+	for _, answer := range found {
+		if server, listed := known.Find(answer.ServerID); listed && answer.Err == nil && raftstate.AddressOf(server) == answer.Target {
+			home[answer.ServerID] = true
+			m.stream.Peers.ClearAltAddress(answer.ServerID)
 		}
 	}
-	for _, sighting := range found {
-		_, listed := known.Find(sighting.ServerID)
-		if sighting.err != nil || !listed || home[sighting.ServerID] || sighting.Cluster != m.ClusterID() {
+	for _, answer := range found {
+		_, listed := known.Find(answer.ServerID)
+		if answer.Err != nil || !listed || home[answer.ServerID] || answer.Cluster != m.ClusterID() {
 			continue
 		}
-		if sighting.ServerID == m.ServerID() {
-			if !m.isSelf(sighting.Reply) {
-				s.warn(fmt.Sprintf("a copy of this controller's store runs at %s: empty one of the two data directories", sighting.address))
+		if answer.ServerID == m.ServerID() {
+			if !m.client.IsSelf(answer.Reply) {
+				s.warn(fmt.Sprintf("a copy of this controller's store runs at %s: empty one of the two data directories", answer.Target))
 			}
 			continue
 		}
-		m.stream.Peers.SetAltAddress(sighting.ServerID, sighting.address)
+		m.stream.Peers.SetAltAddress(answer.ServerID, answer.Target)
 	}
 }
 
 // announce tells the leader where this server is.
-func (s *scout) announce(found []sighting) {
+func (s *scout) announce(found []local.Answer) {
 	m := s.member
-	for _, sighting := range found {
-		if sighting.err != nil || !sighting.Leading || sighting.Cluster != m.ClusterID() {
+	for _, answer := range found {
+		if answer.Err != nil || !answer.Leading || answer.Cluster != m.ClusterID() {
 			continue
 		}
-		if _, err := m.stream.Call(sighting.address, transport.PurposeJoin, m.greet(sighting.address)); err != nil {
+		if _, err := m.stream.Call(answer.Target, transport.PurposeJoin, m.client.Hello(answer.Target)); err != nil {
 			s.warn(fmt.Sprintf("the leader rejected this controller's new address %s: %v", m.cfg.Advertise, err))
 		}
 		return

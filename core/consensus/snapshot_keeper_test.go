@@ -21,7 +21,7 @@ func (n *node) compact() {
 	for i := range 10 {
 		n.propose(fmt.Sprint(i))
 	}
-	if err := n.raft.Load().Snapshot().Error(); err != nil {
+	if err := n.server.Raft.Load().Snapshot().Error(); err != nil {
 		n.t.Fatal(err)
 	}
 }

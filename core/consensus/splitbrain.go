@@ -36,7 +36,7 @@ type foreignCluster struct {
 
 // meetCluster reports a second cluster with this cluster's name, and leaves service if this one is the accident.
 func (m *Member) meetCluster(other foreignCluster) {
-	id := m.identity.get()
+	id := m.server.Identity.Get()
 	if other.id == "" || other.id == id.Cluster || other.name != m.cfg.Cluster || m.Fenced() != nil ||
 		slices.Contains(id.RecoveredFrom, other.id) || slices.Contains(other.recoveredFrom, id.Cluster) { // see replaced.go
 		return
@@ -71,15 +71,6 @@ func isAccidental(id identity.Record, own raftstate.Configuration, other foreign
 	return neverGrew && id.Created >= other.created && (len(other.members.Servers) > 1 || !other.hasPeers)
 }
 
-// Fenced returns why this member has left service as the founder of an accidental second cluster, or nil. A fenced
-// member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
-func (m *Member) Fenced() error {
-	if err := m.fenced.Load(); err != nil {
-		return *err
-	}
-	return nil
-}
-
 // fence takes this member out of service until an operator intervenes.
 func (m *Member) fence(reason string) {
 	if !m.leaveService(reason) {
@@ -111,7 +102,7 @@ func (m *Member) restoreFence() error {
 func (m *Member) leaveService(reason string) (first bool) {
 	err := core.Errorf(core.Unavailable, "split brain: controller %s has left service because %s; stop it, move its data "+
 		"directory away, set raft.peers and start it again (docs/high-availability.md)", m.cfg.Name, reason)
-	if first = m.fenced.CompareAndSwap(nil, &err); first {
+	if first = m.server.Fence.CompareAndSwap(nil, &err); first {
 		m.logger.Error("split brain: this controller is out of service", "error", err)
 	}
 	return first

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
@@ -74,20 +75,21 @@ func TestHandshakesDoNotPileUpOnASlowPeer(t *testing.T) {
 		nodes := virtualCluster(t, 1)
 		defer closeVirtual(t, nodes)
 		m := &Member{
-			cfg: nodes[0].cfg, identity: nodes[0].identity, failure: nodes[0].failure, monitor: nodes[0].monitor, committed: nodes[0].committed,
-			removal: nodes[0].removal, neighbors: newNeighbors(), logger: nodes[0].logger,
+			cfg: nodes[0].cfg, committed: nodes[0].committed, removal: nodes[0].removal, neighbors: newNeighbors(), logger: nodes[0].logger,
+			server: local.NewServer(t.Context(), nodes[0].server.Identity, nodes[0].server.Failure, nodes[0].progress),
 		}
-		m.raft.Store(nodes[0].raft.Load())
+		m.server.Raft.Store(nodes[0].server.Raft.Load())
 		m.cfg.Peers, m.cfg.Advertise = []string{"slow:1"}, "a"
 		m.stream = transport.New(transport.Config{Timeout: 10 * time.Second, Dial: func(context.Context, string) (net.Conn, error) {
 			dialled.Add(1)
 			conn, _ := net.Pipe() // the other end never answers
 			return conn, nil
 		}})
+		m.client = &local.Client{Server: m.server, Committed: m.committed, Stream: m.stream}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		m.callNeighbors(ctx)
-		m.wg.Wait()
+		m.server.Tasks.Wait()
 		if n := dialled.Load(); n < 5 || n > 6 {
 			t.Errorf("%d handshakes of 10 s each began in a minute", n)
 		}

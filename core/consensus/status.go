@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
@@ -56,14 +57,14 @@ const (
 
 // Status returns the member's figures. It reads memory only.
 func (m *Member) Status() Status {
-	id := m.identity.get()
+	id := m.server.Identity.Get()
 	word, _ := m.Ready()
 	leadership, _ := m.Leadership()
 	s := Status{
 		ServerID: id.ServerID(), ClusterID: id.Cluster, State: "Joining",
-		Ready: word, WaitsFor: m.monitor.waitsFor(), Leadership: leadership,
+		Ready: word, WaitsFor: *m.server.WaitsFor.Load(), Leadership: leadership,
 	}
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	if r == nil {
 		return s
 	}
@@ -123,8 +124,8 @@ func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 	self := s.ID == m.ServerID()
 	if self {
 		s.APIAddress, s.Version = m.cfg.APIAddress, m.cfg.Version
-	} else if m.stream != nil {
-		p := m.stream.Peers.Profile(s.ID)
+	} else {
+		p := m.client.Profile(s.ID)
 		s.APIAddress, s.Version = p.APIAddress, p.Version
 	}
 	if r.State() != raft.Leader {
@@ -158,3 +159,29 @@ func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 // PreviousTermEnd returns when an earlier leader last appended a command or probe, by that leader's clock: the
 // start of the outage that the current term ended. It reads the log, and returns zero once that entry is compacted.
 func (m *Member) PreviousTermEnd() time.Time { return m.progress.PreviousTermEnd(m.parts.log) }
+
+// The words that Ready answers.
+const (
+	ReadyOK         = local.ReadyOK
+	ReadyDead       = local.ReadyDead       // see Death
+	ReadyStopping   = local.ReadyStopping   // Close was called
+	ReadyJoining    = local.ReadyJoining    // the store belongs to no cluster yet, or has not got the entry that makes it a member
+	ReadyRemoved    = local.ReadyRemoved    // the cluster's configuration does not have this server any more
+	ReadyRestoring  = local.ReadyRestoring  // the state machine takes on a snapshot
+	ReadyStalled    = local.ReadyStalled    // the store, the state machine or Raft's main loop hangs, or no entry commits
+	ReadyNoLeader   = local.ReadyNoLeader   // none is known, or a leader has not confirmed itself
+	ReadyCatchingUp = local.ReadyCatchingUp // entries committed before the start are not applied yet
+	ReadySplitBrain = local.ReadySplitBrain // see Fenced
+)
+
+// Ready reports whether this member can serve requests, itself or through the leader,
+// and the word that says why not. It reads memory only and never blocks.
+func (m *Member) Ready() (word string, ok bool) {
+	return m.server.Ready()
+}
+
+// Fenced returns why this member has left service as the founder of an accidental second cluster, or nil. A fenced
+// member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
+func (m *Member) Fenced() error {
+	return m.server.Fenced()
+}

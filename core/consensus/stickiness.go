@@ -14,7 +14,7 @@ import (
 // Timing.LeaderLease. This is about when there is an
 // election; who can win it is left to raft, except for withholdsVote and outranks.
 func (m *Member) release(rpc raft.RPC, heard time.Time) raft.RPC {
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	if request, is := rpc.Command.(*raft.RequestPreVoteRequest); is && r != nil &&
 		(m.withholdsVote(r, string(request.ID), heard) || m.outranks(r, request, heard)) {
 		rpc.Command = &raft.RequestPreVoteRequest{RPCHeader: request.RPCHeader} // raft refuses term 0

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/reach"
 )
@@ -19,7 +20,7 @@ func (m *Member) storage() reach.Report {
 
 // CanMakeRoom reports whether this leader knows of a voter to which MakeRoom would hand over. It reads memory only.
 func (m *Member) CanMakeRoom() bool {
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	if r == nil {
 		return false
 	}
@@ -34,9 +35,9 @@ func (m *Member) CanMakeRoom() bool {
 // MakeRoom hands leadership to a voter whose storage is in better order: see Config.Short and Config.HistoryFails.
 // Conflict: there is none.
 func (m *Member) MakeRoom(ctx context.Context) error {
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	if r == nil {
-		return m.notLeader()
+		return m.server.NotLeader()
 	}
 	var addresses []string
 	for _, server := range raftstate.Latest(r).Servers {
@@ -44,11 +45,11 @@ func (m *Member) MakeRoom(ctx context.Context) error {
 	}
 	reason := core.Errorf(core.Conflict, "no other controller has enough free disk space")
 	matrix, own := m.paths.matrix(raftstate.Latest(r)), m.storage()
-	others := slices.DeleteFunc(m.survey(addresses), func(other sighting) bool {
+	others := slices.DeleteFunc(m.client.Survey(addresses), func(other local.Answer) bool {
 		report := matrix.Reports[other.ServerID]
-		return other.err != nil || other.Short || other.Cluster != m.ClusterID() || report.Stranded > 0 || report.NoHistory && !own.LowSpace
+		return other.Err != nil || other.Short || other.Cluster != m.ClusterID() || report.Stranded > 0 || report.NoHistory && !own.LowSpace
 	})
-	slices.SortStableFunc(others, func(a, b sighting) int { return matrix.CompareStorage(a.ServerID, b.ServerID) })
+	slices.SortStableFunc(others, func(a, b local.Answer) int { return matrix.CompareStorage(a.ServerID, b.ServerID) })
 	for _, other := range others {
 		if reason = m.TransferLeadership(ctx, other.ServerID); reason == nil {
 			return nil

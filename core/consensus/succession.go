@@ -56,7 +56,7 @@ func (s *succession) run(ctx context.Context) {
 // leaseLeft returns the earliest time from now at which a leader can have been silent for a whole lease.
 func (s *succession) leaseLeft() time.Duration {
 	lease := s.member.cfg.Timing.LeaderLease
-	r := s.member.raft.Load()
+	r := s.member.server.Raft.Load()
 	if r == nil || r.State() != raft.Follower {
 		return lease
 	}
@@ -77,7 +77,7 @@ type led struct {
 // succeed the leader: it is not ready, has no vote or is no follower.
 func (s *succession) silentLeader() (leader led, rank int, silent bool) {
 	m := s.member
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	if r == nil || r.State() != raft.Follower {
 		s.leader = led{}
 		return led{}, 0, false

@@ -88,7 +88,7 @@ func TestALeaderThatIsHeardIsFollowedWhateverItsPortSays(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		leader := awaitVirtualLeader(t, nodes)
 		time.Sleep(time.Second)
-		term := nodes[leader].raft.Load().CurrentTerm()
+		term := nodes[leader].server.Raft.Load().CurrentTerm()
 		for _, n := range nodes {
 			n.gone.Store(true)
 		}
@@ -107,14 +107,14 @@ func TestAFollowerThatIsCutOffCampaignsOnce(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		leader := awaitVirtualLeader(t, nodes)
 		time.Sleep(time.Second)
-		term := nodes[leader].raft.Load().CurrentTerm()
+		term := nodes[leader].server.Raft.Load().CurrentTerm()
 		alone := (leader + 1) % len(nodes)
 		for _, n := range nodes {
 			n.gone.Store(true)
 		}
 		isolate(nodes, alone)
 		time.Sleep(time.Minute)
-		if got := nodes[alone].raft.Load().CurrentTerm(); got > term+1 {
+		if got := nodes[alone].server.Raft.Load().CurrentTerm(); got > term+1 {
 			t.Errorf("a minute alone took it from term %d to %d", term, got)
 		}
 		closeVirtual(t, nodes)

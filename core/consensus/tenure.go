@@ -31,7 +31,7 @@ func (t *tenure) run(ctx context.Context) {
 	m := t.member
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, tenureEvery)
-		r, err := m.leading()
+		r, err := m.server.Leading()
 		if err != nil {
 			t.term = 0
 			continue
@@ -54,9 +54,9 @@ func (t *tenure) look(ctx context.Context, r *raft.Raft) error {
 	m.contacts.Keep(now)
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.Timing.Stall)
 	defer cancel()
-	if self, found := now.Find(m.ServerID()); found && raftstate.AddressOf(self) != m.address() {
+	if self, found := now.Find(m.ServerID()); found && raftstate.AddressOf(self) != m.cfg.Advertise {
 		return m.reconfigure(ctx, m.ServerID(), func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
-			return m.setAddress(r, now, s, m.address()), nil
+			return m.setAddress(r, now, s, m.cfg.Advertise), nil
 		})
 	}
 	t.callSilent(now)
@@ -91,8 +91,8 @@ func (t *tenure) callSilent(now raftstate.Configuration) {
 			(m.contacts.IsAnswering(id) && m.stream.Peers.Profile(id) != (transport.Profile{})) {
 			continue
 		}
-		m.wg.Go(func() {
-			a, err := m.stream.Call(address, transport.PurposeIdentity, m.greet(address))
+		m.server.Tasks.Go(func() {
+			a, err := m.client.Identify(address)
 			if err == nil && a.ServerID == id && a.Cluster == "" {
 				if err := m.invite(id, address); err != nil {
 					m.logger.Debug("invitation not accepted", "server", id, "error", err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -18,7 +19,7 @@ import (
 // returns when this member no longer leads. Conflict also: this member is the only voter.
 // It refuses a named voter that is known to be unreachable.
 func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
-	if r := m.raft.Load(); r != nil && r.State() == raft.Leader && ref != "" {
+	if r := m.server.Raft.Load(); r != nil && r.State() == raft.Leader && ref != "" {
 		servers := raftstate.Latest(r)
 		if s, err := m.successor(r, ref); err == nil && m.paths.matrix(servers).CutOff(string(s.ID)) {
 			return core.Errorf(core.Conflict, `%s cannot lead: a quorum cannot reach it, or it cannot reach one; see its "rowel status"`,
@@ -30,9 +31,9 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 
 // transferTo is TransferLeadership for a caller that has weighed the voter's reachability.
 func (m *Member) transferTo(ctx context.Context, ref string) error {
-	r := m.raft.Load()
+	r := m.server.Raft.Load()
 	if r == nil || r.State() != raft.Leader {
-		return m.notLeader()
+		return m.server.NotLeader()
 	}
 	target, err := m.successor(r, ref)
 	if err != nil {
@@ -66,9 +67,9 @@ func (m *Member) transferTo(ctx context.Context, ref string) error {
 func (m *Member) awaitReplication(ctx context.Context, r *raft.Raft, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*m.cfg.Timing.Election)
 	defer cancel()
-	for ; ctx.Err() == nil; retry.Sleep(ctx, establishPoll) {
+	for ; ctx.Err() == nil; retry.Sleep(ctx, local.Poll) {
 		if r.State() != raft.Leader {
-			return m.notLeader()
+			return m.server.NotLeader()
 		}
 		if c := m.contacts.Get(id); c.Replicated.After(c.TransferFailed) && time.Since(c.Replicated) <= m.contacts.Gap {
 			return nil
@@ -136,7 +137,7 @@ func (m *Member) forceElection(r *raft.Raft) {
 		return
 	}
 	m.logger.Warn("transferring leadership because commits are stalled", "server", string(target.ID))
-	m.wg.Go(func() {
+	m.server.Tasks.Go(func() {
 		err := m.transport().TimeoutNow(target.ID, target.Address, campaignRequest(), &raft.TimeoutNowResponse{})
 		if err != nil {
 			m.logger.Warn("leadership transfer failed", "server", string(target.ID), "error", err)

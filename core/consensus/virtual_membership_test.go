@@ -112,7 +112,7 @@ func admitAgain(ctx context.Context, leader *Member, id string, transport *raft.
 		return err
 	}
 	defer leader.endTurn()
-	r, err := leader.leading()
+	r, err := leader.server.Leading()
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func admitAgain(ctx context.Context, leader *Member, id string, transport *raft.
 func (u *upheaval) checkLeaders() {
 	of := map[uint64]string{}
 	for _, n := range u.nodes {
-		if r := n.raft.Load(); r.State() == raft.Leader {
+		if r := n.server.Raft.Load(); r.State() == raft.Leader {
 			term := r.CurrentTerm()
 			if other, taken := of[term]; taken {
 				u.t.Errorf("%s and %s both lead in term %d", other, n.ServerID(), term)

@@ -263,7 +263,7 @@ func TestAFollowerThatOnlyLostTheLeaderDeposesNobody(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		leader := awaitVirtualLeader(t, nodes)
 		time.Sleep(time.Second)
-		term := nodes[leader].raft.Load().CurrentTerm()
+		term := nodes[leader].server.Raft.Load().CurrentTerm()
 		deaf := nodes[(leader+1)%len(nodes)]
 		deaf.transport.Disconnect(nodes[leader].transport.LocalAddr())
 		nodes[leader].transport.Disconnect(deaf.transport.LocalAddr())

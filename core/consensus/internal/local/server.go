@@ -1,0 +1,181 @@
+// Package local describes the local Raft server to the other packages and to its peers. Server answers whether it
+// runs, serves and leads; Identity is its stored identity; Client sends its handshakes.
+//
+// The package starts no background work and calls none of the packages that use it.
+package local
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
+	"github.com/rowelhq/rowel/core/internal/retry"
+)
+
+// Server is the life cycle of the local Raft server.
+type Server struct {
+	ID       string // name#incarnation
+	Identity *Identity
+	Failure  *failstop.Latch
+
+	Raft      atomic.Pointer[raft.Raft] // nil until the store belongs to a cluster
+	Stopping  atomic.Bool
+	Fence     atomic.Pointer[error]  // set after a split brain
+	Readiness atomic.Pointer[string] // the monitor's last verdict
+	WaitsFor  atomic.Pointer[string] // why the server has no cluster yet, or ""
+
+	Ctx   context.Context // done when the member closes
+	Tasks sync.WaitGroup  // the goroutines that Close waits for
+
+	progress *raftstate.Progress
+}
+
+// NewServer returns a server on which Raft does not run yet.
+func NewServer(ctx context.Context, id *Identity, failure *failstop.Latch, progress *raftstate.Progress) *Server {
+	s := &Server{ID: id.Get().ServerID(), Identity: id, Failure: failure, Ctx: ctx, progress: progress}
+	s.Readiness.Store(new(ReadyJoining))
+	s.WaitsFor.Store(new(""))
+	return s
+}
+
+// ClusterID returns the ID of the store's cluster, or "" if it has none yet.
+func (s *Server) ClusterID() string { return s.Identity.Get().Cluster }
+
+// The readiness states, as package consensus documents them. Handshakes carry them.
+const (
+	ReadyOK         = "ok"
+	ReadyDead       = "dead"
+	ReadyStopping   = "stopping"
+	ReadyJoining    = "joining"
+	ReadyRemoved    = "removed"
+	ReadyRestoring  = "restoring"
+	ReadyStalled    = "stalled"
+	ReadyNoLeader   = "no-leader"
+	ReadyCatchingUp = "catching-up"
+	ReadySplitBrain = "split-brain"
+)
+
+// Ready returns the readiness state, and whether it is ReadyOK. It never blocks.
+func (s *Server) Ready() (word string, ok bool) {
+	switch {
+	case s.Failure.Failed():
+		word = ReadyDead
+	case s.Stopping.Load():
+		word = ReadyStopping
+	case s.Fenced() != nil:
+		word = ReadySplitBrain
+	default:
+		word = *s.Readiness.Load()
+	}
+	return word, word == ReadyOK
+}
+
+// Fenced returns why the server has left service after a split brain, or nil.
+func (s *Server) Fenced() error {
+	if err := s.Fence.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// Usable returns the reason why this member serves nobody, if there is one.
+func (s *Server) Usable() error {
+	if death, dead := s.Failure.Death(); dead {
+		return core.Errorf(core.Unavailable, "this controller's Raft core has failed (%s): %w", death.Kind, death.Cause)
+	}
+	if s.Stopping.Load() {
+		return core.Errorf(core.Unavailable, "this controller is stopping")
+	}
+	return s.Fenced()
+}
+
+// Gone is usable for a member that is known not to be.
+func (s *Server) Gone() error {
+	if err := s.Usable(); err != nil {
+		return err
+	}
+	return core.Errorf(core.Unavailable, "this controller is stopping")
+}
+
+// NotLeader says whom to ask instead.
+func (s *Server) NotLeader() error {
+	r := s.Raft.Load()
+	if r == nil {
+		return core.Errorf(core.Unavailable, "this controller has not joined a cluster yet: %s", *s.WaitsFor.Load())
+	}
+	address, id := r.LeaderWithID()
+	if id == "" || string(id) == s.ID {
+		return core.Errorf(core.NotLeader, "this controller is not the leader, and no leader is known yet")
+	}
+	return core.Errorf(core.NotLeader, "this controller is not the leader: the leader is %s at %s", identity.NameOf(string(id)), address)
+}
+
+// RaftState returns raft's state, Follower before there is one.
+func (s *Server) RaftState() raft.RaftState {
+	if r := s.Raft.Load(); r != nil {
+		return r.State()
+	}
+	return raft.Follower
+}
+
+// Leads reports whether this member may act as leader: it is one, and holds everything
+// that was committed before it became it.
+func (s *Server) Leads(r *raft.Raft) bool {
+	return r.State() == raft.Leader && s.progress.Established(r.CurrentTerm(), r.CommitIndex())
+}
+
+// Leading returns raft if this member is an established leader.
+func (s *Server) Leading() (*raft.Raft, error) {
+	if err := s.Usable(); err != nil {
+		return nil, err
+	}
+	r := s.Raft.Load()
+	if r == nil || !s.Leads(r) {
+		return nil, s.NotLeader()
+	}
+	return r, nil
+}
+
+// Poll is how often the proposer of a new leader looks whether it may stamp.
+const Poll = 2 * time.Millisecond
+
+// AwaitEstablished waits until this leader has applied what its predecessors committed:
+// before that it could stamp an entry with an older time than theirs.
+func (s *Server) AwaitEstablished(ctx context.Context, r *raft.Raft) error {
+	for {
+		if s.Failure.Failed() || s.Ctx.Err() != nil {
+			return s.Gone()
+		}
+		if r.State() != raft.Leader {
+			return s.NotLeader()
+		}
+		if s.Leads(r) {
+			return nil
+		}
+		if ctx.Err() != nil {
+			return core.Errorf(core.Unavailable, "command was not replicated: %w", ctx.Err())
+		}
+		retry.Sleep(ctx, Poll)
+	}
+}
+
+// Wait waits for done, for ctx, or for the member to end.
+func (s *Server) Wait(ctx context.Context, done <-chan struct{}) error {
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+		return core.Errorf(core.Unavailable, "confirm leadership: %w", ctx.Err())
+	case <-s.Failure.Done:
+		return s.Gone()
+	case <-s.Ctx.Done():
+		return s.Gone()
+	}
+}
