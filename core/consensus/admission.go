@@ -26,7 +26,7 @@ func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 	if err != nil {
 		a.Refusal = err.Error()
 	} else if p == transport.PurposeCompare {
-		if held, found := m.checkpoints.at(h.Checkpoint.Index); found {
+		if held, found := m.checkpoints.At(h.Checkpoint.Index); found {
 			a.Checkpoint = &held
 		}
 	} else {

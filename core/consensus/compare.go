@@ -60,12 +60,12 @@ func (c *comparison) due() uint64 {
 	if len(m.committed.Get().Servers) < 2 {
 		return 0
 	}
-	changes, waited := m.checkpoints.changes(), time.Since(c.since) >= checkpointTime
+	changes, waited := m.checkpoints.Changes(), time.Since(c.since) >= checkpointTime
 	switch {
 	case changes >= checkpointSize, waited && (changes > 0 || c.open):
 		index := c.mark()
 		if index != 0 {
-			m.checkpoints.compared(changes)
+			m.checkpoints.Compared(changes)
 		}
 		return index
 	}
@@ -89,7 +89,7 @@ func (c *comparison) mark() uint64 {
 func (c *comparison) compare(ctx context.Context, index uint64) {
 	m := c.member
 	c.open = false
-	own, found := m.checkpoints.at(index)
+	own, found := m.checkpoints.At(index)
 	if !found { // a snapshot was restored meanwhile
 		return
 	}

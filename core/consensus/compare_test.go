@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -209,7 +210,9 @@ func TestQuarantinedServerComesBackWithAnEmptyStore(t *testing.T) {
 		victim := without(nodes, leader)[0]
 		eventually(t, "the victim to have the command", func() bool { return len(victim.journal.commands()) == 1 })
 		victim.journal.damage()
-		leader.checkpoints.isWorthOne()
+		for range checkpointSize { // makes a comparison due at once
+			leader.checkpoints.Applied()
+		}
 		victim.mustBeDead(DeathDiverged, nil)
 		victim.close()
 		if err := victim.reopen(); !errors.Is(err, ErrQuarantined) || !strings.Contains(err.Error(), victim.cfg.DataDir) {
@@ -244,20 +247,13 @@ func TestDiagnosisTellsWhatToSuspect(t *testing.T) {
 		"out of reach":  {identity.Checkpoint{Index: 8, Format: 1, Sum: "mine"}, "cause unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var c checkpoints
-			c.note(test.replayed)
+			var c fsm.Checkpoints
+			c.Record(test.replayed)
 			if got := diagnose(q, &c); !strings.Contains(got, test.says) {
 				t.Errorf("got %q, want %q in it", got, test.says)
 			}
 		})
 	}
-}
-
-// isWorthOne makes a checkpoint due at once.
-func (c *checkpoints) isWorthOne() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.pending = checkpointSize
 }
 
 func TestMarkThatCannotBeWrittenIsSaid(t *testing.T) {

@@ -291,7 +291,7 @@ func TestSnapshotThatCannotBeWrittenIsDeath(t *testing.T) {
 		cfg := config(t, "solo")
 		n := open(t, cfg)
 		n.awaitReady(ReadyOK)
-		n.fsm.machine = unwritable{n.journal}
+		n.fsm.Machine = unwritable{n.journal}
 		n.propose("x")
 		_ = n.server.Raft.Load().Snapshot().Error()
 		n.mustBeDead(DeathStateMachine, errDisk)

@@ -124,7 +124,7 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 
 // takeIn makes a server a non-voter and invites it.
 func (m *Member) takeIn(ctx context.Context, a transport.Reply) (raft.Server, error) {
-	if reached := m.level.cluster.Load(); max(a.Level, 1) < reached {
+	if reached := m.level.Cluster(); max(a.Level, 1) < reached {
 		return raft.Server{}, core.Errorf(core.Conflict, "%s runs version %s, which is too old for this cluster (feature level %d of %d): upgrade it first",
 			identity.NameOf(a.ServerID), a.Version, max(a.Level, 1), reached)
 	}

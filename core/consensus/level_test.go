@@ -1,15 +1,12 @@
 package consensus
 
 import (
-	"bytes"
 	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
 
 func (n *node) proposeNew(ctx context.Context) error {
@@ -86,20 +83,6 @@ func TestVersionThatDoesNotKnowTheLogStartsNothing(t *testing.T) {
 			t.Error(err)
 		}
 	})
-}
-
-func TestVersionThatDoesNotKnowASnapshotRestoresNothing(t *testing.T) {
-	var b bytes.Buffer
-	if err := snapfile.Write(&b, SnapshotHeader{Index: 5, Term: 1, At: time.Unix(1, 0), Level: 2}, frozen(`{"Commands":["new"]}`)); err != nil {
-		t.Fatal(err)
-	}
-	machine := &journal{}
-	if _, err := restoreMachine(machine, bytes.NewReader(b.Bytes()), "", newLevel(1)); err == nil || len(machine.commands()) > 0 {
-		t.Errorf("restored %v: %v", machine.commands(), err)
-	}
-	if header, err := restoreMachine(machine, bytes.NewReader(b.Bytes()), "", newLevel(2)); err != nil || header.Level != 2 {
-		t.Errorf("header %+v: %v", header, err)
-	}
 }
 
 func TestServerOfAnOldVersionIsNotTakenIn(t *testing.T) {

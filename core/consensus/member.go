@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
+	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
@@ -23,7 +24,7 @@ type Member struct {
 	client    *local.Client
 	logger    hclog.Logger
 	parts     *parts
-	fsm       *fsm
+	fsm       *fsm.FSM
 	ops       *failstop.Operations
 	progress  *raftstate.Progress
 	stream    *transport.Stream // nil with an injected transport
@@ -36,12 +37,12 @@ type Member struct {
 	contacts  *raftstate.Contacts
 	paths     *paths
 	removal   *removal
-	level     *level
+	level     *fsm.Level
 
 	freshness raftstate.Freshness
 	neighbors *neighbors
 
-	checkpoints *checkpoints
+	checkpoints *fsm.Checkpoints
 	agreed      atomic.Uint64 // the last checkpoint that a majority of the voters shared, while this member led
 	dissenters  atomic.Int64  // servers with another state at the last one; likewise
 
@@ -107,7 +108,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	m := &Member{
 		cfg: cfg, logger: cfg.Logger, parts: parts, progress: raftstate.NewProgress(),
 		cancel: cancel, neighbors: newNeighbors(),
-		level: newLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &checkpoints{}, removal: newRemoval(), snapshots: &raftstate.NewestSnapshot{}, changing: make(chan struct{}, 1),
+		level: fsm.NewLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &fsm.Checkpoints{}, removal: newRemoval(), snapshots: &raftstate.NewestSnapshot{}, changing: make(chan struct{}, 1),
 	}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
 	m.paths = &paths{member: m}
@@ -117,14 +118,11 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		APIAddress: cfg.APIAddress, Version: cfg.Version, Level: cfg.Level, Peers: cfg.Peers, BootstrapsAlone: cfg.single(), Short: cfg.Short,
 	}
 	m.ops = failstop.NewOperations(m.server.Failure, cfg.Timed, machine)
-	clock := &clock{now: cfg.Now}
-	machine.Reach(m.level.cluster.Load())
-	m.fsm = &fsm{
-		machine: machine, ops: m.ops, progress: m.progress, clock: clock, committed: m.committed,
-		cluster:     m.server.ClusterID,
-		label:       SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
-		checkpoints: m.checkpoints,
-		level:       m.level,
+	clock := &fsm.Clock{Now: cfg.Now}
+	machine.Reach(m.level.Cluster())
+	m.fsm = &fsm.FSM{
+		Machine: machine, Ops: m.ops, Progress: m.progress, Committed: m.committed, Checkpoints: m.checkpoints,
+		Level: m.level, Clock: clock, ClusterID: m.server.ClusterID, Header: SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
 	}
 	if cfg.inject.transport == nil {
 		m.stream = m.newStream()
@@ -197,7 +195,7 @@ func (m *Member) startRaft() (err error) {
 	}
 	m.starting.Store(true)
 	defer m.starting.Store(false)
-	if err := m.refuseNewerLog(); err != nil {
+	if err := m.level.CheckLog(m.parts.log); err != nil {
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
 	id := raft.ServerID(m.server.ID)

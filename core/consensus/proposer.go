@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/internal/batchdelay"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -37,7 +38,7 @@ func (p *proposal) withdraw() bool { return p.claimed.CompareAndSwap(false, true
 // fsync and a round trip, however many commands are in it.
 type proposer struct {
 	member *Member
-	clock  *clock
+	clock  *fsm.Clock
 	queue  chan *proposal
 	delay  batchdelay.Delay // counts commands
 	slots  chan struct{}    // one for each entry in flight
@@ -49,7 +50,7 @@ type proposer struct {
 	closed bool // guarded by mu; nothing is queued any more
 }
 
-func newProposer(m *Member, c *clock) *proposer {
+func newProposer(m *Member, c *fsm.Clock) *proposer {
 	return &proposer{
 		member: m, clock: c,
 		queue:  make(chan *proposal, maxQueued),
@@ -187,9 +188,9 @@ func (p *proposer) enter(entry *wire.Entry) (raft.ApplyFuture, error) {
 	if err := m.server.AwaitEstablished(m.server.Ctx, r); err != nil {
 		return nil, err
 	}
-	at := p.clock.latest() // a probe must not carry a briefly wrong clock into an idle cluster's time
+	at := p.clock.Latest() // a probe must not carry a briefly wrong clock into an idle cluster's time
 	if len(entry.Commands) > 0 || at.IsZero() {
-		at = p.clock.stamp()
+		at = p.clock.Stamp()
 	}
 	entry.TimeUnixNano = at.UnixNano()
 	data, err := proto.Marshal(entry)

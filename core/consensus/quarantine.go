@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
@@ -30,8 +31,8 @@ func quarantineError(q identity.Quarantine, dir string) error {
 }
 
 // diagnose says what it means for the cause that the log, replayed now, gives what it does.
-func diagnose(q identity.Quarantine, replayed *checkpoints) string {
-	now, found := replayed.at(q.Local.Index)
+func diagnose(q identity.Quarantine, replayed *fsm.Checkpoints) string {
+	now, found := replayed.At(q.Local.Index)
 	switch {
 	case !found:
 		return "cause unknown: the log cannot be replayed to the point of divergence, or starts from a later snapshot"
@@ -52,7 +53,7 @@ const quarantineTime = 500 * time.Millisecond
 // aside, and the member dies: what it would answer is wrong, and how it came to be is to
 // be found in that store.
 func (m *Member) heed(agreed identity.Checkpoint, holders []string) {
-	mine, found := m.checkpoints.at(agreed.Index)
+	mine, found := m.checkpoints.At(agreed.Index)
 	if !found || !mine.Differs(agreed) {
 		return
 	}

@@ -228,7 +228,7 @@ func (r *Recovery) writeSnapshot(dir string, id identity.Record) error {
 	if err != nil {
 		return err
 	}
-	header := SnapshotHeader{Index: r.StateIndex, Term: r.StateTerm, At: r.StateAt, ClusterID: id.Cluster, Cluster: r.all.cluster, Level: r.all.replay.level.cluster.Load()}
+	header := SnapshotHeader{Index: r.StateIndex, Term: r.StateTerm, At: r.StateAt, ClusterID: id.Cluster, Cluster: r.all.cluster, Level: r.all.replay.level.Cluster()}
 	if err := snapfile.Write(sink, header, state); err != nil {
 		_ = sink.Cancel()
 		return err

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
+	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -17,16 +18,16 @@ type replay struct {
 	index   uint64    // the last entry in the machine
 	term    uint64    // of that entry
 	at      time.Time // of the last command
-	level   *level
+	level   *fsm.Level
 	stopped bool // an entry before could not be read or applied
 
-	checkpoints checkpoints
+	checkpoints fsm.Checkpoints
 }
 
 // replay begins with an empty state.
 func (m Meaning) replay() *replay {
-	r := &replay{machine: m.Machine(), level: newLevel(m.Level)}
-	r.machine.Reach(r.level.cluster.Load())
+	r := &replay{machine: m.Machine(), level: fsm.NewLevel(m.Level)}
+	r.machine.Reach(r.level.Cluster())
 	return r
 }
 
@@ -52,7 +53,7 @@ func (r *replay) apply(entry *raft.Log) error {
 	if at := time.Unix(0, batch.GetTimeUnixNano()); at.After(r.at) {
 		r.at = at
 	}
-	if err := r.level.reach(batch.GetFeatureLevel(), r.machine); err != nil {
+	if err := r.level.Reach(batch.GetFeatureLevel(), r.machine); err != nil {
 		return err
 	}
 	results, err := r.machine.Apply(entry.Index, r.at, batch.GetCommands())
@@ -63,7 +64,7 @@ func (r *replay) apply(entry *raft.Log) error {
 		return fmt.Errorf("the state machine cannot apply it: %w", err)
 	}
 	if len(results) == 0 {
-		r.checkpoints.note(newCheckpoint(entry.Index, r.machine.Digest()))
+		r.checkpoints.Record(fsm.NewCheckpoint(entry.Index, r.machine.Digest()))
 	}
 	return nil
 }

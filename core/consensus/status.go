@@ -71,7 +71,7 @@ func (m *Member) Status() Status {
 	s.Warnings = m.warnings(r)
 	s.State = r.State().String()
 	s.Term = r.CurrentTerm()
-	s.CheckpointIndex = m.checkpoints.last()
+	s.CheckpointIndex = m.checkpoints.Last()
 	if s.Leadership.Leading {
 		s.AgreedIndex, s.Dissenters = m.agreed.Load(), int(m.dissenters.Load())
 	}

@@ -4,6 +4,7 @@ import (
 	"io"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
@@ -36,3 +37,10 @@ type SnapshotReader = snapfile.SnapshotReader
 // OpenSnapshot reads the header of a snapshot of any format. Its errors, and those of Read, wrap ErrCorrupt if the
 // snapshot is corrupt.
 func OpenSnapshot(r io.Reader) (*SnapshotReader, error) { return snapfile.NewReader(r) }
+
+// Machine is the replicated state machine that a member drives, with the methods Reach, Apply, Snapshot, Restore and
+// Digest. Package internal/fsm documents their contract.
+type Machine = fsm.Machine
+
+// Snapshot is an immutable state. Its method WriteTo runs concurrently with Machine.Apply.
+type Snapshot = fsm.Snapshot

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
@@ -80,7 +81,7 @@ func (o *Offline) readAll() (everything, error) {
 func (o *Offline) verifySnapshot(name string, found *datadir.Report) (header SnapshotHeader, from *replay, ok bool) {
 	from = o.meaning.replay()
 	meta, ok := snapfile.Verify(o.dir, name, found, func(r io.Reader) (err error) {
-		header, err = restoreMachine(from.machine, r, "", from.level)
+		header, err = fsm.Restore(from.machine, r, "", from.level)
 		return err
 	})
 	from.index, from.term, from.at = meta.Index, meta.Term, header.At

@@ -1,4 +1,6 @@
-package consensus
+// Package fsm adapts a Machine to raft.FSM. It decodes log entries, keeps their times monotonic, follows the cluster's
+// feature level, records state digests, and makes every error or panic of the machine fatal.
+package fsm
 
 import (
 	"errors"
@@ -43,26 +45,25 @@ type Snapshot interface {
 	WriteTo(w io.Writer) (int64, error)
 }
 
-// fsm is the Machine as raft wants it. It keeps the machine's panics from ending the
+// FSM is the Machine as raft wants it. It keeps the machine's panics from ending the
 // process and its errors from going unnoticed.
-type fsm struct {
-	machine   Machine
-	ops       *failstop.Operations
-	progress  *raftstate.Progress
-	cluster   func() string
-	label     SnapshotHeader // what every snapshot of this member says
-	committed *raftstate.Committed
+type FSM struct {
+	Machine     Machine
+	Ops         *failstop.Operations
+	Progress    *raftstate.Progress
+	Committed   *raftstate.Committed
+	Checkpoints *Checkpoints
+	Level       *Level
+	Clock       *Clock
+	ClusterID   func() string
+	Header      snapfile.SnapshotHeader // the fields that all snapshots of this member share
 
-	checkpoints *checkpoints
-	level       *level
-
-	at    time.Time // of the last entry; only raft's FSM goroutine, and startRaft before it runs
-	clock *clock
+	at time.Time // of the last entry; only raft's FSM goroutine, and startRaft before it runs
 }
 
 // ApplyBatch applies committed entries. raft gives it commands and configurations; with
 // a plain FSM it would not show configurations, and a snapshot right after one fails.
-func (f *fsm) ApplyBatch(entries []*raft.Log) []any {
+func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 	responses := make([]any, len(entries))
 	for i, entry := range entries {
 		responses[i] = f.Apply(entry)
@@ -71,23 +72,23 @@ func (f *fsm) ApplyBatch(entries []*raft.Log) []any {
 }
 
 // Apply applies one entry and returns []core.Result, or an error after a death.
-func (f *fsm) Apply(entry *raft.Log) any {
-	if f.ops.Failure.Failed() {
+func (f *FSM) Apply(entry *raft.Log) any {
+	if f.Ops.Failure.Failed() {
 		return failstop.ErrFailed
 	}
 	if entry.Type != raft.LogCommand {
 		if entry.Type == raft.LogConfiguration {
-			f.committed.Record(entry.Index, raft.DecodeConfiguration(entry.Data))
-			f.progress.Changed.Store(entry.Index)
+			f.Committed.Record(entry.Index, raft.DecodeConfiguration(entry.Data))
+			f.Progress.Changed.Store(entry.Index)
 		}
-		f.progress.Deliver(entry.Index)
+		f.Progress.Deliver(entry.Index)
 		return nil
 	}
 	var e wire.Entry
 	err := proto.Unmarshal(entry.Data, &e)
 	since, end := f.beginApply(e.GetRestores())
 	defer end()
-	defer f.ops.PinThread()()
+	defer f.Ops.PinThread()()
 	var results []core.Result
 	if err != nil {
 		err = fmt.Errorf("decode: %w", err)
@@ -99,24 +100,24 @@ func (f *fsm) Apply(entry *raft.Log) any {
 	}
 	if err != nil {
 		err = fmt.Errorf("apply entry %d of term %d: %w", entry.Index, entry.Term, err)
-		f.ops.Failure.Fail(DeathStateMachine, err, since)
+		f.Ops.Failure.Fail(failstop.DeathStateMachine, err, since)
 		return err
 	}
-	f.progress.Deliver(entry.Index)
-	f.ops.Progressed()
+	f.Progress.Deliver(entry.Index)
+	f.Ops.Progressed()
 	return results
 }
 
 // beginApply notes that an entry is being applied.
-func (f *fsm) beginApply(restores bool) (since time.Time, end func()) {
+func (f *FSM) beginApply(restores bool) (since time.Time, end func()) {
 	if restores {
-		return f.ops.BeginRestore()
+		return f.Ops.BeginRestore()
 	}
-	return f.ops.Begin(DeathStalledStateMachine, OperationApply)
+	return f.Ops.Begin(failstop.DeathStalledStateMachine, failstop.OperationApply)
 }
 
-func (f *fsm) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
-	if err := f.level.reach(e.GetFeatureLevel(), f.machine); err != nil {
+func (f *FSM) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
+	if err := f.Level.Reach(e.GetFeatureLevel(), f.Machine); err != nil {
 		return nil, err
 	}
 	// Leaders stamp times that never go back; a replica that saw one do so would not
@@ -124,8 +125,8 @@ func (f *fsm) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
 	if at := time.Unix(0, e.GetTimeUnixNano()); at.After(f.at) {
 		f.at = at
 	}
-	f.clock.atLeast(f.at)
-	results, err := f.machine.Apply(index, f.at, e.GetCommands())
+	f.Clock.atLeast(f.at)
+	results, err := f.Machine.Apply(index, f.at, e.GetCommands())
 	if err != nil {
 		return nil, err
 	}
@@ -133,64 +134,64 @@ func (f *fsm) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
 		return nil, fmt.Errorf("%d results for %d commands", len(results), len(e.GetCommands()))
 	}
 	if len(results) > 0 || e.GetFeatureLevel() > 0 {
-		f.progress.Changed.Store(index)
+		f.Progress.Changed.Store(index)
 	}
 	if len(results) == 0 {
-		f.checkpoints.note(newCheckpoint(index, f.machine.Digest()))
+		f.Checkpoints.Record(NewCheckpoint(index, f.Machine.Digest()))
 	} else {
-		f.checkpoints.applied()
+		f.Checkpoints.Applied()
 	}
 	return results, nil
 }
 
 // Snapshot takes the state for Persist to write.
-func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	if f.ops.Failure.Failed() {
+func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
+	if f.Ops.Failure.Failed() {
 		return nil, failstop.ErrFailed
 	}
-	since, end := f.ops.Begin(DeathStalledStateMachine, "take snapshot")
+	since, end := f.Ops.Begin(failstop.DeathStalledStateMachine, "take snapshot")
 	defer end()
 	var state Snapshot
 	err := failstop.CatchPanic(func() (err error) {
-		state, err = f.machine.Snapshot()
+		state, err = f.Machine.Snapshot()
 		return err
 	})
 	if err != nil {
 		err = fmt.Errorf("take snapshot: %w", err)
-		f.ops.Failure.Fail(DeathStateMachine, err, since)
+		f.Ops.Failure.Fail(failstop.DeathStateMachine, err, since)
 		return nil, err
 	}
-	header := f.label
-	header.ClusterID, header.At, header.Level = f.cluster(), f.at, f.level.cluster.Load()
+	header := f.Header
+	header.ClusterID, header.At, header.Level = f.ClusterID(), f.at, f.Level.Cluster()
 	return &fsmSnapshot{fsm: f, state: state, header: header}, nil
 }
 
 // Restore takes on a snapshot of this cluster. A failure is a death: what the machine
 // holds then is neither the old state nor the new one.
-func (f *fsm) Restore(r io.ReadCloser) error {
-	since, end := f.ops.BeginRestore()
+func (f *FSM) Restore(r io.ReadCloser) error {
+	since, end := f.Ops.BeginRestore()
 	defer end()
-	header, err := restoreMachine(f.machine, r, f.cluster(), f.level)
+	header, err := Restore(f.Machine, r, f.ClusterID(), f.Level)
 	if errors.Is(err, failstop.ErrStopping) {
 		return err
 	}
 	if err != nil {
 		err = fmt.Errorf("restore snapshot: %w", err)
-		f.ops.Failure.Fail(DeathStateMachine, err, since)
+		f.Ops.Failure.Fail(failstop.DeathStateMachine, err, since)
 		return err
 	}
 	f.at = header.At
-	f.checkpoints.restored()
-	f.clock.atLeast(f.at)
-	f.progress.Deliver(header.Index)
+	f.Checkpoints.restored()
+	f.Clock.atLeast(f.at)
+	f.Progress.Deliver(header.Index)
 	return nil
 }
 
-// restoreMachine gives a machine the state in a snapshot of the cluster; cluster is empty
+// Restore gives a machine the state in a snapshot of the cluster; cluster is empty
 // for any. The machine is not touched if the snapshot is of a level that is not known.
-func restoreMachine(machine Machine, r io.Reader, cluster string, reached *level) (header SnapshotHeader, err error) {
+func Restore(machine Machine, r io.Reader, cluster string, reached *Level) (header snapfile.SnapshotHeader, err error) {
 	err = failstop.CatchPanic(func() error {
-		snapshot, err := OpenSnapshot(r)
+		snapshot, err := snapfile.NewReader(r)
 		if err != nil {
 			return err
 		}
@@ -198,7 +199,7 @@ func restoreMachine(machine Machine, r io.Reader, cluster string, reached *level
 		if cluster != "" && header.ClusterID != cluster {
 			return fmt.Errorf("the snapshot belongs to cluster %s, this is %s", header.ClusterID, cluster)
 		}
-		if err := reached.reach(header.Level, machine); err != nil {
+		if err := reached.Reach(header.Level, machine); err != nil {
 			return err
 		}
 		if err := machine.Restore(snapshot); err != nil {
@@ -212,9 +213,9 @@ func restoreMachine(machine Machine, r io.Reader, cluster string, reached *level
 
 // fsmSnapshot is a state on its way to disk.
 type fsmSnapshot struct {
-	fsm    *fsm
+	fsm    *FSM
 	state  Snapshot
-	header SnapshotHeader
+	header snapfile.SnapshotHeader
 }
 
 // Persist writes the snapshot, beside Apply.
@@ -230,7 +231,7 @@ func (s *fsmSnapshot) Persist(sink raft.SnapshotSink) error {
 	if err != nil {
 		_ = sink.Cancel()
 		err = fmt.Errorf("write snapshot: %w", err)
-		s.fsm.ops.Failure.Fail(DeathStateMachine, err, since) // unless the sink's error was first
+		s.fsm.Ops.Failure.Fail(failstop.DeathStateMachine, err, since) // unless the sink's error was first
 		return err
 	}
 	return sink.Close()
