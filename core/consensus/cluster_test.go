@@ -13,8 +13,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
-	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -255,25 +253,3 @@ func TestRemovedServerSaysSo(t *testing.T) {
 		leaderOf(t, without(nodes, leader)).propose("without it")
 	})
 }
-
-func TestHeartbeatsGoThroughTheMainLoop(t *testing.T) {
-	inner := &handlerRecorder{}
-	guarded := guardTransport(inner, &Member{server: &local.Server{Failure: failstop.NewLatch(func() {})}})
-	defer guarded.stop()
-	guarded.SetHeartbeatHandler(func(raft.RPC) {})
-	if inner.set {
-		t.Error("the heartbeat fast path is on: replicas can diverge (hashicorp/raft#695)")
-	}
-	if _, err := guarded.AppendEntriesPipeline("", ""); err != raft.ErrPipelineReplicationNotSupported { //nolint:errorlint // raft compares so
-		t.Errorf("pipeline: %v, want none", err)
-	}
-}
-
-// handlerRecorder is a transport that notes whether a heartbeat handler reached it.
-type handlerRecorder struct {
-	raft.Transport
-	set bool
-}
-
-func (h *handlerRecorder) SetHeartbeatHandler(func(raft.RPC)) { h.set = true }
-func (h *handlerRecorder) Consumer() <-chan raft.RPC          { return nil }

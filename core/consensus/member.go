@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
+	"github.com/rowelhq/rowel/core/consensus/internal/replication"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
@@ -47,8 +48,8 @@ type Member struct {
 	dissenters  atomic.Int64  // servers with another state at the last one; likewise
 
 	snapshots *raftstate.NewestSnapshot
-	changing  chan struct{}     // has room while no change of the membership is under way
-	wire      *guardedTransport // raft's; guarded by startMu
+	changing  chan struct{}          // has room while no change of the membership is under way
+	wire      *replication.Transport // raft's; guarded by startMu
 
 	starting atomic.Bool // raft is being built: its panics are the caller's errors
 	cancel   context.CancelFunc
@@ -199,11 +200,14 @@ func (m *Member) startRaft() (err error) {
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
 	id := raft.ServerID(m.server.ID)
-	trans := m.cfg.inject.transport
+	trans, receiving := m.cfg.inject.transport, new(atomic.Bool)
 	if trans == nil {
-		trans = m.stream.NewRaftTransport()
+		trans, receiving = m.stream.NewRaftTransport(), &m.stream.ReceivingSnapshot
 	}
-	guarded := guardTransport(trans, m)
+	guarded := replication.New(trans, replication.Config{
+		Server: m.server, Progress: m.progress, Contacts: m.contacts, Freshness: &m.freshness,
+		Tick: m.cfg.inject.tick, Filter: m.release, Receiving: receiving,
+	})
 	r, err := m.newRaft(id, guarded)
 	if err == nil && m.server.Failure.Failed() { // raft passes over a snapshot that cannot be restored
 		_ = r.Shutdown()
@@ -245,7 +249,7 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 }
 
 // transport returns raft's transport, nil until raft runs.
-func (m *Member) transport() *guardedTransport {
+func (m *Member) transport() *replication.Transport {
 	m.server.Identity.Lock()
 	defer m.server.Identity.Unlock()
 	return m.wire

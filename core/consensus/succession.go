@@ -111,7 +111,7 @@ func (s *succession) isRefusing(ctx context.Context, leader led) bool {
 // other followers vote although they have not missed the leader yet. A vote still goes
 // only to who holds every committed entry.
 func (m *Member) campaign(ctx context.Context) {
-	m.transport().deliver(ctx, raft.RPC{Command: campaignRequest(), RespChan: make(chan raft.RPCResponse, 1)})
+	m.transport().Deliver(ctx, raft.RPC{Command: campaignRequest(), RespChan: make(chan raft.RPCResponse, 1)})
 }
 
 // campaignRequest makes its recipient start an election at once.
