@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -80,8 +81,8 @@ func warns(m *Member, text string) bool {
 
 func TestIdleLeaderThatCannotProposeIsUnreadyThenDies(t *testing.T) {
 	withTrio(t, func(t *testing.T, nodes []*virtualNode) {
-		for range maxInFlight { // a cause that no other watcher knows
-			nodes[0].proposer.slots <- struct{}{}
+		for range cap(nodes[0].proposer.InFlight) { // a cause that no other watcher knows
+			nodes[0].proposer.InFlight <- struct{}{}
 		}
 		time.Sleep(8 * time.Second)
 		mustAnswer(t, ReadyStalled, nodes...)
@@ -212,7 +213,7 @@ func TestOverloadedLeaderStaysReady(t *testing.T) {
 		linkOf(nodes[0]).set(func(raft.ServerID) error { time.Sleep(2 * time.Second); return nil })
 		defer time.Sleep(30 * time.Second)
 		defer linkOf(nodes[0]).fault.Store(nil)
-		batch := slices.Repeat([]core.Command{say("refuse")}, maxBatch)
+		batch := slices.Repeat([]core.Command{say("refuse")}, proposal.MaxBatch)
 		for range 40 { // the last waits for over a minute
 			go nodes[0].ProposeEach(t.Context(), batch)
 		}

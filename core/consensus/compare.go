@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // The replicas' states are compared while they run. Now and then the leader puts a
@@ -63,26 +64,13 @@ func (c *comparison) due() uint64 {
 	changes, waited := m.checkpoints.Changes(), time.Since(c.since) >= checkpointTime
 	switch {
 	case changes >= checkpointSize, waited && (changes > 0 || c.open):
-		index := c.mark()
-		if index != 0 {
+		index, err := m.proposer.Commit(&wire.Entry{}) // after an error, the next call tries again
+		if err == nil {
 			m.checkpoints.Compared(changes)
 		}
 		return index
 	}
 	return 0
-}
-
-// mark puts a checkpoint into the log and returns its index, 0 if that does not work: it
-// is tried again.
-func (c *comparison) mark() uint64 {
-	future, err := c.member.proposer.submit(nil)
-	if err == nil {
-		err = future.Error()
-	}
-	if err != nil {
-		return 0
-	}
-	return future.Index()
 }
 
 // compare acts on what the servers say of their states at a checkpoint.

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
@@ -190,7 +191,9 @@ func (t Timing) notice() time.Duration {
 
 // commitTimeout is the time without a commit after which a member is not ready. It grows with Heartbeat, so that an
 // election fits into it.
-func (t Timing) commitTimeout() time.Duration { return max(3*probeEvery, probeEvery+6*t.Heartbeat) }
+func (t Timing) commitTimeout() time.Duration {
+	return max(3*proposal.ProbeInterval, proposal.ProbeInterval+6*t.Heartbeat)
+}
 
 // commitGrace is how long a leader whose commits are stalled by its own fault stays alive. It covers the longest
 // time for which a failing leadership transfer blocks proposals.

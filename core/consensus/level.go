@@ -1,30 +1,14 @@
 package consensus
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// encode returns the command's bytes as every member of the cluster understands them.
-func (m *Member) encode(ctx context.Context, command core.Command) ([]byte, error) {
-	if m.level.Cluster() < m.level.Known { // a leader that was just elected may not have heard how far the cluster is
-		if err := m.server.AwaitEstablished(ctx, m.server.Raft.Load()); err != nil {
-			return nil, err
-		}
-	}
-	data, err := m.cfg.Encode(command, m.level.Cluster())
-	if err != nil && core.KindOf(err) != core.Conflict {
-		err = core.Errorf(core.Invalid, "encode %T: %w", command, err)
-	}
-	return data, err
-}
 
 // firstEntries is what the log of a new cluster begins with: its servers and its level.
 func (m *Member) firstEntries(servers raft.Configuration) ([]*raft.Log, error) {
@@ -43,11 +27,7 @@ func (m *Member) raiseLevel(now raftstate.Configuration) error {
 	if common <= m.level.Cluster() {
 		return nil
 	}
-	future, err := m.proposer.enter(&wire.Entry{FeatureLevel: common})
-	if err == nil {
-		err = future.Error()
-	}
-	if err != nil {
+	if _, err := m.proposer.Commit(&wire.Entry{FeatureLevel: common}); err != nil {
 		return fmt.Errorf("raise the feature level to %d: %w", common, err)
 	}
 	m.logger.Info("feature level raised", "feature_level", common)

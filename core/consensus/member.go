@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
+	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/replication"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
@@ -29,8 +30,8 @@ type Member struct {
 	ops       *failstop.Operations
 	progress  *raftstate.Progress
 	stream    *transport.Stream // nil with an injected transport
-	proposer  *proposer
-	reads     *reads
+	proposer  *proposal.Proposer
+	reader    *proposal.Reader
 	monitor   *monitor
 	stalls    *failstop.StallWatchdog
 	commits   *failstop.CommitWatchdog
@@ -129,8 +130,6 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		m.stream = m.newStream()
 		m.client.Stream = m.stream
 	}
-	m.proposer = newProposer(m, clock)
-	m.reads = newReads(m)
 	m.monitor = newMonitor(m)
 	m.stalls = &failstop.StallWatchdog{
 		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.server.Stopping.Load,
@@ -141,6 +140,13 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		IsRepairing: parts.keeper.IsRepairing, ForceElection: m.forceElection,
 		SendsProbes: func(id string) bool { return m.stream == nil || m.stream.Peers.Profile(id).Probes },
 	})
+	m.proposer = proposal.New(proposal.Config{
+		Server: m.server, Clock: clock, Level: m.level, Commits: m.commits,
+		EnqueueTimeout: cfg.Timing.Enqueue, Encode: cfg.Encode, Restores: cfg.Restores,
+	})
+	m.reader = &proposal.Reader{
+		Server: m.server, Progress: m.progress, Committed: m.committed, Contacts: m.contacts, Freshness: &m.freshness,
+	}
 	return m
 }
 
@@ -155,8 +161,8 @@ func (m *Member) begin() error {
 		m.stream.Start()
 	}
 	m.server.Tasks.Go(m.monitor.run)
-	m.server.Tasks.Go(m.proposer.run)
-	m.server.Tasks.Go(func() { m.probeCommits(m.server.Ctx) })
+	m.server.Tasks.Go(m.proposer.Run)
+	m.server.Tasks.Go(func() { m.proposer.ProbeCommits(m.server.Ctx) })
 	m.server.Tasks.Go(func() { (&tenure{member: m}).run(m.server.Ctx) })
 	m.server.Tasks.Go(func() { newCompactor(m).run(m.server.Ctx) })
 	m.server.Tasks.Go(func() { (&succession{member: m}).run(m.server.Ctx) })
@@ -240,7 +246,7 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 	conf := m.cfg.raftConfig(id)
 	conf.Logger = failstop.LibraryLogger{Logger: m.logger.Named("raft"), Failure: m.server.Failure}
 	return raft.NewRaft(conf, m.fsm,
-		&failstop.LogStore{LogStore: m.parts.log, Ops: m.ops, Progress: m.progress, Started: started, Appended: m.proposer.stored},
+		&failstop.LogStore{LogStore: m.parts.log, Ops: m.ops, Progress: m.progress, Started: started, Appended: m.proposer.Stored},
 		&failstop.StableStore{StableStore: m.parts.stable, Ops: m.ops, Started: started},
 		&failstop.SnapshotStore{
 			SnapshotStore: m.parts.snapshots, Ops: m.ops, Committed: m.committed, Newest: m.snapshots,
@@ -274,7 +280,7 @@ func (m *Member) cutOff() {
 // does not hand leadership over; see TransferLeadership.
 func (m *Member) Close(ctx context.Context) error {
 	m.server.Stopping.Store(true)
-	m.proposer.drain(ctx)
+	m.proposer.Drain(ctx)
 	m.cancel()
 	done := make(chan error, 1)
 	go func() { done <- m.shutDown() }()

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 )
 
 func TestSingleServerFormsItsClusterAndKeepsWhatWasAcknowledged(t *testing.T) {
@@ -82,7 +83,7 @@ func TestCommandsProposedTogetherShareAnEntryAndFailOneByOne(t *testing.T) {
 		n.propose("first")
 		before := n.journal.entries()
 		results := n.ProposeEach(t.Context(), []core.Command{
-			say("a"), say(string(make([]byte, maxCommandBytes+1))), say("refuse me"), say("b"),
+			say("a"), say(string(make([]byte, proposal.MaxCommandBytes+1))), say("refuse me"), say("b"),
 		})
 		kinds := make([]core.Kind, len(results))
 		for i, result := range results {
@@ -129,7 +130,7 @@ func TestProposeRefusesACommandThatIsTooLarge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := open(t, config(t, "solo"))
 		n.awaitReady(ReadyOK)
-		_, err := n.Propose(t.Context(), say(string(make([]byte, maxCommandBytes+1))))
+		_, err := n.Propose(t.Context(), say(string(make([]byte, proposal.MaxCommandBytes+1))))
 		if core.KindOf(err) != core.Exhausted {
 			t.Fatalf("error %v, want exhausted", err)
 		}

@@ -87,15 +87,3 @@ func describeAll(names []string, predicate string) []string {
 	}
 	return []string{strings.Join(names, " and ") + " are " + predicate}
 }
-
-// silent returns those of the voters that have answered nothing that was sent since then. An answer from before may be read later, by a
-// process that was stopped meanwhile.
-func (m *Member) silent(voters []string, since time.Time) []string {
-	var silent []string
-	for _, id := range voters {
-		if id != m.ServerID() && m.contacts.Get(id).Asked.Before(since) {
-			silent = append(silent, identity.NameOf(id))
-		}
-	}
-	return silent
-}
