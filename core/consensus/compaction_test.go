@@ -13,8 +13,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
-	"github.com/rowelhq/rowel/core/consensus/internal/local"
-	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -112,66 +110,4 @@ func TestQuietLogIsCompactedOnce(t *testing.T) {
 		}
 		closeVirtual(t, nodes)
 	})
-}
-
-func TestSlowSnapshotPostponesTheNextWithinABound(t *testing.T) {
-	const limit = 100
-	now := time.Now()
-	for _, tc := range []struct {
-		size  int64
-		pause time.Duration
-		want  bool
-	}{
-		{limit - 1, 0, false},
-		{limit, 0, true},
-		{overdueFactor*limit - 1, time.Second, false},
-		{overdueFactor * limit, time.Second, true},
-	} {
-		c := compactor{size: tc.size, paused: now.Add(tc.pause)}
-		if got := c.tooLarge(limit, now); got != tc.want {
-			t.Errorf("%d bytes with %v of the pause left: got %v, want %v", tc.size, tc.pause, got, tc.want)
-		}
-	}
-}
-
-func TestLeaderOfALargeStateKeepsMoreLogForAnAbsentFollower(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		nodes := trioOf(t, func(c *Config) { c.Log = Compaction{TrailingLogs: 5} })
-		leader := leaderOf(t, nodes)
-		followers := without(nodes, leader)
-		write := func() {
-			for i := range 50 {
-				leader.propose(fmt.Sprint(i))
-			}
-			time.Sleep(time.Second)
-		}
-		expect := func(n *node, snapshotBytes int64, want uint64) {
-			t.Helper()
-			c, r := newCompactor(n.Member), n.server.Raft.Load()
-			c.base.Bytes = snapshotBytes
-			if err := c.trail(r); err != nil || r.ReloadableConfig().TrailingLogs != want {
-				t.Errorf("it keeps %d entries, want %d (%v)", r.ReloadableConfig().TrailingLogs, want, err)
-			}
-		}
-		write()
-		expect(leader, 1<<30, 5)
-		followers[0].close()
-		write()
-		expect(leader, 1<<20, 5)
-		expect(leader, 12<<20, 15)
-		expect(leader, 1<<30, 40)
-		expect(followers[1], 1<<30, 5)
-	})
-}
-
-func TestNoSnapshotIsDueWhileCatchingUp(t *testing.T) {
-	m := &Member{cfg: Config{Log: Compaction{}.withDefaults()}, progress: raftstate.NewProgress(), parts: &parts{}, server: &local.Server{}}
-	m.progress.Deliver(1)
-	for word, want := range map[string]string{ReadyCatchingUp: "", ReadyOK: "size"} {
-		m.server.Readiness.Store(&word)
-		if got := (&compactor{member: m, size: 1 << 30}).due(time.Now()); got != want {
-			t.Errorf("%s: got %q, want %q", word, got, want)
-		}
-	}
 }

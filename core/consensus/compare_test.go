@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/membertest"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -261,7 +262,7 @@ func TestMarkThatCannotBeWrittenIsSaid(t *testing.T) {
 		nodes := virtualCluster(t, 3)
 		leader := awaitVirtualLeader(t, nodes)
 		victim := nodes[(leader+1)%3]
-		victim.server.Identity.Store = &brokenIdentity{}
+		victim.server.Identity.Store = &membertest.Identity{Err: errDisk}
 		proposeVirtual(t, nodes[leader], "before")
 		time.Sleep(time.Second)
 		victim.journal.damage()
@@ -273,11 +274,6 @@ func TestMarkThatCannotBeWrittenIsSaid(t *testing.T) {
 		closeVirtual(t, nodes)
 	})
 }
-
-// brokenIdentity is an identity that cannot be written.
-type brokenIdentity struct{ memoryIdentity }
-
-func (*brokenIdentity) SaveIdentity(identity.Record) error { return errDisk }
 
 func (j *journal) setFormat(format uint32) {
 	j.mu.Lock()

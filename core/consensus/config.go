@@ -256,3 +256,23 @@ func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	// RestoreCommittedLogs stays off: it deadlocks past 8,192 entries in v1.8.0.
 	return conf
 }
+
+// Compaction says when the log is replaced by a snapshot and what of it stays. A
+// snapshot is taken when any of three is true: the log has grown by SnapshotThreshold
+// entries and the last snapshot is SnapshotInterval old; it has grown by SnapshotSize
+// bytes; or the state has changed since the last snapshot, and for ten times
+// SnapshotInterval nothing but commit probes has been appended.
+type Compaction struct {
+	SnapshotThreshold uint64        // entries; default 8192
+	SnapshotInterval  time.Duration // jittered up to twice, so that replicas take turns; default 30 s
+	SnapshotSize      int64         // bytes, or those of the last snapshot if it is larger; default 64 MiB
+	TrailingLogs      uint64        // entries kept for followers that lag, if they fit into SnapshotSize; default 10240
+}
+
+func (l Compaction) withDefaults() Compaction {
+	setDefault(&l.SnapshotThreshold, 8192)
+	setDefault(&l.SnapshotInterval, 30*time.Second)
+	setDefault(&l.SnapshotSize, 64<<20)
+	setDefault(&l.TrailingLogs, 10240)
+	return l
+}

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/membertest"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -97,7 +98,7 @@ func TestWipedFounderIsNoVoterInItsOldConfiguration(t *testing.T) {
 				build := cfg.inject.parts
 				cfg.inject.parts = func() (*parts, error) {
 					p, err := build()
-					p.identity.(*memoryIdentity).id.Incarnation = incarnation
+					p.identity.(*membertest.Identity).Incarnation = incarnation
 					return p, err
 				}
 			})

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/replication"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapshot"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
@@ -49,6 +50,7 @@ type Member struct {
 	dissenters  atomic.Int64  // servers with another state at the last one; likewise
 
 	snapshots *raftstate.NewestSnapshot
+	compactor *snapshot.Compactor
 	changing  chan struct{}          // has room while no change of the membership is under way
 	wire      *replication.Transport // raft's; guarded by startMu
 
@@ -144,6 +146,10 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		Server: m.server, Clock: clock, Level: m.level, Commits: m.commits,
 		EnqueueTimeout: cfg.Timing.Enqueue, Encode: cfg.Encode, Restores: cfg.Restores,
 	})
+	m.compactor = &snapshot.Compactor{
+		Server: m.server, Progress: m.progress, Committed: m.committed, Contacts: m.contacts, Newest: m.snapshots, Log: parts.log,
+		Logger: m.logger, Limits: snapshot.Limits(cfg.Log), Tick: cfg.inject.tick, IsCorrupt: parts.keeper.IsTruncated,
+	}
 	m.reader = &proposal.Reader{
 		Server: m.server, Progress: m.progress, Committed: m.committed, Contacts: m.contacts, Freshness: &m.freshness,
 	}
@@ -164,7 +170,7 @@ func (m *Member) begin() error {
 	m.server.Tasks.Go(m.proposer.Run)
 	m.server.Tasks.Go(func() { m.proposer.ProbeCommits(m.server.Ctx) })
 	m.server.Tasks.Go(func() { (&tenure{member: m}).run(m.server.Ctx) })
-	m.server.Tasks.Go(func() { newCompactor(m).run(m.server.Ctx) })
+	m.server.Tasks.Go(func() { m.compactor.Run(m.server.Ctx) })
 	m.server.Tasks.Go(func() { (&succession{member: m}).run(m.server.Ctx) })
 	if m.stream != nil {
 		m.server.Tasks.Go(func() { (&scout{member: m}).run(m.server.Ctx) })
@@ -250,7 +256,8 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 		&failstop.StableStore{StableStore: m.parts.stable, Ops: m.ops, Started: started},
 		&failstop.SnapshotStore{
 			SnapshotStore: m.parts.snapshots, Ops: m.ops, Committed: m.committed, Newest: m.snapshots,
-			Started: started, Stopping: m.server.Stopping.Load, Record: m.recordSnapshot,
+			Started: started, Stopping: m.server.Stopping.Load,
+			Record: func(index uint64) error { return snapshot.Record(m.server.Identity, index) },
 		}, trans)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapshot"
 )
 
 // parts is what a member stands on: the disk, or in tests something in its place.
@@ -47,7 +48,7 @@ func openParts(cfg Config) (*parts, error) {
 	}
 	closeStore := p.close
 	p.snapshots, p.close = p.keeper, func() error { return errors.Join(p.keeper.Close(), closeStore()) }
-	if err := checkContinuity(cfg, p); err != nil {
+	if err := snapshot.CheckContinuity(cfg.DataDir, s, p.snapshots, cfg.Logger); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	if cfg.inject.wrap != nil {

@@ -1,12 +1,14 @@
 package consensus
 
 import (
+	"context"
 	"io"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
+	"github.com/rowelhq/rowel/core/consensus/internal/snapshot"
 )
 
 // The values of Config.LogStore.
@@ -44,3 +46,11 @@ type Machine = fsm.Machine
 
 // Snapshot is an immutable state. Its method WriteTo runs concurrently with Machine.Apply.
 type Snapshot = fsm.Snapshot
+
+// TakeSnapshot compacts the log of this member and returns the snapshot that came of it,
+// for OpenSnapshot to read, and its length in bytes. It holds everything that was applied
+// here before the call; after Barrier that is everything that was acknowledged anywhere.
+// The caller closes it. An Unavailable error says that there is none at the moment.
+func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error) {
+	return snapshot.Take(ctx, m.server, m.parts.snapshots)
+}

@@ -17,17 +17,10 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/membertest"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/test/testenv"
 )
-
-// memoryIdentity is an identityStore for members without a disk.
-type memoryIdentity struct{ id identity.Record }
-
-func (m *memoryIdentity) Identity() (identity.Record, error)    { return m.id, nil }
-func (m *memoryIdentity) SaveIdentity(id identity.Record) error { m.id = id; return nil }
-
-func (m *memoryIdentity) Bootstrap(id identity.Record, _ []*raft.Log) error { m.id = id; return nil }
 
 // virtualNode is a member in memory, for a synctest bubble.
 type virtualNode struct {
@@ -87,7 +80,7 @@ func virtualClusterOf(t *testing.T, size int, change func(i int, cfg *Config)) [
 		connect(nodes, i)
 		name := string(rune('a' + i))
 		store, snapshots := raft.NewInmemStore(), raft.NewInmemSnapshotStore()
-		whose := &memoryIdentity{identity.Record{Name: name, Incarnation: "1", Cluster: "virtual"}}
+		whose := &membertest.Identity{Record: identity.Record{Name: name, Incarnation: "1", Cluster: "virtual"}}
 		cfg := Config{Name: name, Encode: encodeText, Restores: isRestore, Dial: virtualDial(&nodes)}
 		cfg.inject.tick = 100 * time.Millisecond // most of what an hour costs is looking
 		cfg.inject.transport = n.transport

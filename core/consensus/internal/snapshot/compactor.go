@@ -1,4 +1,6 @@
-package consensus
+// Package snapshot decides when a snapshot replaces the log and how many entries remain, takes snapshots for backups,
+// and checks at startup that the log continues the newest one. Package snapfile has the format and the files.
+package snapshot
 
 import (
 	"context"
@@ -7,31 +9,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
-
-// Compaction says when the log is replaced by a snapshot and what of it stays. A
-// snapshot is taken when any of three is true: the log has grown by SnapshotThreshold
-// entries and the last snapshot is SnapshotInterval old; it has grown by SnapshotSize
-// bytes; or the state has changed since the last snapshot, and for ten times
-// SnapshotInterval nothing but commit probes has been appended.
-type Compaction struct {
-	SnapshotThreshold uint64        // entries; default 8192
-	SnapshotInterval  time.Duration // jittered up to twice, so that replicas take turns; default 30 s
-	SnapshotSize      int64         // bytes, or those of the last snapshot if it is larger; default 64 MiB
-	TrailingLogs      uint64        // entries kept for followers that lag, if they fit into SnapshotSize; default 10240
-}
-
-func (l Compaction) withDefaults() Compaction {
-	setDefault(&l.SnapshotThreshold, 8192)
-	setDefault(&l.SnapshotInterval, 30*time.Second)
-	setDefault(&l.SnapshotSize, 64<<20)
-	setDefault(&l.TrailingLogs, 10240)
-	return l
-}
 
 const (
 	idleIntervals   = 10 // without an entry, until a quiet log is compacted
@@ -50,11 +34,27 @@ const (
 	maxTrailFactor = 8
 )
 
-// compactor takes this member's snapshots. raft's own schedule knows entries only: a log
+// Limits is consensus.Compaction, which documents the fields.
+type Limits struct {
+	SnapshotThreshold uint64
+	SnapshotInterval  time.Duration
+	SnapshotSize      int64
+	TrailingLogs      uint64
+}
+
+// Compactor takes this member's snapshots. raft's own schedule knows entries only: a log
 // of few large ones would grow to gigabytes, and a quiet one be replayed at every start.
-type compactor struct {
-	member *Member
-	log    measuredLog // nil if the store cannot say how large entries are
+type Compactor struct {
+	Server    *local.Server
+	Progress  *raftstate.Progress
+	Committed *raftstate.Committed
+	Contacts  *raftstate.Contacts
+	Newest    *raftstate.NewestSnapshot
+	Log       raft.LogStore
+	Logger    hclog.Logger
+	Limits    Limits
+	Tick      time.Duration // the least time between two checks
+	IsCorrupt func() bool   // the newest snapshot's file is damaged
 
 	taken    time.Time              // when the last snapshot was begun, or the member started
 	patience time.Duration          // how long ago that must be for the number of entries to matter
@@ -67,42 +67,35 @@ type compactor struct {
 	logged   string                 // the last thing that did not work
 }
 
-func newCompactor(m *Member) *compactor {
-	log, _ := m.parts.log.(measuredLog)
-	c := &compactor{member: m, log: log}
-	c.rest(time.Now())
-	c.grown = c.taken
-	return c
-}
-
 // rest draws how long the number of entries does not matter.
-func (c *compactor) rest(now time.Time) {
-	interval := c.member.cfg.Log.SnapshotInterval
+func (c *Compactor) rest(now time.Time) {
+	interval := c.Limits.SnapshotInterval
 	c.taken, c.patience = now, interval+rand.N(interval)
 }
 
-// run looks at the log again and again until ctx is done.
-func (c *compactor) run(ctx context.Context) {
-	m := c.member
-	every := max(m.cfg.Log.SnapshotInterval/looksAnInterval, m.cfg.inject.tick)
+// Run looks at the log again and again until ctx is done.
+func (c *Compactor) Run(ctx context.Context) {
+	c.rest(time.Now())
+	c.grown = c.taken
+	every := max(c.Limits.SnapshotInterval/looksAnInterval, c.Tick)
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, every)
-		r := m.server.Raft.Load()
-		if r == nil || m.server.Failure.Failed() {
+		r := c.Server.Raft.Load()
+		if r == nil || c.Server.Failure.Failed() {
 			continue
 		}
 		err := c.look(r)
 		if err == nil {
 			c.logged = ""
-		} else if err.Error() != c.logged && ctx.Err() == nil && !m.server.Failure.Failed() {
+		} else if err.Error() != c.logged && ctx.Err() == nil && !c.Server.Failure.Failed() {
 			c.logged = err.Error()
-			m.logger.Warn("log compaction failed, will retry", "error", err)
+			c.Logger.Warn("log compaction failed, will retry", "error", err)
 		}
 	}
 }
 
 // look takes a snapshot if one is due.
-func (c *compactor) look(r *raft.Raft) error {
+func (c *Compactor) look(r *raft.Raft) error {
 	now := time.Now()
 	if err := c.measure(r.LastIndex(), now); err != nil {
 		return fmt.Errorf("measure log: %w", err)
@@ -115,36 +108,37 @@ func (c *compactor) look(r *raft.Raft) error {
 	if err := c.trail(r); err != nil {
 		return fmt.Errorf("choose the log entries to keep: %w", err)
 	}
-	c.member.logger.Info("compacting the log", "reason", why, "entries", c.last-c.base.Index, "bytes", c.size)
+	c.Logger.Info("compacting the log", "reason", why, "entries", c.last-c.base.Index, "bytes", c.size)
 	err := r.Snapshot().Error()
 	if took := time.Since(now); took >= slowSnapshot {
-		c.paused = time.Now().Add(min(pauseFactor*took, idleIntervals*c.member.cfg.Log.SnapshotInterval))
+		c.paused = time.Now().Add(min(pauseFactor*took, idleIntervals*c.Limits.SnapshotInterval))
 	}
 	return err
 }
 
 // tooLarge reports whether the size of the log calls for a snapshot now.
-func (c *compactor) tooLarge(limit int64, now time.Time) bool {
+func (c *Compactor) tooLarge(limit int64, now time.Time) bool {
 	limit = max(limit, c.base.Bytes)
 	return c.size >= limit && !now.Before(c.paused) || c.size/overdueFactor >= limit
 }
 
 // measure adds up what is new in the log.
-func (c *compactor) measure(last uint64, now time.Time) error {
-	if base := c.member.snapshots.Get(); base.Index != c.base.Index || last < c.last {
+func (c *Compactor) measure(last uint64, now time.Time) error {
+	if base := c.Newest.Get(); base.Index != c.base.Index || last < c.last {
 		c.base, c.last, c.size = base, base.Index, 0 // anew
 	}
-	if changed := c.member.progress.Changed.Load(); changed != c.changed {
+	if changed := c.Progress.Changed.Load(); changed != c.changed {
 		c.changed, c.grown = changed, now
 	}
 	if last <= c.last {
 		return nil
 	}
-	if c.log == nil {
+	log, measured := c.Log.(measuredLog)
+	if !measured {
 		c.last = last
 		return nil
 	}
-	size, end, err := c.log.SizeFrom(c.last + 1)
+	size, end, err := log.SizeFrom(c.last + 1)
 	if err != nil {
 		return err
 	}
@@ -154,14 +148,14 @@ func (c *compactor) measure(last uint64, now time.Time) error {
 }
 
 // due says why it is time for a snapshot, "" if it is not.
-func (c *compactor) due(now time.Time) string {
-	limits := c.member.cfg.Log
+func (c *Compactor) due(now time.Time) string {
+	limits := c.Limits
 	switch {
-	case c.member.progress.Delivered() <= c.base.Index: // nothing that a snapshot would add
+	case c.Progress.Delivered() <= c.base.Index: // nothing that a snapshot would add
 		return ""
-	case c.member.parts.keeper.IsTruncated():
+	case c.IsCorrupt():
 		return "the newest snapshot is corrupt"
-	case *c.member.server.Readiness.Load() == ReadyCatchingUp: // it would delay readiness, and be outdated at once
+	case *c.Server.Readiness.Load() == local.ReadyCatchingUp: // it would delay readiness, and be outdated at once
 		return ""
 	case c.tooLarge(limits.SnapshotSize, now):
 		return "size"
@@ -175,14 +169,15 @@ func (c *compactor) due(now time.Time) string {
 
 // trail tells raft how many entries to keep: as many as are wanted for followers that
 // lag, unless those are too large together.
-func (c *compactor) trail(r *raft.Raft) error {
-	if c.log == nil {
+func (c *Compactor) trail(r *raft.Raft) error {
+	log, measured := c.Log.(measuredLog)
+	if !measured {
 		return nil
 	}
-	limits := c.member.cfg.Log
-	entries, err := c.log.TailCount(limits.TrailingLogs, limits.SnapshotSize)
+	limits := c.Limits
+	entries, err := log.TailCount(limits.TrailingLogs, limits.SnapshotSize)
 	if factor := min(c.base.Bytes/trailStep, maxTrailFactor); err == nil && factor > 1 && c.followerLags(r, entries) {
-		entries, err = c.log.TailCount(uint64(factor)*limits.TrailingLogs, factor*limits.SnapshotSize)
+		entries, err = log.TailCount(uint64(factor)*limits.TrailingLogs, factor*limits.SnapshotSize)
 	}
 	if err != nil {
 		return err
@@ -193,11 +188,10 @@ func (c *compactor) trail(r *raft.Raft) error {
 }
 
 // followerLags reports whether this member leads, and another is silent or may lack more than that many entries.
-func (c *compactor) followerLags(r *raft.Raft, entries uint64) bool {
-	m := c.member
-	return r.State() == raft.Leader && slices.ContainsFunc(m.committed.Get().Servers, func(s raft.Server) bool {
+func (c *Compactor) followerLags(r *raft.Raft, entries uint64) bool {
+	return r.State() == raft.Leader && slices.ContainsFunc(c.Committed.Get().Servers, func(s raft.Server) bool {
 		id := string(s.ID)
-		return id != m.ServerID() && (!m.contacts.IsAnswering(id) || m.contacts.Get(id).Match+entries < r.LastIndex())
+		return id != c.Server.ID && (!c.Contacts.IsAnswering(id) || c.Contacts.Get(id).Match+entries < r.LastIndex())
 	})
 }
 
