@@ -61,7 +61,7 @@ func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 	case transport.PurposeDelegate:
 		return m.runErrand(h)
 	case transport.PurposeCompare:
-		return m.answerComparison(h)
+		return m.divergence.Handle(h)
 	default:
 		return fmt.Errorf("unknown connection purpose %d: this controller may be older than its peer", p)
 	}

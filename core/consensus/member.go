@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/divergence"
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
@@ -46,8 +47,7 @@ type Member struct {
 	neighbors *neighbors
 
 	checkpoints *fsm.Checkpoints
-	agreed      atomic.Uint64 // the last checkpoint that a majority of the voters shared, while this member led
-	dissenters  atomic.Int64  // servers with another state at the last one; likewise
+	divergence  *divergence.Checker
 
 	snapshots *raftstate.NewestSnapshot
 	compactor *snapshot.Compactor
@@ -79,7 +79,7 @@ func Open(cfg Config, machine Machine) (*Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := refuseQuarantined(cfg, parts); err != nil {
+	if err := divergence.CheckQuarantine(parts.identity, cfg.DataDir); err != nil {
 		return nil, errors.Join(err, parts.close())
 	}
 	if err := refuseOrphanedLog(cfg, parts); err != nil {
@@ -150,6 +150,13 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		Server: m.server, Progress: m.progress, Committed: m.committed, Contacts: m.contacts, Newest: m.snapshots, Log: parts.log,
 		Logger: m.logger, Limits: snapshot.Limits(cfg.Log), Tick: cfg.inject.tick, IsCorrupt: parts.keeper.IsTruncated,
 	}
+	m.divergence = &divergence.Checker{
+		Server: m.server, Client: m.client, Committed: m.committed, Checkpoints: m.checkpoints, Logger: m.logger,
+		DataDir: cfg.DataDir, Now: cfg.Now, Commit: m.proposer.Commit, Call: cfg.inject.ask,
+	}
+	if m.stream != nil {
+		m.divergence.Call = m.stream.Call
+	}
 	m.reader = &proposal.Reader{
 		Server: m.server, Progress: m.progress, Committed: m.committed, Contacts: m.contacts, Freshness: &m.freshness,
 	}
@@ -176,8 +183,8 @@ func (m *Member) begin() error {
 		m.server.Tasks.Go(func() { (&scout{member: m}).run(m.server.Ctx) })
 		m.server.Tasks.Go(func() { m.callNeighbors(m.server.Ctx) })
 	}
-	if m.stream != nil || m.cfg.inject.ask != nil {
-		m.server.Tasks.Go(func() { (&comparison{member: m}).run(m.server.Ctx) })
+	if m.divergence.Call != nil {
+		m.server.Tasks.Go(func() { m.divergence.Run(m.server.Ctx) })
 	}
 	if id.Cluster == "" {
 		joins := !m.cfg.single()

@@ -73,7 +73,7 @@ func (m *Member) Status() Status {
 	s.Term = r.CurrentTerm()
 	s.CheckpointIndex = m.checkpoints.Last()
 	if s.Leadership.Leading {
-		s.AgreedIndex, s.Dissenters = m.agreed.Load(), int(m.dissenters.Load())
+		s.AgreedIndex, s.Dissenters = m.divergence.Agreed.Load(), int(m.divergence.Dissenters.Load())
 	}
 	s.LastIndex = r.LastIndex()
 	s.CommitIndex = r.CommitIndex()

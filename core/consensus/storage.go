@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/divergence"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
@@ -54,3 +55,7 @@ type Snapshot = fsm.Snapshot
 func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error) {
 	return snapshot.Take(ctx, m.server, m.parts.snapshots)
 }
+
+// ErrQuarantined is in the chain of Open's error for a store that was set aside because
+// its state differed from that of the other servers.
+var ErrQuarantined = divergence.ErrQuarantined

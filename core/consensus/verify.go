@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 )
@@ -202,4 +203,20 @@ func (l *logCheck) finish(c logstore.Contents) {
 		l.found.Add(datadir.SnapshotsDir,
 			fmt.Errorf("%w: the snapshot with log entries up to %d is missing", ErrCorrupt, id.SnapshotIndex))
 	}
+}
+
+// diagnose says what it means for the cause that the log, replayed now, gives what it does.
+func diagnose(q identity.Quarantine, replayed *fsm.Checkpoints) string {
+	now, found := replayed.At(q.Local.Index)
+	switch {
+	case !found:
+		return "cause unknown: the log cannot be replayed to the point of divergence, or starts from a later snapshot"
+	case now.Format != q.Local.Format:
+		return "this version computes state digests differently: inspect the store with the version that wrote it"
+	case now.Sum == q.Majority.Sum:
+		return "replaying the log now gives the majority's state: the disk is intact and the fault was in the process; test the machine's memory"
+	case now.Sum == q.Local.Sum:
+		return "replaying the log gives the same divergent state: an entry or a snapshot differs from the other controllers' despite a valid checksum"
+	}
+	return "replaying the log gives neither the earlier state nor the majority's, " + now.ShortSum() + ": the state machine is not deterministic; please report this bug"
 }
