@@ -9,7 +9,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/membertest"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
@@ -202,29 +201,6 @@ func TestQuarantinedServerComesBackWithAnEmptyStore(t *testing.T) {
 			return cmp.Equal(victim.journal.commands(), []string{"before", "after"})
 		})
 	})
-}
-
-func TestDiagnosisTellsWhatToSuspect(t *testing.T) {
-	at := func(sum string) identity.Checkpoint { return identity.Checkpoint{Index: 7, Format: 1, Sum: sum} }
-	q := identity.Quarantine{Local: at("mine"), Majority: at("theirs")}
-	for name, test := range map[string]struct {
-		replayed identity.Checkpoint
-		says     string
-	}{
-		"memory":        {at("theirs"), "test the machine's memory"},
-		"disk":          {at("mine"), "an entry or a snapshot"},
-		"state machine": {at("third"), "please report this bug"},
-		"other version": {identity.Checkpoint{Index: 7, Format: 2, Sum: "mine"}, "computes state digests differently"},
-		"out of reach":  {identity.Checkpoint{Index: 8, Format: 1, Sum: "mine"}, "cause unknown"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			var c fsm.Checkpoints
-			c.Record(test.replayed)
-			if got := diagnose(q, &c); !strings.Contains(got, test.says) {
-				t.Errorf("got %q, want %q in it", got, test.says)
-			}
-		})
-	}
 }
 
 func TestMarkThatCannotBeWrittenIsSaid(t *testing.T) {

@@ -226,8 +226,6 @@ func checkAdvertise(address string) error {
 	return nil
 }
 
-type dialer func(ctx context.Context, address string) (net.Conn, error)
-
 func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }

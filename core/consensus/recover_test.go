@@ -2,7 +2,6 @@ package consensus
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,8 +15,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
-	"github.com/rowelhq/rowel/core/consensus/internal/identity"
-	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -25,7 +22,7 @@ import (
 
 func plan(t *testing.T, dir string) (Recovery, error) {
 	t.Helper()
-	o := offline(t, dir)
+	o := openOffline(t, dir)
 	defer o.Close()
 	return o.PlanRecovery(t.Context())
 }
@@ -33,7 +30,7 @@ func plan(t *testing.T, dir string) (Recovery, error) {
 // recovered makes a server's directory the only one of a new cluster.
 func recovered(t *testing.T, dir string) Recovery {
 	t.Helper()
-	o := offline(t, dir)
+	o := openOffline(t, dir)
 	defer o.Close()
 	r, err := o.PlanRecovery(t.Context())
 	if err != nil {
@@ -207,45 +204,6 @@ func TestRecoveryGoesOnBesideServersThatWereEmptied(t *testing.T) {
 	})
 }
 
-func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
-	testenv.Slow(t)
-	whole := stopped(t).DataDir
-	for _, c := range []struct {
-		name   string
-		change func(*testing.T, string)
-		want   string
-	}{
-		{"alone and whole", func(*testing.T, string) {}, "no recovery is needed"},
-		{"of no cluster", changed(func(s logstore.Store) error { return saveChanged(s, func(id *identity.Record) { id.Cluster = "" }) }), "belongs to no cluster"},
-		{"quarantined", changed(func(s logstore.Store) error {
-			return saveChanged(s, func(id *identity.Record) { id.Quarantine = &identity.Quarantine{} })
-		}), "is quarantined"},
-		{"removed", changed(func(s logstore.Store) error {
-			return saveChanged(s, func(id *identity.Record) { id.Incarnation = "other" })
-		}), "was removed from its cluster"},
-		{"identity damaged", storetest.Flip(datadir.StoreFile, `"incarnation":"`), "identity is unreadable"},
-		{"store gone", storetest.Remove(datadir.StoreFile), "identity is unreadable"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			dir := storetest.CopyDir(t, whole)
-			c.change(t, dir)
-			_, err := plan(t, dir)
-			if err == nil || !strings.Contains(err.Error(), c.want) || core.KindOf(err) != core.Conflict && !errors.Is(err, ErrCorrupt) {
-				t.Errorf("plan: %v, want %q", err, c.want)
-			}
-		})
-	}
-}
-
-func saveChanged(s logstore.Store, change func(*identity.Record)) error {
-	id, err := s.Identity()
-	if err != nil {
-		return err
-	}
-	change(&id)
-	return s.SaveIdentity(id)
-}
-
 func TestRecoveryOfADamagedStoreKeepsWhatCanBeRead(t *testing.T) {
 	testenv.Slow(t)
 	whole := stopped(t)
@@ -297,22 +255,9 @@ func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 		recovered(t, one.cfg.DataDir)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		o := offline(t, one.cfg.DataDir)
+		o := openOffline(t, one.cfg.DataDir)
 		if _, err := o.PlanRecovery(ctx); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "is the only member of its cluster") {
 			t.Errorf("once more: %v", err)
 		}
 	})
-}
-
-// TestServerThatCameBackEmptyIsLeftBehindOnce has another ID of it in an older snapshot.
-func TestServerThatCameBackEmptyIsLeftBehindOnce(t *testing.T) {
-	own, old, now := Server{ID: "a#1", Name: "a", Address: "a:1"}, Server{ID: "b#1", Name: "b", Address: "b:1"}, Server{ID: "b#2", Name: "b", Address: "b:1"}
-	r := Recovery{StateIndex: 9}
-	err := r.members(Inspection{
-		ServerID: own.ID, ClusterID: "c", Configuration: &Configuration{Index: 9, Servers: []Server{own, now}},
-		Snapshots: []StoredSnapshot{{Configuration: Configuration{Index: 1, Servers: []Server{own, old}}}},
-	})
-	if err != nil || !cmp.Equal(r.LeftBehind, []Server{now}) {
-		t.Errorf("left behind: %v, %v", r.LeftBehind, err)
-	}
 }

@@ -108,14 +108,14 @@ func TestStoreWithoutItsSnapshotIsRefusedByName(t *testing.T) {
 			if err := n.reopen(); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), filepath.Join(n.cfg.DataDir, "snapshots")) {
 				t.Fatalf("with %s: %v, want the missing snapshot named", log, err)
 			}
-			offline, err := OpenOffline(n.cfg.DataDir, Meaning{Machine: func() Machine { return &journal{} }})
+			o, err := OpenOffline(n.cfg.DataDir, Meaning{Machine: func() Machine { return &journal{} }})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if found, err := offline.Verify(); err != nil || len(found.Damage) == 0 {
+			if found, err := o.Verify(); err != nil || len(found.Damage) == 0 {
 				t.Errorf("with %s, verify finds no damage (%v)", log, err)
 			}
-			offline.Close()
+			o.Close()
 			n.editLog(logstore.Store.DeleteRange)
 		}
 	})

@@ -172,7 +172,8 @@ func TestDamagedOldSnapshotIsToldAndNotInTheWay(t *testing.T) {
 func TestLogWithoutAClusterIDIsRefused(t *testing.T) {
 	t.Parallel()
 	n := &node{t: t, cfg: config(t, "solo")}
-	appendEntry(storetest.FirstEntry()[0])(t, n.cfg.DataDir)
+	log := openLog(t, n.cfg.DataDir, "solo", LogBolt)
+	storetest.Must(t, log.StoreLogs(storetest.FirstEntry()), log.Close())
 	if err := n.reopen(); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "belongs to no cluster") {
 		t.Errorf("open: %v, want ErrCorrupt for the missing cluster ID", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/divergence"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/offline"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapshot"
 )
@@ -59,3 +60,27 @@ func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error)
 // ErrQuarantined is in the chain of Open's error for a store that was set aside because
 // its state differed from that of the other servers.
 var ErrQuarantined = divergence.ErrQuarantined
+
+// ErrNoStore is in the chain of OpenOffline's error when the directory is none of a
+// server.
+var ErrNoStore = offline.ErrNoStore
+
+// The types of the offline tools. Package internal/offline documents their fields and methods.
+type (
+	Offline        = offline.Offline        // the locked data directory of a stopped server
+	Meaning        = offline.Meaning        // decodes the commands and states in a store
+	Selection      = offline.Selection      // the log entries that Offline.Inspect returns
+	Inspection     = offline.Inspection     // the result of Offline.Inspect
+	Entry          = offline.Entry          // a log entry
+	StoredSnapshot = offline.StoredSnapshot // a snapshot on disk
+	Configuration  = offline.Configuration  // the Raft configuration at a log index
+	Verification   = offline.Verification   // the result of Offline.Verify
+	Recovery       = offline.Recovery       // the plan or the result of a recovery
+)
+
+// OpenOffline locks the directory that holds raft.db and snapshots, or the data_dir above
+// it. The error has ErrLocked in its chain when a server runs there, and ErrNoStore when
+// none ever did; nothing is made. The caller closes what it gets.
+func OpenOffline(dir string, meaning Meaning) (*Offline, error) {
+	return offline.Open(dir, meaning, dialTCP)
+}

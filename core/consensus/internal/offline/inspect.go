@@ -1,4 +1,4 @@
-package consensus
+package offline
 
 import (
 	"errors"
@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -41,20 +42,20 @@ type Inspection struct {
 	Unfinished    []string         // snapshots half written or half removed when a process ended
 	Entries       []Entry          // those that were asked for
 
-	Damage []Damage
+	Damage []datadir.Damage
 }
 
 // Entry is one entry of the log.
 type Entry struct {
 	Index    uint64
 	Term     uint64
-	Type     string    // "command", "checkpoint", "noop", "barrier" or "configuration"
-	At       time.Time // when its leader stamped its commands, or appended it; zero: unknown
-	File     string    // in Inspection.Dir: raft.db, or raft.wal for the newest ones
-	Bytes    int       // in the file
-	Offset   int64     // in the file
-	Commands []string  // what Meaning.Command calls them, in order
-	Servers  []Server  // of a configuration
+	Type     string             // "command", "checkpoint", "noop", "barrier" or "configuration"
+	At       time.Time          // when its leader stamped its commands, or appended it; zero: unknown
+	File     string             // in Inspection.Dir: raft.db, or raft.wal for the newest ones
+	Bytes    int                // in the file
+	Offset   int64              // in the file
+	Commands []string           // what Meaning.Command calls them, in order
+	Servers  []raftstate.Server // of a configuration
 }
 
 // Selection says which entries of the log to show.
@@ -153,7 +154,7 @@ func (i *Inspection) tellConfiguration(newest logstore.Record, found *datadir.Re
 func decodeConfiguration(data []byte) (c raft.Configuration, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%w: %v", ErrCorrupt, p)
+			err = fmt.Errorf("%w: %v", datadir.ErrCorrupt, p)
 		}
 	}()
 	return raft.DecodeConfiguration(data), nil
@@ -204,7 +205,7 @@ func (m Meaning) entry(entry *raft.Log) (Entry, error) {
 	case raft.LogCommand:
 		var batch wire.Entry
 		if err := proto.Unmarshal(entry.Data, &batch); err != nil {
-			return e, fmt.Errorf("%w: %w", ErrCorrupt, err)
+			return e, fmt.Errorf("%w: %w", datadir.ErrCorrupt, err)
 		}
 		e.At = time.Unix(0, batch.GetTimeUnixNano())
 		if len(batch.GetCommands()) == 0 {
@@ -234,4 +235,45 @@ func entryType(t raft.LogType) string {
 	default:
 		return fmt.Sprintf("type %d", t)
 	}
+}
+
+// StoredSnapshot is a snapshot on disk.
+type StoredSnapshot struct {
+	ID            string // its directory in snapshots
+	Index         uint64 // of the last entry in it
+	Term          uint64
+	Bytes         int64
+	WrittenAt     time.Time // as its directory says; zero if that says nothing
+	StateAt       time.Time // of the last command in it; zero for none
+	ClusterID     string
+	Configuration Configuration
+}
+
+// Configuration is who belongs to the cluster as of an index of the log.
+type Configuration struct {
+	Index   uint64
+	Servers []raftstate.Server // ID, Name, Address, Voter and Standby alone
+}
+
+func toConfiguration(index uint64, c raft.Configuration) Configuration {
+	list := Configuration{Index: index}
+	for _, s := range c.Servers {
+		list.Servers = append(list.Servers, raftstate.Describe(s))
+	}
+	return list
+}
+
+// snapshots looks at the beginning of every snapshot.
+func (o *Offline) snapshots(names []string, found *datadir.Report) []StoredSnapshot {
+	var list []StoredSnapshot
+	for _, name := range names {
+		if s, ok := snapfile.Stat(o.dir, name, found); ok {
+			list = append(list, StoredSnapshot{
+				ID: name, Index: s.Index, Term: s.Term, Bytes: s.Size, WrittenAt: s.WrittenAt,
+				StateAt: s.Header.At, ClusterID: s.Header.ClusterID,
+				Configuration: toConfiguration(s.ConfigurationIndex, s.Configuration),
+			})
+		}
+	}
+	return list
 }

@@ -1,18 +1,24 @@
-package consensus
+// Package offline inspects, verifies and recovers the data directory of a stopped controller, for the "rowel raft"
+// commands. Package consensus exports its types under the same names, so their fields and methods are public API.
+package offline
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 )
 
-// ErrNoStore is in the chain of OpenOffline's error when the directory is none of a
-// server.
+// ErrNoStore is wrapped by the error of Open if the directory holds no store.
 var ErrNoStore = errors.New("contains no controller data")
+
+type dialer func(ctx context.Context, address string) (net.Conn, error)
 
 // Offline is the data directory of a server that does not run. It is locked, so that the
 // server cannot start meanwhile, and no file in it is opened for writing.
@@ -27,18 +33,16 @@ type Offline struct {
 type Meaning struct {
 	Level uint32 // the feature level that this version knows; default 1
 	// Machine makes an empty state machine.
-	Machine func() Machine
+	Machine func() fsm.Machine
 	// Renew changes a machine whose newest entries may be lost, so that what those gave out
 	// is not given out again. nil: there is nothing to change.
-	Renew func(Machine)
+	Renew func(fsm.Machine)
 	// Command names the command in data, as Machine.Apply gets it.
 	Command func(data []byte) (string, error)
 }
 
-// OpenOffline locks the directory that holds raft.db and snapshots, or the data_dir above
-// it. The error has ErrLocked in its chain when a server runs there, and ErrNoStore when
-// none ever did; nothing is made. The caller closes what it gets.
-func OpenOffline(dir string, meaning Meaning) (*Offline, error) {
+// Open locks the directory that holds raft.db, or the data_dir above it. PlanRecovery calls the old peers with dial.
+func Open(dir string, meaning Meaning, dial dialer) (*Offline, error) {
 	dir, err := locateStore(dir)
 	if err != nil {
 		return nil, err
@@ -47,7 +51,7 @@ func OpenOffline(dir string, meaning Meaning) (*Offline, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Offline{dir: dir, meaning: meaning, release: release, dial: dialTCP}, nil
+	return &Offline{dir: dir, meaning: meaning, release: release, dial: dial}, nil
 }
 
 // Dir returns the directory that holds the store.

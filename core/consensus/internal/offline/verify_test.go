@@ -1,4 +1,4 @@
-package consensus
+package offline_test
 
 import (
 	"bytes"
@@ -11,18 +11,22 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-func verify(t *testing.T, dir string) Verification {
+func verify(t *testing.T, dir string) consensus.Verification {
 	t.Helper()
-	o := offline(t, dir)
+	o := openOffline(t, dir)
 	defer o.Close()
 	v, err := o.Verify()
 	if err != nil {
@@ -116,7 +120,7 @@ func TestVerifyLeavesOutWhatACrashLeftOfASnapshot(t *testing.T) {
 	if err := os.MkdirAll(again, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if got := inspect(t, cfg.DataDir, Selection{}).Unfinished; !slices.Equal(got, []string{"1-1-4", "1-2-3.tmp"}) {
+	if got := inspect(t, cfg.DataDir, consensus.Selection{}).Unfinished; !slices.Equal(got, []string{"1-1-4", "1-2-3.tmp"}) {
 		t.Errorf("unfinished %v", got)
 	}
 }
@@ -125,7 +129,8 @@ func TestVerifyLeavesOutWhatACrashLeftOfASnapshot(t *testing.T) {
 func changed(change func(logstore.Store) error) func(*testing.T, string) {
 	return func(t *testing.T, dir string) {
 		t.Helper()
-		s := openLog(t, dir, "solo", LogBolt)
+		s, err := logstore.Open(dir, "solo", logstore.Bolt, hclog.NewNullLogger())
+		storetest.Must(t, err)
 		storetest.Must(t, change(s), s.Close())
 	}
 }
@@ -164,4 +169,43 @@ func moveEntry(from, to uint64) func(*testing.T, string) {
 
 func appendEntry(entry *raft.Log) func(*testing.T, string) {
 	return changed(func(s logstore.Store) error { return s.StoreLog(entry) })
+}
+
+func TestRecoveryIsRefusedWhereItWouldDoHarm(t *testing.T) {
+	testenv.Slow(t)
+	whole := stopped(t).DataDir
+	for _, c := range []struct {
+		name   string
+		change func(*testing.T, string)
+		want   string
+	}{
+		{"alone and whole", func(*testing.T, string) {}, "no recovery is needed"},
+		{"of no cluster", changed(func(s logstore.Store) error { return saveChanged(s, func(id *identity.Record) { id.Cluster = "" }) }), "belongs to no cluster"},
+		{"quarantined", changed(func(s logstore.Store) error {
+			return saveChanged(s, func(id *identity.Record) { id.Quarantine = &identity.Quarantine{} })
+		}), "is quarantined"},
+		{"removed", changed(func(s logstore.Store) error {
+			return saveChanged(s, func(id *identity.Record) { id.Incarnation = "other" })
+		}), "was removed from its cluster"},
+		{"identity damaged", storetest.Flip(datadir.StoreFile, `"incarnation":"`), "identity is unreadable"},
+		{"store gone", storetest.Remove(datadir.StoreFile), "identity is unreadable"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			dir := storetest.CopyDir(t, whole)
+			c.change(t, dir)
+			_, err := openOffline(t, dir).PlanRecovery(t.Context())
+			if err == nil || !strings.Contains(err.Error(), c.want) || core.KindOf(err) != core.Conflict && !errors.Is(err, consensus.ErrCorrupt) {
+				t.Errorf("plan: %v, want %q", err, c.want)
+			}
+		})
+	}
+}
+
+func saveChanged(s logstore.Store, change func(*identity.Record)) error {
+	id, err := s.Identity()
+	if err != nil {
+		return err
+	}
+	change(&id)
+	return s.SaveIdentity(id)
 }

@@ -1,4 +1,4 @@
-package consensus
+package offline
 
 import (
 	"errors"
@@ -7,14 +7,18 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // Verification is what reading all of a data directory came to.
@@ -28,7 +32,7 @@ type Verification struct {
 	StateIndex uint64 // the last entry up to which the state machine could be taken; 0: none
 	Quarantine string // why the store does not start any more, "" for one that does
 	Diagnosis  string // what replaying its log says of the cause; "" without quarantine
-	Damage     []Damage
+	Damage     []datadir.Damage
 }
 
 // Verify reads every page of the store that is in use, every record of the log and every
@@ -79,7 +83,7 @@ func (o *Offline) readAll() (everything, error) {
 }
 
 // verifySnapshot restores a snapshot into a new state machine. If it is intact, the replay continues from it.
-func (o *Offline) verifySnapshot(name string, found *datadir.Report) (header SnapshotHeader, from *replay, ok bool) {
+func (o *Offline) verifySnapshot(name string, found *datadir.Report) (header snapfile.SnapshotHeader, from *replay, ok bool) {
 	from = o.meaning.replay()
 	meta, ok := snapfile.Verify(o.dir, name, found, func(r io.Reader) (err error) {
 		header, err = fsm.Restore(from.machine, r, "", from.level)
@@ -108,7 +112,7 @@ func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]
 	for _, name := range slices.Sorted(maps.Keys(clusters)) {
 		if id := c.Identity; id != nil && id.Cluster != clusters[name] {
 			found.Add(snapfile.StatePath(name),
-				fmt.Errorf("%w: it belongs to cluster %s, the store to %q", ErrCorrupt, clusters[name], id.Cluster))
+				fmt.Errorf("%w: it belongs to cluster %s, the store to %q", datadir.ErrCorrupt, clusters[name], id.Cluster))
 		}
 	}
 	if len(*found) == before { // what bbolt says of pages that can be read at all
@@ -153,21 +157,21 @@ func (l *logCheck) checkContinues(r logstore.Record) {
 		return
 	}
 	l.replay.stopped = true
-	missing := fmt.Errorf("%w: entries %d to %d are missing", ErrCorrupt, next, r.Index-1)
+	missing := fmt.Errorf("%w: entries %d to %d are missing", datadir.ErrCorrupt, next, r.Index-1)
 	if l.last.index == 0 {
 		missing = fmt.Errorf("%w: entries %d to %d are missing from the log and from every intact snapshot",
-			ErrCorrupt, next, r.Index-1)
+			datadir.ErrCorrupt, next, r.Index-1)
 	}
 	l.found.Add(datadir.StoreFile, missing)
 }
 
 func (l *logCheck) checkEntry(entry *raft.Log) error {
 	if entry.Term < l.last.term {
-		return fmt.Errorf("%w: it has term %d, but an earlier entry has term %d", ErrCorrupt, entry.Term, l.last.term)
+		return fmt.Errorf("%w: it has term %d, but an earlier entry has term %d", datadir.ErrCorrupt, entry.Term, l.last.term)
 	}
 	l.last.term = entry.Term
 	if entry.Index == l.base.index && entry.Term != l.base.term {
-		return fmt.Errorf("%w: it has term %d, but the snapshot that ends with it has term %d", ErrCorrupt, entry.Term, l.base.term)
+		return fmt.Errorf("%w: it has term %d, but the snapshot that ends with it has term %d", datadir.ErrCorrupt, entry.Term, l.base.term)
 	}
 	switch entry.Type {
 	case raft.LogNoop, raft.LogBarrier:
@@ -177,7 +181,7 @@ func (l *logCheck) checkEntry(entry *raft.Log) error {
 		}
 	case raft.LogCommand:
 	default:
-		return fmt.Errorf("%w: unexpected entry of %s", ErrCorrupt, entryType(entry.Type))
+		return fmt.Errorf("%w: unexpected entry of %s", datadir.ErrCorrupt, entryType(entry.Type))
 	}
 	return l.replay.take(entry)
 }
@@ -190,18 +194,18 @@ func (l *logCheck) finish(c logstore.Contents) {
 	current, voted := c.Terms(l.found)
 	if newest := max(l.base.term, l.last.term); newest > current {
 		l.found.Add(datadir.StoreFile,
-			fmt.Errorf("%w: its term is %d, but an entry or a snapshot has term %d", ErrCorrupt, current, newest))
+			fmt.Errorf("%w: its term is %d, but an entry or a snapshot has term %d", datadir.ErrCorrupt, current, newest))
 	}
 	if voted > current {
 		l.found.Add(datadir.StoreFile,
-			fmt.Errorf("%w: its term is %d, but it voted in term %d", ErrCorrupt, current, voted))
+			fmt.Errorf("%w: its term is %d, but it voted in term %d", datadir.ErrCorrupt, current, voted))
 	}
 	if id := c.Identity; id != nil && id.Cluster == "" && c.Last > 0 {
-		l.found.Add(datadir.StoreFile, fmt.Errorf("%w: it has a log but belongs to no cluster", ErrCorrupt))
+		l.found.Add(datadir.StoreFile, fmt.Errorf("%w: it has a log but belongs to no cluster", datadir.ErrCorrupt))
 	}
 	if id := c.Identity; id != nil && max(c.Last, l.base.index) < id.SnapshotIndex && len(*l.found) == 0 {
 		l.found.Add(datadir.SnapshotsDir,
-			fmt.Errorf("%w: the snapshot with log entries up to %d is missing", ErrCorrupt, id.SnapshotIndex))
+			fmt.Errorf("%w: the snapshot with log entries up to %d is missing", datadir.ErrCorrupt, id.SnapshotIndex))
 	}
 }
 
@@ -219,4 +223,61 @@ func diagnose(q identity.Quarantine, replayed *fsm.Checkpoints) string {
 		return "replaying the log gives the same divergent state: an entry or a snapshot differs from the other controllers' despite a valid checksum"
 	}
 	return "replaying the log gives neither the earlier state nor the majority's, " + now.ShortSum() + ": the state machine is not deterministic; please report this bug"
+}
+
+// replay takes a machine through a log in memory, as fsm does while a member runs.
+type replay struct {
+	machine fsm.Machine
+	index   uint64    // the last entry in the machine
+	term    uint64    // of that entry
+	at      time.Time // of the last command
+	level   *fsm.Level
+	stopped bool // an entry before could not be read or applied
+
+	checkpoints fsm.Checkpoints
+}
+
+// replay begins with an empty state.
+func (m Meaning) replay() *replay {
+	r := &replay{machine: m.Machine(), level: fsm.NewLevel(m.Level)}
+	r.machine.Reach(r.level.Cluster())
+	return r
+}
+
+// take applies the entry if it is the next one.
+func (r *replay) take(entry *raft.Log) error {
+	if r.stopped || entry.Index <= r.index {
+		return nil
+	}
+	if entry.Type == raft.LogCommand {
+		if err := failstop.CatchPanic(func() error { return r.apply(entry) }); err != nil {
+			return err
+		}
+	}
+	r.index, r.term = entry.Index, entry.Term
+	return nil
+}
+
+func (r *replay) apply(entry *raft.Log) error {
+	var batch wire.Entry
+	if err := proto.Unmarshal(entry.Data, &batch); err != nil {
+		return fmt.Errorf("decode: %w", err)
+	}
+	if at := time.Unix(0, batch.GetTimeUnixNano()); at.After(r.at) {
+		r.at = at
+	}
+	if err := r.level.Reach(batch.GetFeatureLevel(), r.machine); err != nil {
+		return err
+	}
+	results, err := r.machine.Apply(entry.Index, r.at, batch.GetCommands())
+	if err == nil && len(results) != len(batch.GetCommands()) {
+		err = fmt.Errorf("%d results for %d commands", len(results), len(batch.GetCommands()))
+	}
+	if err != nil {
+		return fmt.Errorf("the state machine cannot apply it: %w", err)
+	}
+	if len(results) == 0 {
+		r.checkpoints.Record(fsm.NewCheckpoint(entry.Index, r.machine.Digest()))
+	}
+	return nil
 }

@@ -1,4 +1,4 @@
-package consensus
+package offline
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
@@ -42,14 +43,14 @@ type Recovery struct {
 	NewID     string // of the cluster; "" before Recover
 	Backup    string // where the old directory is; "" before Recover
 
-	Address     string   // of the Raft port, as the configuration has it
-	LeftBehind  []Server // servers of the old cluster, which must join again with empty stores
-	StateIndex  uint64   // the last entry of the log that is kept
+	Address     string             // of the Raft port, as the configuration has it
+	LeftBehind  []raftstate.Server // servers of the old cluster, which must join again with empty stores
+	StateIndex  uint64             // the last entry of the log that is kept
 	StateTerm   uint64
 	StateAt     time.Time // of the last command that is kept
 	LastIndex   uint64    // of the log; above StateIndex: those in between cannot be read
 	Unconfirmed uint64    // entries that are kept and need not have been acknowledged; 0: none
-	Damage      []Damage
+	Damage      []datadir.Damage
 
 	all everything
 }
@@ -91,13 +92,13 @@ func (o *Offline) PlanRecovery(ctx context.Context) (Recovery, error) {
 func (r *Recovery) members(i Inspection) error {
 	switch {
 	case i.ServerID == "":
-		return fmt.Errorf("%s: %w: the store's identity is unreadable, so it cannot be recovered; restore a backup", r.Dir, ErrCorrupt)
+		return fmt.Errorf("%s: %w: the store's identity is unreadable, so it cannot be recovered; restore a backup", r.Dir, datadir.ErrCorrupt)
 	case i.ClusterID == "":
 		return core.Errorf(core.Conflict, "%s: this store belongs to no cluster: there is nothing to recover, start the controller", r.Dir)
 	case i.Quarantine != "":
 		return core.Errorf(core.Conflict, "%s: this store is quarantined because it diverged from the majority: recover another controller's store. %s", r.Dir, i.Quarantine)
 	case i.Configuration == nil || r.StateIndex == 0:
-		return fmt.Errorf("%s: %w: the state and the Raft configuration are unreadable; restore a backup", r.Dir, ErrCorrupt)
+		return fmt.Errorf("%s: %w: the state and the Raft configuration are unreadable; restore a backup", r.Dir, datadir.ErrCorrupt)
 	}
 	known := slices.Clone(i.Configuration.Servers)
 	for _, s := range i.Snapshots { // the log's may not be committed
@@ -107,11 +108,11 @@ func (r *Recovery) members(i Inspection) error {
 		switch {
 		case s.ID == i.ServerID:
 			r.Address = s.Address
-		case !slices.ContainsFunc(r.LeftBehind, func(other Server) bool { return other.Name == s.Name && other.Address == s.Address }):
+		case !slices.ContainsFunc(r.LeftBehind, func(other raftstate.Server) bool { return other.Name == s.Name && other.Address == s.Address }):
 			r.LeftBehind = append(r.LeftBehind, s)
 		}
 	}
-	if !slices.ContainsFunc(i.Configuration.Servers, func(s Server) bool { return s.ID == i.ServerID }) {
+	if !slices.ContainsFunc(i.Configuration.Servers, func(s raftstate.Server) bool { return s.ID == i.ServerID }) {
 		return core.Errorf(core.Conflict, "%s: %s was removed from its cluster at entry %d: recover a controller that is still a member",
 			r.Dir, i.ServerID, i.Configuration.Index)
 	}
@@ -138,7 +139,7 @@ func (r *Recovery) askOthers(ctx context.Context, dial dialer) error {
 	return nil
 }
 
-func (r *Recovery) ask(ctx context.Context, dial dialer, s Server) error {
+func (r *Recovery) ask(ctx context.Context, dial dialer, s raftstate.Server) error {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	conn, err := dial(ctx, s.Address)
@@ -228,7 +229,7 @@ func (r *Recovery) writeSnapshot(dir string, id identity.Record) error {
 	if err != nil {
 		return err
 	}
-	header := SnapshotHeader{Index: r.StateIndex, Term: r.StateTerm, At: r.StateAt, ClusterID: id.Cluster, Cluster: r.all.cluster, Level: r.all.replay.level.Cluster()}
+	header := snapfile.SnapshotHeader{Index: r.StateIndex, Term: r.StateTerm, At: r.StateAt, ClusterID: id.Cluster, Cluster: r.all.cluster, Level: r.all.replay.level.Cluster()}
 	if err := snapfile.Write(sink, header, state); err != nil {
 		_ = sink.Cancel()
 		return err
