@@ -242,7 +242,7 @@ func TestVoterThatReturnsWithAHigherTermCatchesUp(t *testing.T) {
 		isolate(nodes, 1)
 		proposeVirtual(t, nodes[0], "missed")
 		time.Sleep(100 * time.Millisecond)
-		nodes[1].campaign(t.Context())
+		nodes[1].elections.Campaign(t.Context())
 		time.Sleep(5 * time.Second)
 		connect(nodes, 1)
 		time.Sleep(15 * time.Second)

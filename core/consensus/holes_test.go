@@ -177,13 +177,13 @@ func TestAnswersFromBeforeConfirmNoLeader(t *testing.T) {
 			}
 		})
 		old, rest := nodes[0], nodes[1:]
-		old.campaign(t.Context())
+		old.elections.Campaign(t.Context())
 		awaitVirtualLeader(t, nodes[:1])
 		release := make(chan struct{})
 		path.held.Store(&release)
 		time.Sleep(3 * time.Second) // both have been sent a heartbeat, and have answered
 		isolate(nodes, 0)
-		rest[0].campaign(t.Context())
+		rest[0].elections.Campaign(t.Context())
 		proposeVirtual(t, rest[awaitVirtualLeader(t, rest)], "acknowledged")
 		read := make(chan error, 1)
 		go func() { read <- old.Barrier(t.Context()) }()

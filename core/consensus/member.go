@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/divergence"
+	"github.com/rowelhq/rowel/core/consensus/internal/election"
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
@@ -50,6 +51,7 @@ type Member struct {
 	divergence  *divergence.Checker
 
 	snapshots *raftstate.NewestSnapshot
+	elections *election.Manager
 	compactor *snapshot.Compactor
 	changing  chan struct{}          // has room while no change of the membership is under way
 	wire      *replication.Transport // raft's; guarded by startMu
@@ -133,13 +135,19 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		m.client.Stream = m.stream
 	}
 	m.monitor = newMonitor(m)
+	m.elections = &election.Manager{
+		Server: m.server, Client: m.client, Committed: m.committed, Contacts: m.contacts, Logger: m.logger,
+		HeartbeatTimeout: cfg.Timing.Heartbeat, ElectionTimeout: cfg.Timing.Election,
+		LeaderLease: cfg.Timing.LeaderLease, UnreachableAfter: cfg.Timing.unreachable(),
+		Dial: cfg.Dial, Matrix: m.paths.matrix, Storage: m.storage, Transport: m.transport,
+	}
 	m.stalls = &failstop.StallWatchdog{
 		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.server.Stopping.Load,
 	}
 	m.commits = failstop.NewCommitWatchdog(failstop.CommitConfig{
 		ServerID: m.ServerID(), Stalls: m.stalls, Progress: m.progress, Contacts: m.contacts, Logger: m.logger,
 		MinTimeout: cfg.Timing.commitTimeout(), Grace: cfg.Timing.commitGrace(),
-		IsRepairing: parts.keeper.IsRepairing, ForceElection: m.forceElection,
+		IsRepairing: parts.keeper.IsRepairing, ForceElection: m.elections.ForceElection,
 		SendsProbes: func(id string) bool { return m.stream == nil || m.stream.Peers.Profile(id).Probes },
 	})
 	m.proposer = proposal.New(proposal.Config{
@@ -178,7 +186,7 @@ func (m *Member) begin() error {
 	m.server.Tasks.Go(func() { m.proposer.ProbeCommits(m.server.Ctx) })
 	m.server.Tasks.Go(func() { (&tenure{member: m}).run(m.server.Ctx) })
 	m.server.Tasks.Go(func() { m.compactor.Run(m.server.Ctx) })
-	m.server.Tasks.Go(func() { (&succession{member: m}).run(m.server.Ctx) })
+	m.server.Tasks.Go(func() { m.elections.Run(m.server.Ctx) })
 	if m.stream != nil {
 		m.server.Tasks.Go(func() { (&scout{member: m}).run(m.server.Ctx) })
 		m.server.Tasks.Go(func() { m.callNeighbors(m.server.Ctx) })
@@ -225,7 +233,7 @@ func (m *Member) startRaft() (err error) {
 	}
 	guarded := replication.New(trans, replication.Config{
 		Server: m.server, Progress: m.progress, Contacts: m.contacts, Freshness: &m.freshness,
-		Tick: m.cfg.inject.tick, Filter: m.release, Receiving: receiving,
+		Tick: m.cfg.inject.tick, Filter: m.elections.FilterVotes, Receiving: receiving,
 	})
 	r, err := m.newRaft(id, guarded)
 	if err == nil && m.server.Failure.Failed() { // raft passes over a snapshot that cannot be restored

@@ -121,7 +121,7 @@ func (w *reachability) lead(ctx context.Context, matrix reach.Matrix, census rea
 	for _, id := range successors {
 		m.logger.Warn("transferring leadership to a controller that is better placed", "server", id, "reason", reason)
 		transfer, cancel := context.WithTimeout(ctx, 2*m.cfg.Timing.Election+m.cfg.Timing.Transport)
-		err := m.transferTo(transfer, id)
+		err := m.elections.TransferTo(transfer, id)
 		cancel()
 		if err == nil {
 			m.paths.update(func(own *reach.Report) { own.Stranded = census.Missing })
@@ -142,16 +142,8 @@ func (w *reachability) follow(ctx context.Context, matrix reach.Matrix, leader s
 	if r := m.server.Raft.Load(); waited > time.Duration(2+max(0, rank))*confirmAfter && r.State() == raft.Follower {
 		m.logger.Warn("starting an election, because the leader cannot be reached", "leader", identity.NameOf(leader))
 		w.misplaced = 0
-		m.campaign(ctx)
+		m.elections.Campaign(ctx)
 	}
-}
-
-// withholdsVote reports whether this member refuses a candidate's pre-vote, because the candidate is cut off and another
-// voter is not. A leader that follow has deposed has the longest log, and would often win again. The refusal ends some time
-// after a leader was last heard, in case no other voter can win.
-func (m *Member) withholdsVote(r *raft.Raft, candidate string, heard time.Time) bool {
-	matrix := m.paths.matrix(raftstate.Latest(r))
-	return time.Since(heard) < m.cfg.Timing.unreachable() && matrix.CutOff(candidate) && len(matrix.Successors(candidate, 0)) > 0
 }
 
 func (w *reachability) warnings(matrix reach.Matrix, census reach.Census, leadership Leadership) (warnings []string) {

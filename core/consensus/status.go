@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
+	"github.com/rowelhq/rowel/core/internal/reach"
 )
 
 // Status is the member in figures, for people and for metrics.
@@ -184,4 +185,9 @@ func (m *Member) Ready() (word string, ok bool) {
 // member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
 func (m *Member) Fenced() error {
 	return m.server.Fenced()
+}
+
+// storage returns what this member reports of its own storage.
+func (m *Member) storage() reach.Report {
+	return reach.Report{LowSpace: m.cfg.Short(), NoHistory: m.cfg.HistoryFails()}
 }

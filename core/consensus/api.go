@@ -40,3 +40,21 @@ func (m *Member) Barrier(ctx context.Context) error {
 func (m *Member) SyncedAt() time.Time {
 	return m.reader.SyncedAt()
 }
+
+// TransferLeadership hands leadership to a voter, "" for the most advanced one, and
+// returns when this member no longer leads. Conflict also: this member is the only voter.
+// It refuses a named voter that is known to be unreachable.
+func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
+	return m.elections.Transfer(ctx, ref)
+}
+
+// CanMakeRoom reports whether this leader knows of a voter to which MakeRoom would hand over. It reads memory only.
+func (m *Member) CanMakeRoom() bool {
+	return m.elections.CanMakeRoom()
+}
+
+// MakeRoom hands leadership to a voter whose storage is in better order: see Config.Short and Config.HistoryFails.
+// Conflict: there is none.
+func (m *Member) MakeRoom(ctx context.Context) error {
+	return m.elections.MakeRoom(ctx)
+}
