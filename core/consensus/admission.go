@@ -30,7 +30,7 @@ func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 			a.Checkpoint = &held
 		}
 	} else {
-		m.paths.answer(h, &a)
+		m.paths.Answer(h, &a)
 	}
 	return a
 }

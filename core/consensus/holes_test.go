@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/health"
 	"github.com/rowelhq/rowel/core/consensus/internal/membertest"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/wire"
@@ -289,11 +290,11 @@ func TestNobodyHasToReadWhatRaftTells(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		nodes := virtualCluster(t, 3)
-		deaf := make([]*monitor, len(nodes)) // they run never
+		deaf := make([]*health.Monitor, len(nodes)) // they run never
 		for i, n := range nodes {
 			awaitVirtualLeader(t, nodes)
-			deaf[i] = newMonitor(n.Member)
-			deaf[i].attach(n.server.Raft.Load())
+			deaf[i] = health.NewMonitor(health.Config{})
+			deaf[i].Attach(n.server.Raft.Load())
 		}
 		full := 0
 		for range 40 {
@@ -304,9 +305,9 @@ func TestNobodyHasToReadWhatRaftTells(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		for _, mon := range deaf {
-			full = max(full, len(mon.wake))
+			full = max(full, len(mon.Wake))
 		}
-		if full < cap(deaf[0].wake) {
+		if full < cap(deaf[0].Wake) {
 			t.Errorf("raft told %d things: it proves little", full)
 		}
 		proposeVirtual(t, nodes[awaitVirtualLeader(t, nodes)], "after")

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/election"
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
+	"github.com/rowelhq/rowel/core/consensus/internal/health"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
@@ -24,25 +25,26 @@ import (
 // Member is one server of the cluster. Its methods may be called at any time, also
 // before the cluster has formed and after the member died or was closed.
 type Member struct {
-	cfg       Config
-	server    *local.Server
-	client    *local.Client
-	logger    hclog.Logger
-	parts     *parts
-	fsm       *fsm.FSM
-	ops       *failstop.Operations
-	progress  *raftstate.Progress
-	stream    *transport.Stream // nil with an injected transport
-	proposer  *proposal.Proposer
-	reader    *proposal.Reader
-	monitor   *monitor
-	stalls    *failstop.StallWatchdog
-	commits   *failstop.CommitWatchdog
-	committed *raftstate.Committed
-	contacts  *raftstate.Contacts
-	paths     *paths
-	removal   *removal
-	level     *fsm.Level
+	cfg          Config
+	server       *local.Server
+	client       *local.Client
+	logger       hclog.Logger
+	parts        *parts
+	fsm          *fsm.FSM
+	ops          *failstop.Operations
+	progress     *raftstate.Progress
+	stream       *transport.Stream // nil with an injected transport
+	proposer     *proposal.Proposer
+	reader       *proposal.Reader
+	monitor      *health.Monitor
+	stalls       *failstop.StallWatchdog
+	commits      *failstop.CommitWatchdog
+	committed    *raftstate.Committed
+	contacts     *raftstate.Contacts
+	paths        *health.Paths
+	reachability *health.Reachability
+	removal      *removal
+	level        *fsm.Level
 
 	freshness raftstate.Freshness
 	neighbors *neighbors
@@ -117,7 +119,6 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		level: fsm.NewLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &fsm.Checkpoints{}, removal: newRemoval(), snapshots: &raftstate.NewestSnapshot{}, changing: make(chan struct{}, 1),
 	}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
-	m.paths = &paths{member: m}
 	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.cutOff), m.progress)
 	m.client = &local.Client{
 		Server: m.server, Committed: m.committed, Name: cfg.Name, ClusterName: cfg.Cluster, Advertise: cfg.Advertise,
@@ -134,12 +135,12 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		m.stream = m.newStream()
 		m.client.Stream = m.stream
 	}
-	m.monitor = newMonitor(m)
+	m.paths = &health.Paths{Client: m.client, UnreachableAfter: cfg.Timing.unreachable()}
 	m.elections = &election.Manager{
 		Server: m.server, Client: m.client, Committed: m.committed, Contacts: m.contacts, Logger: m.logger,
 		HeartbeatTimeout: cfg.Timing.Heartbeat, ElectionTimeout: cfg.Timing.Election,
 		LeaderLease: cfg.Timing.LeaderLease, UnreachableAfter: cfg.Timing.unreachable(),
-		Dial: cfg.Dial, Matrix: m.paths.matrix, Storage: m.storage, Transport: m.transport,
+		Dial: cfg.Dial, Matrix: m.paths.Matrix, Storage: m.storage, Transport: m.transport,
 	}
 	m.stalls = &failstop.StallWatchdog{
 		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.server.Stopping.Load,
@@ -168,6 +169,16 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	m.reader = &proposal.Reader{
 		Server: m.server, Progress: m.progress, Committed: m.committed, Contacts: m.contacts, Freshness: &m.freshness,
 	}
+	m.monitor = health.NewMonitor(health.Config{
+		Server: m.server, Progress: m.progress, Stalls: m.stalls, Commits: m.commits, Logger: m.logger,
+		HeartbeatTimeout: cfg.Timing.Heartbeat, LeaderGrace: cfg.Timing.LeaderGrace,
+		CheckRemoval: m.lookForRemoval, IsRemoved: m.isRemoved, SyncedAt: m.reader.SyncedAt, Transfer: m.elections.Transfer,
+	})
+	m.reachability = &health.Reachability{
+		Server: m.server, Paths: m.paths, Contacts: m.contacts, Logger: m.logger,
+		TransferTimeout: 2*cfg.Timing.Election + cfg.Timing.Transport, Leadership: m.monitor.Leadership, Storage: m.storage,
+		IsRemoved: m.isRemoved, TransferTo: m.elections.TransferTo, Campaign: m.elections.Campaign,
+	}
 	return m
 }
 
@@ -181,7 +192,7 @@ func (m *Member) begin() error {
 	if m.stream != nil {
 		m.stream.Start()
 	}
-	m.server.Tasks.Go(m.monitor.run)
+	m.server.Tasks.Go(m.monitor.Run)
 	m.server.Tasks.Go(m.proposer.Run)
 	m.server.Tasks.Go(func() { m.proposer.ProbeCommits(m.server.Ctx) })
 	m.server.Tasks.Go(func() { (&tenure{member: m}).run(m.server.Ctx) })
@@ -249,7 +260,14 @@ func (m *Member) startRaft() (err error) {
 	}
 	m.wire = guarded
 	m.server.Raft.Store(r)
-	m.monitor.attach(r)
+	m.monitor.Attach(r)
+	m.server.Tasks.Go(func() { m.stalls.Ping(m.server.Ctx, r) })
+	if m.parts.replaced != nil {
+		m.server.Tasks.Go(func() { m.stalls.WatchFile(m.server.Ctx, m.parts.replaced) })
+	}
+	if m.parts.keeper != nil {
+		m.server.Tasks.Go(func() { m.stalls.WatchSnapshot(m.server.Ctx, m.parts.keeper.Repair) })
+	}
 	return nil
 }
 

@@ -47,7 +47,7 @@ func (m *Member) verifyReplicas(ctx context.Context, servers []raft.Server, need
 			probed[i].Store(new(error))
 			continue
 		}
-		go func() { probed[i].Store(new(m.paths.probeRaft(s))) }() // ends within Timing.Transport
+		go func() { probed[i].Store(new(m.paths.ProbeRaft(s))) }() // ends within Timing.Transport
 	}
 	for deadline := time.Now().Add(2 * m.cfg.Timing.Election); ; retry.Sleep(ctx, local.Poll) {
 		var silent, stuck, narrow []string

@@ -2,12 +2,14 @@ package consensus
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/health"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
@@ -137,7 +139,7 @@ func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 	if !self {
 		c := m.contacts.Get(s.ID)
 		s.LastContact, s.MatchIndex, s.Lag = c.At, c.Match, m.contacts.Lag(r, s.ID)
-		storage = m.paths.matrix(raftstate.Configuration{}).Reports[s.ID]
+		storage = m.paths.Matrix(raftstate.Configuration{}).Reports[s.ID]
 	}
 	s.LowSpace, s.NoHistory = storage.LowSpace, storage.NoHistory
 	switch {
@@ -190,4 +192,23 @@ func (m *Member) Fenced() error {
 // storage returns what this member reports of its own storage.
 func (m *Member) storage() reach.Report {
 	return reach.Report{LowSpace: m.cfg.Short(), NoHistory: m.cfg.HistoryFails()}
+}
+
+// Leadership describes the leader as this member knows it: LeaderID, LeaderName, LeaderAddress and Term. Leading is set if
+// this member leads and has applied everything that its predecessors committed.
+type Leadership = health.Leadership
+
+// Leadership returns who leads and a channel that closes when that changes. It trails
+// Raft by some milliseconds; a member that died or was closed leads no longer.
+func (m *Member) Leadership() (Leadership, <-chan struct{}) {
+	return m.monitor.Leadership()
+}
+
+// ReachabilityConfig connects WatchReachability to the API server. Its fields ProbeAPI, Agents and Publish are required.
+type ReachabilityConfig = health.ReachabilityConfig
+
+// WatchReachability probes the other members until ctx is done, and moves leadership away from a leader that they or the
+// agents cannot reach. Raft does not notice that, because it uses only the leader's outgoing connections.
+func (m *Member) WatchReachability(ctx context.Context, cfg ReachabilityConfig) error {
+	return m.reachability.Watch(ctx, cfg)
 }

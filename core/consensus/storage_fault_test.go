@@ -5,18 +5,23 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/reach"
 )
 
 // report makes every member know a node's report, as WatchReachability would.
 func report(nodes []*virtualNode, of *virtualNode, r reach.Report) {
 	for _, n := range nodes {
-		n.paths.mu.Lock()
-		n.paths.peers = map[string]*peer{of.ServerID(): {report: &r}}
+		servers := raftstate.Configuration{Servers: []raft.Server{{ID: raft.ServerID(of.ServerID())}}} // no address, so no probes
+		n.paths.Tick(n.server.Ctx, nil, servers, ReachabilityConfig{Agents: new(reach.Agents)})
 		if n == of {
-			n.paths.peers, n.paths.own = nil, r
+			n.paths.Update(func(own *reach.Report) { *own = r })
+		} else {
+			n.paths.Answer(transport.Hello{SenderID: of.ServerID(), Padding: "x", Reach: &r}, &transport.Reply{})
 		}
-		n.paths.mu.Unlock()
 	}
 }
 

@@ -109,7 +109,7 @@ func (t *tenure) ripe(r *raft.Raft, now raftstate.Configuration) (raft.Server, b
 		id := string(s.ID)
 		// A server that is still receiving a snapshot answers heartbeats, and may be only a few large entries behind.
 		caughtUp := m.contacts.IsReplicating(id) && m.contacts.Lag(r, id) <= raftstate.MaxLag
-		return s.Suffrage != raft.Voter && !raftstate.IsOnStandby(s) && m.contacts.IsStable(id) && caughtUp && !m.paths.raftFails(id)
+		return s.Suffrage != raft.Voter && !raftstate.IsOnStandby(s) && m.contacts.IsStable(id) && caughtUp && !m.paths.RaftFails(id)
 	})
 	if i < 0 {
 		return raft.Server{}, false

@@ -1,4 +1,4 @@
-package consensus
+package health
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/reach"
@@ -24,10 +25,11 @@ const (
 	probeBytes = 10 << 10
 )
 
-// paths probes both ports of every other member, and exchanges reports with it. Ages are counted in ticks, so that a
+// Paths probes both ports of every other member, and exchanges reports with it. Ages are counted in ticks, so that a
 // pause of this process does not make the others unreachable.
-type paths struct {
-	member *Member
+type Paths struct {
+	Client           *local.Client
+	UnreachableAfter time.Duration // of failed probes
 
 	mu     sync.Mutex
 	peers  map[string]*peer // guarded by mu, with their contents; by server ID
@@ -52,28 +54,27 @@ type path struct {
 	err     error // of the last probe
 }
 
-// tick ages the evidence and starts the probes that are due.
-func (p *paths) tick(ctx context.Context, probes *sync.WaitGroup, servers raftstate.Configuration, cfg ReachabilityConfig) {
-	m := p.member
+// Tick ages the evidence and starts the probes that are due.
+func (p *Paths) Tick(ctx context.Context, probes *sync.WaitGroup, servers raftstate.Configuration, cfg ReachabilityConfig) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	before := p.peers
 	p.peers, p.agents = make(map[string]*peer), cfg.Agents
 	for _, s := range servers.Servers {
 		id, known := string(s.ID), before[string(s.ID)]
-		if id == m.ServerID() {
+		if id == p.Client.Server.ID {
 			continue
 		}
 		if known == nil {
 			known = new(peer)
 		}
 		p.peers[id] = known
-		if known.reportAge += pathTick; known.reportAge > m.cfg.Timing.unreachable() {
+		if known.reportAge += pathTick; known.reportAge > p.UnreachableAfter {
 			known.report = nil
 		}
-		p.probe(probes, &known.raft, raftstate.AddressOf(s), func(string) error { return p.probeRaft(s) })
-		p.probe(probes, &known.api, m.stream.Peers.Profile(id).APIAddress, func(address string) error {
-			ctx, cancel := context.WithTimeout(ctx, m.cfg.Timing.unreachable())
+		p.probe(probes, &known.raft, raftstate.AddressOf(s), func(string) error { return p.ProbeRaft(s) })
+		p.probe(probes, &known.api, p.Client.Profile(id).APIAddress, func(address string) error {
+			ctx, cancel := context.WithTimeout(ctx, p.UnreachableAfter)
 			defer cancel()
 			return cfg.ProbeAPI(ctx, identity.NameOf(id), address, probeBytes)
 		})
@@ -81,7 +82,7 @@ func (p *paths) tick(ctx context.Context, probes *sync.WaitGroup, servers raftst
 }
 
 // probe starts a probe if one is due. The caller holds mu.
-func (p *paths) probe(probes *sync.WaitGroup, to *path, address string, send func(address string) error) {
+func (p *Paths) probe(probes *sync.WaitGroup, to *path, address string, send func(address string) error) {
 	if address == "" {
 		return
 	}
@@ -105,16 +106,16 @@ func (p *paths) probe(probes *sync.WaitGroup, to *path, address string, send fun
 }
 
 // interval returns the time between two probes. Slow ones are sent less often, since they take CPU time from Raft.
-func (p *paths) interval(to *path) time.Duration {
-	return max(pathProbeEvery, min(transport.RestFactor*to.took, p.member.cfg.Timing.unreachable()/5))
+func (p *Paths) interval(to *path) time.Duration {
+	return max(pathProbeEvery, min(transport.RestFactor*to.took, p.UnreachableAfter/5))
 }
 
-// probeRaft sends a large handshake to a server's Raft port, which an older version answers with a small one.
-func (p *paths) probeRaft(s raft.Server) error {
-	m, address := p.member, raftstate.AddressOf(s)
-	h := m.client.Hello(address)
+// ProbeRaft sends a large handshake to a server's Raft port, which an older version answers with a small one.
+func (p *Paths) ProbeRaft(s raft.Server) error {
+	address := raftstate.AddressOf(s)
+	h := p.Client.Hello(address)
 	h.Padding, h.Reach = strings.Repeat("x", probeBytes), p.report()
-	reply, err := m.stream.Call(address, transport.PurposeIdentity, h)
+	reply, err := p.Client.Stream.Call(address, transport.PurposeIdentity, h)
 	switch {
 	case err != nil:
 		return err
@@ -127,8 +128,8 @@ func (p *paths) probeRaft(s raft.Server) error {
 	return nil
 }
 
-// answer completes the reply to another member's probe.
-func (p *paths) answer(h transport.Hello, reply *transport.Reply) {
+// Answer completes the reply to another member's probe.
+func (p *Paths) Answer(h transport.Hello, reply *transport.Reply) {
 	if h.Cluster != reply.Cluster || h.Padding == "" {
 		return
 	}
@@ -139,7 +140,7 @@ func (p *paths) answer(h transport.Hello, reply *transport.Reply) {
 }
 
 // report returns this member's report, or nil if it does not watch its paths.
-func (p *paths) report() *reach.Report {
+func (p *Paths) report() *reach.Report {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.agents == nil {
@@ -151,8 +152,8 @@ func (p *paths) report() *reach.Report {
 }
 
 // ownReport requires mu.
-func (p *paths) ownReport() reach.Report {
-	report, limit := p.own, p.member.cfg.Timing.unreachable()
+func (p *Paths) ownReport() reach.Report {
+	report, limit := p.own, p.UnreachableAfter
 	for id, other := range p.peers {
 		if other.api.silence > limit {
 			report.NoAPI = append(report.NoAPI, id)
@@ -164,14 +165,14 @@ func (p *paths) ownReport() reach.Report {
 	return report
 }
 
-// update changes the part of this member's report that does not come from probes.
-func (p *paths) update(change func(*reach.Report)) {
+// Update changes the part of this member's report that does not come from probes.
+func (p *Paths) Update(change func(*reach.Report)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	change(&p.own)
 }
 
-func (p *paths) record(id string, report *reach.Report) {
+func (p *Paths) record(id string, report *reach.Report) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	other := p.peers[id]
@@ -179,16 +180,16 @@ func (p *paths) record(id string, report *reach.Report) {
 		return
 	}
 	other.report, other.reportAge = report, 0
-	if report.Leader == p.member.cfg.Name {
+	if report.Leader == p.Client.Name {
 		p.agents.Merge(id, report.Redirects)
 	}
 }
 
-// matrix returns the recent reports.
-func (p *paths) matrix(servers raftstate.Configuration) reach.Matrix {
+// Matrix returns the recent reports.
+func (p *Paths) Matrix(servers raftstate.Configuration) reach.Matrix {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	reports := map[string]reach.Report{p.member.ServerID(): p.ownReport()}
+	reports := map[string]reach.Report{p.Client.Server.ID: p.ownReport()}
 	for id, other := range p.peers {
 		if other.report != nil {
 			reports[id] = *other.report
@@ -197,15 +198,15 @@ func (p *paths) matrix(servers raftstate.Configuration) reach.Matrix {
 	return reach.Matrix{Voters: servers.Voters(), Reports: reports}
 }
 
-// raftFails reports whether a member's Raft port fails its probes.
-func (p *paths) raftFails(id string) bool {
+// RaftFails reports whether a member's Raft port fails its probes.
+func (p *Paths) RaftFails(id string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Contains(p.ownReport().NoRaft, id)
 }
 
 // failures describes the ports of a member that this one cannot reach.
-func (p *paths) failures(id string) (failures []string) {
+func (p *Paths) failures(id string) (failures []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	describe := func(port string, to path) {
@@ -213,7 +214,7 @@ func (p *paths) failures(id string) (failures []string) {
 		if to.err != nil {
 			cause = to.err.Error()
 		}
-		if to.silence > p.member.cfg.Timing.unreachable() {
+		if to.silence > p.UnreachableAfter {
 			failures = append(failures, fmt.Sprintf("%s port at %s (%s)", port, to.address, cause))
 		}
 	}

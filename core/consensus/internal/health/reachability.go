@@ -1,4 +1,4 @@
-package consensus
+package health
 
 import (
 	"context"
@@ -8,9 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/reach"
 )
@@ -31,10 +33,24 @@ type ReachabilityConfig struct {
 	Publish func(reach.Verdict)
 }
 
-// WatchReachability probes the other members until ctx is done, and moves leadership away from a leader that they or the
-// agents cannot reach. Raft does not notice that, because it uses only the leader's outgoing connections.
-func (m *Member) WatchReachability(ctx context.Context, cfg ReachabilityConfig) error {
-	w := &reachability{member: m, cfg: cfg}
+// Reachability reacts to members and agents that cannot reach each other.
+type Reachability struct {
+	Server          *local.Server
+	Paths           *Paths
+	Contacts        *raftstate.Contacts
+	Logger          hclog.Logger
+	TransferTimeout time.Duration
+
+	Leadership func() (Leadership, <-chan struct{})
+	Storage    func() reach.Report // this member's storage faults
+	IsRemoved  func() bool
+	TransferTo func(ctx context.Context, id string) error
+	Campaign   func(context.Context)
+}
+
+// Watch probes the other members until ctx is done, and moves leadership away from an unreachable leader.
+func (m *Reachability) Watch(ctx context.Context, cfg ReachabilityConfig) error {
+	w := &watcher{Reachability: m, cfg: cfg}
 	defer w.background.Wait()
 	ticker := time.NewTicker(pathTick)
 	defer ticker.Stop()
@@ -45,16 +61,16 @@ func (m *Member) WatchReachability(ctx context.Context, cfg ReachabilityConfig) 
 			return nil
 		}
 		var verdict reach.Verdict
-		if r := m.server.Raft.Load(); r != nil && m.server.Usable() == nil && !m.isRemoved() {
+		if r := m.Server.Raft.Load(); r != nil && m.Server.Usable() == nil && !m.IsRemoved() {
 			verdict = w.check(ctx, raftstate.Latest(r))
 		}
 		cfg.Publish(verdict)
 	}
 }
 
-// reachability acts on the evidence of paths. Its fields belong to the goroutine of WatchReachability.
-type reachability struct {
-	member     *Member
+// watcher acts on the evidence of paths. Its fields belong to the goroutine of WatchReachability.
+type watcher struct {
+	*Reachability
 	cfg        ReachabilityConfig
 	background sync.WaitGroup
 
@@ -74,14 +90,13 @@ func holds(since *time.Duration, condition bool) time.Duration {
 	return *since
 }
 
-func (w *reachability) check(ctx context.Context, servers raftstate.Configuration) (verdict reach.Verdict) {
-	m := w.member
-	m.paths.tick(ctx, &w.background, servers, w.cfg)
-	leadership, _ := m.Leadership()
-	matrix, census := m.paths.matrix(servers), w.cfg.Agents.Census(leadership.Leading)
-	settled := holds(&w.settled, leadership.Leading && census.Missing == 0 && matrix.CanServe(m.ServerID())) > settledAfter
-	storage := m.storage()
-	m.paths.update(func(own *reach.Report) {
+func (w *watcher) check(ctx context.Context, servers raftstate.Configuration) (verdict reach.Verdict) {
+	w.Paths.Tick(ctx, &w.background, servers, w.cfg)
+	leadership, _ := w.Leadership()
+	matrix, census := w.Paths.Matrix(servers), w.cfg.Agents.Census(leadership.Leading)
+	settled := holds(&w.settled, leadership.Leading && census.Missing == 0 && matrix.CanServe(w.Server.ID)) > settledAfter
+	storage := w.Storage()
+	w.Paths.Update(func(own *reach.Report) {
 		own.Leader, own.Settled = leadership.LeaderName, settled
 		own.LowSpace, own.NoHistory = storage.LowSpace, storage.NoHistory
 		if matrix.Reports[leadership.LeaderID].Settled {
@@ -89,72 +104,69 @@ func (w *reachability) check(ctx context.Context, servers raftstate.Configuratio
 		}
 	})
 	verdict.Warnings = w.warnings(matrix, census, leadership)
-	hidden := holds(&w.hidden, matrix.APIUnreachable(m.ServerID())) > confirmAfter
+	hidden := holds(&w.hidden, matrix.APIUnreachable(w.Server.ID)) > confirmAfter
 	var unready string
-	if leadership.LeaderID == m.ServerID() {
+	if leadership.LeaderID == w.Server.ID {
 		verdict.HandingOver = w.lead(ctx, matrix, census)
 	} else {
 		w.follow(ctx, matrix, leadership.LeaderID)
-		if slices.Contains(matrix.Reports[m.ServerID()].NoAPI, leadership.LeaderID) {
+		if slices.Contains(matrix.Reports[w.Server.ID].NoAPI, leadership.LeaderID) {
 			unready = "cannot forward requests to the leader, " + leadership.LeaderName
 		} else if hidden {
 			unready = "no other controller can reach this controller's API"
 		}
 	}
 	if unready != w.unready && unready != "" {
-		m.logger.Warn("not ready until the network is repaired", "reason", unready, "error", strings.Join(verdict.Warnings, "; "))
+		w.Logger.Warn("not ready until the network is repaired", "reason", unready, "error", strings.Join(verdict.Warnings, "; "))
 	}
 	w.unready, verdict.Unready = unready, unready != ""
 	return verdict
 }
 
 // lead transfers leadership if another voter is better placed. It reports whether that may be about to happen.
-func (w *reachability) lead(ctx context.Context, matrix reach.Matrix, census reach.Census) (handingOver bool) {
-	m := w.member
-	successors := matrix.Successors(m.ServerID(), census.Stranded)
+func (w *watcher) lead(ctx context.Context, matrix reach.Matrix, census reach.Census) (handingOver bool) {
+	successors := matrix.Successors(w.Server.ID, census.Stranded)
 	reason := "agents cannot reach this controller"
-	if holds(&w.misplaced, len(successors) > 0 && !matrix.CanServe(m.ServerID())) > confirmAfter {
+	if holds(&w.misplaced, len(successors) > 0 && !matrix.CanServe(w.Server.ID)) > confirmAfter {
 		reason = "the other controllers cannot reach this controller"
 	} else {
 		successors = slices.DeleteFunc(successors, func(id string) bool { return !census.Reached[id] })
 	}
 	for _, id := range successors {
-		m.logger.Warn("transferring leadership to a controller that is better placed", "server", id, "reason", reason)
-		transfer, cancel := context.WithTimeout(ctx, 2*m.cfg.Timing.Election+m.cfg.Timing.Transport)
-		err := m.elections.TransferTo(transfer, id)
+		w.Logger.Warn("transferring leadership to a controller that is better placed", "server", id, "reason", reason)
+		transfer, cancel := context.WithTimeout(ctx, w.TransferTimeout)
+		err := w.TransferTo(transfer, id)
 		cancel()
 		if err == nil {
-			m.paths.update(func(own *reach.Report) { own.Stranded = census.Missing })
+			w.Paths.Update(func(own *reach.Report) { own.Stranded = census.Missing })
 			w.misplaced = 0
 			break
 		}
-		m.logger.Warn("leadership transfer failed", "server", id, "error", err)
+		w.Logger.Warn("leadership transfer failed", "server", id, "error", err)
 	}
-	return len(matrix.Successors(m.ServerID(), census.Missing)) > 0
+	return len(matrix.Successors(w.Server.ID, census.Missing)) > 0
 }
 
 // follow starts an election if the leader is cut off and has not handed over, as when it receives no reports. The
 // better placed voters take turns.
-func (w *reachability) follow(ctx context.Context, matrix reach.Matrix, leader string) {
-	m := w.member
-	rank := slices.Index(matrix.Successors(leader, 0), m.ServerID())
+func (w *watcher) follow(ctx context.Context, matrix reach.Matrix, leader string) {
+	rank := slices.Index(matrix.Successors(leader, 0), w.Server.ID)
 	waited := holds(&w.misplaced, leader != "" && matrix.CutOff(leader) && rank >= 0)
-	if r := m.server.Raft.Load(); waited > time.Duration(2+max(0, rank))*confirmAfter && r.State() == raft.Follower {
-		m.logger.Warn("starting an election, because the leader cannot be reached", "leader", identity.NameOf(leader))
+	if r := w.Server.Raft.Load(); waited > time.Duration(2+max(0, rank))*confirmAfter && r.State() == raft.Follower {
+		w.Logger.Warn("starting an election, because the leader cannot be reached", "leader", identity.NameOf(leader))
 		w.misplaced = 0
-		m.elections.Campaign(ctx)
+		w.Campaign(ctx)
 	}
 }
 
-func (w *reachability) warnings(matrix reach.Matrix, census reach.Census, leadership Leadership) (warnings []string) {
+func (w *watcher) warnings(matrix reach.Matrix, census reach.Census, leadership Leadership) (warnings []string) {
 	const remedy = ": check the firewall, the MTU and the advertised addresses"
-	m := w.member
-	for _, s := range raftstate.Latest(m.server.Raft.Load()).Servers {
+	for _, s := range raftstate.Latest(w.Server.Raft.Load()).Servers {
 		id := string(s.ID)
 		report, alive := matrix.Reports[id]
 		// The leader has its own warning about a member that is down.
-		if alive || id == leadership.LeaderID || m.contacts.IsAnswering(id) {
-			for _, failure := range m.paths.failures(id) {
+		if alive || id == leadership.LeaderID || w.Contacts.IsAnswering(id) {
+			for _, failure := range w.Paths.failures(id) {
 				warnings = append(warnings, fmt.Sprintf("controller %s cannot be reached on its %s%s", identity.NameOf(id), failure, remedy))
 			}
 		}
@@ -162,8 +174,8 @@ func (w *reachability) warnings(matrix reach.Matrix, census reach.Census, leader
 			name    string
 			failing []string
 		}{{"API", report.NoAPI}, {"Raft", report.NoRaft}} {
-			if slices.Contains(port.failing, m.ServerID()) {
-				warnings = append(warnings, fmt.Sprintf("controller %s cannot reach the %s port of %s%s", identity.NameOf(id), port.name, m.cfg.Name, remedy))
+			if slices.Contains(port.failing, w.Server.ID) {
+				warnings = append(warnings, fmt.Sprintf("controller %s cannot reach the %s port of %s%s", identity.NameOf(id), port.name, w.Paths.Client.Name, remedy))
 			}
 		}
 	}
