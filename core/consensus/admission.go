@@ -15,7 +15,7 @@ func (m *Member) newStream() *transport.Stream {
 		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
 		Logger: failstop.LibraryLogger{Logger: m.logger.Named("transport"), Failure: m.server.Failure}, Timeout: cfg.Timing.Transport,
 		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
-		Greet:           m.client.RaftHello, Admit: m.admit, OnReply: m.met, OnFailure: m.failed,
+		Greet:           m.client.RaftHello, Admit: m.admit, OnReply: m.removal.ObserveReply, OnFailure: m.failed,
 	})
 }
 
@@ -48,18 +48,18 @@ func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 	}
 	switch p {
 	case transport.PurposeIdentity:
-		m.hear(h.Cluster, h.Members)
+		m.removal.Observe(h.Cluster, h.Members)
 		return nil
 	case transport.PurposePrepare:
 		return m.prepare(h)
 	case transport.PurposeRaft:
 		return m.admitRaft(h)
 	case transport.PurposeJoin:
-		return m.enrol(h)
+		return m.membership.HandleJoin(h)
 	case transport.PurposeInvite:
 		return m.acceptInvitation(h)
 	case transport.PurposeDelegate:
-		return m.runErrand(h)
+		return m.membership.HandleDelegated(h)
 	case transport.PurposeCompare:
 		return m.divergence.Handle(h)
 	default:
@@ -88,7 +88,7 @@ func (m *Member) admitRaft(h transport.Hello) error {
 	if h.TargetID != self {
 		return fmt.Errorf("server ID mismatch: this is controller %s, not %s, which has lost its data directory or changed its address", self, h.TargetID)
 	}
-	m.hear(h.Cluster, h.Members) // raft's leader goes on for a while with who was removed
+	m.removal.Observe(h.Cluster, h.Members) // raft's leader goes on for a while with who was removed
 	return m.takePart()
 }
 

@@ -58,3 +58,46 @@ func (m *Member) CanMakeRoom() bool {
 func (m *Member) MakeRoom(ctx context.Context) error {
 	return m.elections.MakeRoom(ctx)
 }
+
+// This file is what an operator may ask of the leader about the cluster's servers. A
+// server is referred to by its ID, its name or its Raft address. Refusals have these
+// kinds: NotFound, there is no such server; Conflict, refused and why; Unavailable, not
+// done, try again; NotLeader; Unknown, maybe done.
+
+// PromoteServer gives a server a vote, at once: only automatic promotion waits for it to
+// be stable. It must accept log entries and lack at most 250.
+func (m *Member) PromoteServer(ctx context.Context, ref string) error {
+	return m.membership.Promote(ctx, ref)
+}
+
+// DemoteServer takes a server's vote. It stays a member, holds what the others hold, and
+// is not promoted again until PromoteServer. A leader hands leadership over first.
+func (m *Member) DemoteServer(ctx context.Context, ref string) error {
+	return m.membership.Demote(ctx, ref)
+}
+
+// RemoveServer takes a server out of the cluster and tells it. Its store keeps what it
+// holds. A voter is refused whose loss would leave too few that answer. A leader that is
+// to remove itself hands leadership over and lets its successor do it.
+func (m *Member) RemoveServer(ctx context.Context, ref string) error {
+	return m.membership.Remove(ctx, ref)
+}
+
+// AddServer takes the replica in that waits at a Raft address: one with an empty store,
+// or one that was removed from this cluster. It returns when the server is a non-voter;
+// the leader gives it a vote once it is caught up and stable. Errors: see PromoteServer.
+func (m *Member) AddServer(ctx context.Context, address string) (Server, error) {
+	s, err := m.membership.Add(ctx, address)
+	if err != nil {
+		return Server{}, err
+	}
+	return m.portray(m.server.Raft.Load(), s), nil
+}
+
+// Removed returns a channel that closes when this server has learnt that it is no longer
+// a member: its own log says so in a committed entry, or another member does of which
+// the configuration is newer. A server that is added again later works, but the channel
+// stays closed.
+func (m *Member) Removed() <-chan struct{} {
+	return m.removal.Done
+}

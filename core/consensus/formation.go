@@ -8,11 +8,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/raft"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // How a cluster forms, once. Every store begins empty, and an empty store takes part in
@@ -281,4 +285,15 @@ func missing(found []local.Answer) string {
 		return ""
 	}
 	return ": " + strings.Join(list, ", ")
+}
+
+// firstEntries is what the log of a new cluster begins with: its servers and its level.
+func (m *Member) firstEntries(servers raft.Configuration) ([]*raft.Log, error) {
+	entries := []*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(servers)}}
+	common := m.client.CommonLevel(servers.Servers)
+	if common <= 1 {
+		return entries, nil
+	}
+	data, err := proto.Marshal(&wire.Entry{TimeUnixNano: m.cfg.Now().UnixNano(), FeatureLevel: common})
+	return append(entries, &raft.Log{Index: 2, Term: 1, Type: raft.LogCommand, Data: data}), err
 }

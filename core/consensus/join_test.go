@@ -204,24 +204,24 @@ func TestInterruptedJoinConverges(t *testing.T) {
 		ruin func(t *testing.T, leader, late *node)
 	}{
 		{"the joiner asked and died", func(t *testing.T, leader, late *node) {
-			if err := leader.enrol(late.client.Hello(leader.cfg.Advertise)); err != nil {
+			if err := leader.membership.HandleJoin(late.client.Hello(leader.cfg.Advertise)); err != nil {
 				t.Fatal(err)
 			}
 		}},
 		{"the leader added it and died before the invitation", func(t *testing.T, leader, late *node) {
-			if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil {
+			if err := leader.membership.AddNonvoter(t.Context(), late.client.Reply()); err != nil {
 				t.Fatal(err)
 			}
 			leader.restart()
 		}},
 		{"the joiner was added and its invitation got lost with it", func(t *testing.T, leader, late *node) {
-			if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil {
+			if err := leader.membership.AddNonvoter(t.Context(), late.client.Reply()); err != nil {
 				t.Fatal(err)
 			}
 			late.restart()
 		}},
 		{"the joiner wrote the cluster down and died before raft ran", func(t *testing.T, leader, late *node) {
-			if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil {
+			if err := leader.membership.AddNonvoter(t.Context(), late.client.Reply()); err != nil {
 				t.Fatal(err)
 			}
 			h := leader.client.Hello(late.cfg.Advertise)
@@ -231,7 +231,7 @@ func TestInterruptedJoinConverges(t *testing.T) {
 			late.restart()
 		}},
 		{"the joiner was wiped between its steps", func(t *testing.T, leader, late *node) {
-			if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil {
+			if err := leader.membership.AddNonvoter(t.Context(), late.client.Reply()); err != nil {
 				t.Fatal(err)
 			}
 			late.close()

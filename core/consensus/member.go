@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
 	"github.com/rowelhq/rowel/core/consensus/internal/health"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
+	"github.com/rowelhq/rowel/core/consensus/internal/membership"
 	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/replication"
@@ -43,7 +44,8 @@ type Member struct {
 	contacts     *raftstate.Contacts
 	paths        *health.Paths
 	reachability *health.Reachability
-	removal      *removal
+	removal      *membership.Removal
+	discovery    *membership.Discovery
 	level        *fsm.Level
 
 	freshness raftstate.Freshness
@@ -52,11 +54,11 @@ type Member struct {
 	checkpoints *fsm.Checkpoints
 	divergence  *divergence.Checker
 
-	snapshots *raftstate.NewestSnapshot
-	elections *election.Manager
-	compactor *snapshot.Compactor
-	changing  chan struct{}          // has room while no change of the membership is under way
-	wire      *replication.Transport // raft's; guarded by startMu
+	snapshots  *raftstate.NewestSnapshot
+	elections  *election.Manager
+	compactor  *snapshot.Compactor
+	membership *membership.Manager
+	wire       *replication.Transport // raft's; guarded by startMu
 
 	starting atomic.Bool // raft is being built: its panics are the caller's errors
 	cancel   context.CancelFunc
@@ -116,7 +118,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	m := &Member{
 		cfg: cfg, logger: cfg.Logger, parts: parts, progress: raftstate.NewProgress(),
 		cancel: cancel, neighbors: newNeighbors(),
-		level: fsm.NewLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &fsm.Checkpoints{}, removal: newRemoval(), snapshots: &raftstate.NewestSnapshot{}, changing: make(chan struct{}, 1),
+		level: fsm.NewLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &fsm.Checkpoints{}, snapshots: &raftstate.NewestSnapshot{},
 	}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
 	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.cutOff), m.progress)
@@ -130,6 +132,9 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	m.fsm = &fsm.FSM{
 		Machine: machine, Ops: m.ops, Progress: m.progress, Committed: m.committed, Checkpoints: m.checkpoints,
 		Level: m.level, Clock: clock, ClusterID: m.server.ClusterID, Header: SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
+	}
+	m.removal = &membership.Removal{
+		Server: m.server, Committed: m.committed, Logger: m.logger, HeartbeatTimeout: cfg.Timing.Heartbeat, Done: make(chan struct{}),
 	}
 	if cfg.inject.transport == nil {
 		m.stream = m.newStream()
@@ -172,12 +177,21 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	m.monitor = health.NewMonitor(health.Config{
 		Server: m.server, Progress: m.progress, Stalls: m.stalls, Commits: m.commits, Logger: m.logger,
 		HeartbeatTimeout: cfg.Timing.Heartbeat, LeaderGrace: cfg.Timing.LeaderGrace,
-		CheckRemoval: m.lookForRemoval, IsRemoved: m.isRemoved, SyncedAt: m.reader.SyncedAt, Transfer: m.elections.Transfer,
+		CheckRemoval: m.removal.Check, IsRemoved: m.removal.IsRemoved, SyncedAt: m.reader.SyncedAt, Transfer: m.elections.Transfer,
 	})
 	m.reachability = &health.Reachability{
 		Server: m.server, Paths: m.paths, Contacts: m.contacts, Logger: m.logger,
 		TransferTimeout: 2*cfg.Timing.Election + cfg.Timing.Transport, Leadership: m.monitor.Leadership, Storage: m.storage,
-		IsRemoved: m.isRemoved, TransferTo: m.elections.TransferTo, Campaign: m.elections.Campaign,
+		IsRemoved: m.removal.IsRemoved, TransferTo: m.elections.TransferTo, Campaign: m.elections.Campaign,
+	}
+	m.membership = membership.New(membership.Config{
+		Server: m.server, Client: m.client, Committed: m.committed, Contacts: m.contacts, Progress: m.progress, Level: m.level,
+		Logger: m.logger, ElectionTimeout: cfg.Timing.Election, EnqueueTimeout: cfg.Timing.Enqueue, StallTimeout: cfg.Timing.Stall,
+		TransportTimeout: cfg.Timing.Transport, PollInterval: cfg.Timing.Poll, CleanupDeadAfter: cfg.CleanupDeadAfter,
+		ProbeRaft: m.paths.ProbeRaft, RaftFails: m.paths.RaftFails, Transfer: m.elections.Transfer, Commit: m.proposer.Commit,
+	})
+	m.discovery = &membership.Discovery{
+		Server: m.server, Client: m.client, Removal: m.removal, Logger: m.logger, PollInterval: cfg.Timing.Poll, Pause: cfg.Timing.scoutPause(),
 	}
 	return m
 }
@@ -195,11 +209,11 @@ func (m *Member) begin() error {
 	m.server.Tasks.Go(m.monitor.Run)
 	m.server.Tasks.Go(m.proposer.Run)
 	m.server.Tasks.Go(func() { m.proposer.ProbeCommits(m.server.Ctx) })
-	m.server.Tasks.Go(func() { (&tenure{member: m}).run(m.server.Ctx) })
+	m.server.Tasks.Go(func() { m.membership.Run(m.server.Ctx) })
 	m.server.Tasks.Go(func() { m.compactor.Run(m.server.Ctx) })
 	m.server.Tasks.Go(func() { m.elections.Run(m.server.Ctx) })
 	if m.stream != nil {
-		m.server.Tasks.Go(func() { (&scout{member: m}).run(m.server.Ctx) })
+		m.server.Tasks.Go(func() { m.discovery.Run(m.server.Ctx) })
 		m.server.Tasks.Go(func() { m.callNeighbors(m.server.Ctx) })
 	}
 	if m.divergence.Call != nil {

@@ -210,7 +210,7 @@ func TestPromotionOfAServerThatLagsIsRefused(t *testing.T) {
 		cfg := config(t, "b")
 		cfg.JoinOnly = true
 		late := open(t, cfg)
-		if err := leader.addNonvoter(t.Context(), late.client.Reply()); err != nil { // and not invited
+		if err := leader.membership.AddNonvoter(t.Context(), late.client.Reply()); err != nil { // and not invited
 			t.Fatal(err)
 		}
 		id := late.ServerID()
@@ -256,20 +256,6 @@ func TestServerThatWasDeadWhenItWasRemovedIsToldAtTheFirstConnection(t *testing.
 		case <-gone.Removed():
 		case <-time.After(3500 * time.Millisecond):
 			t.Errorf("the removed server does not know: it says %s, and has the leader %q", gone.Status().Ready, gone.Status().Leadership.LeaderName)
-		}
-	})
-}
-
-// TestWhoDoesNotLeadAnyMoreJudgesNobodysSilence: nobody answers a leader that has just handed over, and who is to be
-// removed then, as when two of three are scaled away at once, must ask its successor instead of being refused.
-func TestWhoDoesNotLeadAnyMoreJudgesNobodysSilence(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		nodes := trio(t)
-		leader := leaderOf(t, nodes)
-		others := without(nodes, leader)
-		if err := others[0].spare(t.Context(), others[0].committed.Get(), others[1].ServerID()); core.KindOf(err) != core.NotLeader {
-			t.Errorf("removing a voter gives %v, want who leads", err)
 		}
 	})
 }

@@ -98,7 +98,7 @@ func (m *Member) callNeighbors(ctx context.Context) {
 	var logged bool
 	for ; ctx.Err() == nil; retry.Sleep(ctx, m.cfg.Timing.Poll) {
 		r := m.server.Raft.Load()
-		if r == nil || m.server.Usable() != nil || m.isRemoved() {
+		if r == nil || m.server.Usable() != nil || m.removal.IsRemoved() {
 			continue
 		}
 		addresses := slices.Clone(m.cfg.Peers)

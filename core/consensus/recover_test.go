@@ -155,8 +155,8 @@ func TestRecoveryElsewhereDoesNotReplaceACluster(t *testing.T) {
 			if name == "another address" {
 				address = "127.0.0.1:1"
 			}
-			leader.met(address, a)
-			if leader.isRemoved() {
+			leader.removal.ObserveReply(address, a)
+			if leader.removal.IsRemoved() {
 				t.Fatalf("%s: took itself out", name)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -107,20 +108,11 @@ func (u *upheaval) change() {
 
 // admitAgain makes a server that was removed a non-voter: what AddServer does once it
 // has asked the server who it is.
-func admitAgain(ctx context.Context, leader *Member, id string, transport *raft.InmemTransport) error {
-	if err := leader.takeTurn(ctx); err != nil {
-		return err
-	}
-	defer leader.endTurn()
-	r, err := leader.server.Leading()
-	if err != nil {
-		return err
-	}
-	now := leader.committed.Get()
-	if _, found := now.Find(id); found {
+func admitAgain(ctx context.Context, leader *Member, id string, link *raft.InmemTransport) error {
+	if _, found := leader.committed.Get().Find(id); found {
 		return core.Errorf(core.Conflict, "%s is a member already", id)
 	}
-	return leader.awaitChange(ctx, r.AddNonvoter(raft.ServerID(id), transport.LocalAddr(), now.Index, time.Second))
+	return leader.membership.AddNonvoter(ctx, transport.Reply{ServerID: id, Address: string(link.LocalAddr())})
 }
 
 // checkLeaders checks that no term has two leaders.

@@ -1,4 +1,4 @@
-package consensus
+package membership
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 )
 
 // spare returns an error if the cluster cannot do without a voter: a majority of the others must be able to replicate.
-func (m *Member) spare(ctx context.Context, now raftstate.Configuration, id string) error {
+func (m *Manager) spare(ctx context.Context, now raftstate.Configuration, id string) error {
 	rest := slices.DeleteFunc(slices.Clone(now.Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter || string(s.ID) == id })
 	if len(rest) == 0 {
 		return core.Errorf(core.Conflict, "%s is the last voter: a cluster needs at least one", identity.NameOf(id))
@@ -27,7 +27,7 @@ func (m *Member) spare(ctx context.Context, now raftstate.Configuration, id stri
 	if problems == "" {
 		return nil
 	}
-	if _, err := m.server.Leading(); err != nil { // it lost its voice, not they: ask who leads now
+	if _, err := m.Server.Leading(); err != nil { // it lost its voice, not they: ask who leads now
 		return err
 	}
 	return core.Errorf(core.Conflict, "without %s there would be %d voters with a quorum of %d, and %s: the cluster would lose its quorum",
@@ -39,23 +39,23 @@ func (m *Member) spare(ctx context.Context, now raftstate.Configuration, id stri
 //
 // A server must accept a replication request and a large handshake, both sent after this call. Heartbeats prove too
 // little, and an earlier answer may come from a server that has died since.
-func (m *Member) verifyReplicas(ctx context.Context, servers []raft.Server, need int) (problems string) {
+func (m *Manager) verifyReplicas(ctx context.Context, servers []raft.Server, need int) (problems string) {
 	asked := time.Now()
 	probed := make([]atomic.Pointer[error], len(servers))
 	for i, s := range servers {
-		if m.stream == nil || string(s.ID) == m.ServerID() {
+		if m.Client.Stream == nil || string(s.ID) == m.Server.ID {
 			probed[i].Store(new(error))
 			continue
 		}
-		go func() { probed[i].Store(new(m.paths.ProbeRaft(s))) }() // ends within Timing.Transport
+		go func() { probed[i].Store(new(m.ProbeRaft(s))) }() // ends within Timing.Transport
 	}
-	for deadline := time.Now().Add(2 * m.cfg.Timing.Election); ; retry.Sleep(ctx, local.Poll) {
+	for deadline := time.Now().Add(2 * m.ElectionTimeout); ; retry.Sleep(ctx, local.Poll) {
 		var silent, stuck, narrow []string
 		probing := false
 		for i, s := range servers {
-			name, contact, err := identity.NameOf(string(s.ID)), m.contacts.Get(string(s.ID)), probed[i].Load()
+			name, contact, err := identity.NameOf(string(s.ID)), m.Contacts.Get(string(s.ID)), probed[i].Load()
 			switch {
-			case string(s.ID) == m.ServerID():
+			case string(s.ID) == m.Server.ID:
 			case contact.Asked.Before(asked):
 				silent = append(silent, name)
 			case contact.Replicated.Before(asked):
