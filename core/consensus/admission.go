@@ -42,7 +42,7 @@ func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 	if m.stream != nil {
 		m.stream.Peers.RecordHello(h)
 	}
-	m.noteCaller(p, h)
+	m.bootstrap.ObserveCaller(p, h)
 	if err := m.Fenced(); err != nil && p != transport.PurposeIdentity {
 		return err
 	}
@@ -51,13 +51,13 @@ func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 		m.removal.Observe(h.Cluster, h.Members)
 		return nil
 	case transport.PurposePrepare:
-		return m.prepare(h)
+		return m.bootstrap.HandlePrepare(h)
 	case transport.PurposeRaft:
-		return m.admitRaft(h)
+		return m.bootstrap.HandleRaft(h)
 	case transport.PurposeJoin:
 		return m.membership.HandleJoin(h)
 	case transport.PurposeInvite:
-		return m.acceptInvitation(h)
+		return m.bootstrap.HandleInvitation(h)
 	case transport.PurposeDelegate:
 		return m.membership.HandleDelegated(h)
 	case transport.PurposeCompare:
@@ -65,40 +65,6 @@ func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 	default:
 		return fmt.Errorf("unknown connection purpose %d: this controller may be older than its peer", p)
 	}
-}
-
-// admitRaft lets a server of the same cluster in that means exactly this one. A store
-// that was prepared for the sender's cluster joins it now, on disk first.
-func (m *Member) admitRaft(h transport.Hello) error {
-	self := m.ServerID()
-	if h.Cluster == "" {
-		return fmt.Errorf("controller %s belongs to no cluster and cannot take part in Raft", h.SenderID)
-	}
-	if err := m.client.RefuseReplaced(h); err != nil {
-		return err
-	}
-	if h.TargetID == self && m.server.Identity.Get().Cluster == "" {
-		if err := m.adopt(h); err != nil {
-			return err
-		}
-	}
-	if cluster := m.server.Identity.Get().Cluster; cluster != "" && h.Cluster != cluster {
-		return fmt.Errorf("cluster ID mismatch: controller %s belongs to cluster %s, this is controller %s of cluster %s", h.SenderID, h.Cluster, self, cluster)
-	}
-	if h.TargetID != self {
-		return fmt.Errorf("server ID mismatch: this is controller %s, not %s, which has lost its data directory or changed its address", self, h.TargetID)
-	}
-	m.removal.Observe(h.Cluster, h.Members) // raft's leader goes on for a while with who was removed
-	return m.takePart()
-}
-
-// takePart starts raft on a store that has just got its cluster; else it runs already.
-func (m *Member) takePart() error {
-	if err := m.startRaft(); err != nil {
-		m.server.Failure.Fail(DeathStart, err, time.Now())
-		return err
-	}
-	return nil
 }
 
 // failed is told that the listener broke.

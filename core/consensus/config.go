@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/bootstrap"
 	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
@@ -130,8 +131,8 @@ func (c Config) withDefaults() (Config, error) {
 	if c.BootstrapExpect < 0 || (c.JoinOnly && c.BootstrapExpect != 0) {
 		return c, core.Errorf(core.Invalid, "invalid bootstrap_expect %d: use the number of controllers, or 0 to join only", c.BootstrapExpect)
 	}
-	setDefault(&c.BootstrapExpect, len(including(c.Peers, c.Advertise)))
-	if founders := len(including(c.Peers, c.Advertise)); c.BootstrapExpect > founders && !c.JoinOnly {
+	setDefault(&c.BootstrapExpect, len(bootstrap.Including(c.Peers, c.Advertise)))
+	if founders := len(bootstrap.Including(c.Peers, c.Advertise)); c.BootstrapExpect > founders && !c.JoinOnly {
 		return c, core.Errorf(core.Invalid,
 			"bootstrap_expect is %d, but the peers and this controller make %d: list each initial controller once",
 			c.BootstrapExpect, founders)
@@ -168,7 +169,7 @@ func (c Config) withDefaults() (Config, error) {
 
 // single reports whether this server is to form a cluster by itself.
 func (c Config) single() bool {
-	return !c.JoinOnly && len(including(c.Peers, c.Advertise)) == 1
+	return !c.JoinOnly && len(bootstrap.Including(c.Peers, c.Advertise)) == 1
 }
 
 func (t Timing) withDefaults() Timing {

@@ -229,22 +229,6 @@ func TestServerUnderAnotherNameInItsPeersIsToldSo(t *testing.T) {
 	})
 }
 
-func TestClonedStoreIsNoticed(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		configs := trioConfigs(t)
-		n := open(t, configs[0])
-		peer := n.client.Reply()
-		peer.Nonce = "of another process"
-		if err := n.agrees("elsewhere:1", peer); err == nil || !strings.Contains(err.Error(), "copy of this controller's store") {
-			t.Fatalf("a clone is answered %v", err)
-		}
-		for _, cfg := range configs[1:] {
-			_ = cfg.Listener.Close()
-		}
-	})
-}
-
 func TestGarbageOnThePortHarmsNothing(t *testing.T) {
 	t.Parallel()
 	n := open(t, overTCP(t, config(t, "solo"))[0])

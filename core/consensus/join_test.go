@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/bootstrap"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -225,7 +226,10 @@ func TestInterruptedJoinConverges(t *testing.T) {
 				t.Fatal(err)
 			}
 			h := leader.client.Hello(late.cfg.Advertise)
-			if err := late.accept(h); err != nil {
+			h.TargetID = late.ServerID()
+			withoutRaft := late.bootstrap.Config
+			withoutRaft.StartRaft = func() error { return nil }
+			if err := bootstrap.New(withoutRaft).HandleInvitation(h); err != nil {
 				t.Fatal(err)
 			}
 			late.restart()

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/bootstrap"
 	"github.com/rowelhq/rowel/core/consensus/internal/divergence"
 	"github.com/rowelhq/rowel/core/consensus/internal/election"
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
@@ -49,7 +50,7 @@ type Member struct {
 	level        *fsm.Level
 
 	freshness raftstate.Freshness
-	neighbors *neighbors
+	bootstrap *bootstrap.Manager
 
 	checkpoints *fsm.Checkpoints
 	divergence  *divergence.Checker
@@ -117,8 +118,8 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &Member{
 		cfg: cfg, logger: cfg.Logger, parts: parts, progress: raftstate.NewProgress(),
-		cancel: cancel, neighbors: newNeighbors(),
-		level: fsm.NewLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &fsm.Checkpoints{}, snapshots: &raftstate.NewestSnapshot{},
+		cancel: cancel,
+		level:  fsm.NewLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &fsm.Checkpoints{}, snapshots: &raftstate.NewestSnapshot{},
 	}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
 	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.cutOff), m.progress)
@@ -193,6 +194,12 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	m.discovery = &membership.Discovery{
 		Server: m.server, Client: m.client, Removal: m.removal, Logger: m.logger, PollInterval: cfg.Timing.Poll, Pause: cfg.Timing.scoutPause(),
 	}
+	m.bootstrap = bootstrap.New(bootstrap.Config{
+		Server: m.server, Client: m.client, Committed: m.committed, Logger: m.logger,
+		DataDir: cfg.DataDir, PeersFile: cfg.PeersFile, BootstrapExpect: cfg.BootstrapExpect, JoinOnly: cfg.JoinOnly,
+		FoundingDelay: cfg.FoundingDelay, PollInterval: cfg.Timing.Poll, Tick: cfg.inject.tick, Now: cfg.Now,
+		StartRaft: m.startRaft, IsRemoved: m.removal.IsRemoved, ObserveMembers: m.removal.Observe,
+	})
 	return m
 }
 
@@ -200,7 +207,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 func (m *Member) begin() error {
 	id := m.server.Identity.Get()
 	m.logger.Info("opened store", "server", id.ServerID(), "cluster_id", id.Cluster)
-	if err := m.restoreFence(); err != nil {
+	if err := m.bootstrap.RestoreFence(); err != nil {
 		return err
 	}
 	if m.stream != nil {
@@ -214,26 +221,13 @@ func (m *Member) begin() error {
 	m.server.Tasks.Go(func() { m.elections.Run(m.server.Ctx) })
 	if m.stream != nil {
 		m.server.Tasks.Go(func() { m.discovery.Run(m.server.Ctx) })
-		m.server.Tasks.Go(func() { m.callNeighbors(m.server.Ctx) })
+		m.server.Tasks.Go(func() { m.bootstrap.CallNeighbors(m.server.Ctx) })
 	}
 	if m.divergence.Call != nil {
 		m.server.Tasks.Go(func() { m.divergence.Run(m.server.Ctx) })
 	}
 	if id.Cluster == "" {
-		joins := !m.cfg.single()
-		if !joins {
-			var err error
-			if joins, err = m.expectedElsewhere(); err != nil {
-				return err
-			}
-		}
-		if joins {
-			m.server.Tasks.Go(func() { newFormation(m).run(m.server.Ctx) })
-			return nil
-		}
-		if err := m.found(m.alone()); err != nil {
-			return err
-		}
+		return m.bootstrap.Start()
 	}
 	return m.startRaft()
 }

@@ -9,12 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/consensus/internal/identity"
-	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
-	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/consensus/internal/bootstrap"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -115,7 +111,7 @@ func TestAccidentalClusterLeavesServiceOnceTheRealOneHasAQuorum(t *testing.T) {
 		if _, err := founder.Propose(t.Context(), say("lost")); core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "split brain") {
 			t.Errorf("after a restart a proposal ends with %v", err)
 		}
-		founder.damage(fenceFile, os.Remove)
+		founder.damage(bootstrap.FenceFile, os.Remove)
 		founder.restart()
 		founder.awaitReady(ReadyOK)
 		if got := founder.journal.commands(); len(got) != 1 {
@@ -144,34 +140,4 @@ func TestLoneControllerYieldsOnlyToPeersOfItsOwnClusterName(t *testing.T) {
 			n.awaitReady(ReadyOK)
 		}
 	})
-}
-
-func TestWhichClusterIsTheAccident(t *testing.T) {
-	of := func(index uint64, voters int) raftstate.Configuration {
-		return raftstate.Configuration{Index: index, Servers: make([]raft.Server, voters)}
-	}
-	one, three := &transport.Members{Servers: make([]string, 1)}, &transport.Members{Servers: make([]string, 3)}
-	claims := foreignCluster{members: three, serving: true, hasPeers: true, claimsUs: true}
-	listed := foreignCluster{members: three, serving: true, hasPeers: true, created: 5}
-	for name, c := range map[string]struct {
-		id    identity.Record
-		own   raftstate.Configuration
-		other foreignCluster
-		want  bool
-	}{
-		"wiped founder":                {identity.Record{}, of(1, 1), claims, true},
-		"wiped founder and one joiner": {identity.Record{}, of(9, 2), claims, true},
-		"three voters":                 {identity.Record{}, of(1, 3), claims, false},
-		"machine that moved here":      {identity.Record{InvitedAt: 7}, of(9, 2), claims, false},
-		"recovered cluster":            {identity.Record{RecoveredFrom: []string{"x"}}, of(9, 1), claims, false},
-		"newer lone controller":        {identity.Record{Created: 6}, of(1, 1), listed, true},
-		"older lone controller":        {identity.Record{Created: 4}, of(1, 1), listed, false},
-		"scaled down, stale peers":     {identity.Record{Created: 6}, of(9, 1), listed, false},
-		"meant to join a founder":      {identity.Record{}, of(1, 1), foreignCluster{members: one, serving: true}, true},
-		"two that list each other":     {identity.Record{}, of(1, 1), foreignCluster{members: one, serving: true, hasPeers: true}, false},
-	} {
-		if got := isAccidental(c.id, c.own, c.other); got != c.want {
-			t.Errorf("%s: accidental is %v", name, got)
-		}
-	}
 }

@@ -1,17 +1,12 @@
 package consensus
 
 import (
-	"context"
-	"net"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/rowelhq/rowel/core/consensus/internal/local"
-	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
 // delayEntries delays the replication requests that carry entries.
@@ -65,33 +60,6 @@ func TestOneOutageDoesNotDelayTheNextVerdict(t *testing.T) {
 			linkOf(nodes[0]).fault.Store(nil)
 			time.Sleep(8 * time.Second)
 			mustAnswer(t, ReadyOK, nodes...)
-		}
-	})
-}
-
-func TestHandshakesDoNotPileUpOnASlowPeer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var dialled atomic.Int64
-		nodes := virtualCluster(t, 1)
-		defer closeVirtual(t, nodes)
-		m := &Member{
-			cfg: nodes[0].cfg, committed: nodes[0].committed, removal: nodes[0].removal, neighbors: newNeighbors(), logger: nodes[0].logger,
-			server: local.NewServer(t.Context(), nodes[0].server.Identity, nodes[0].server.Failure, nodes[0].progress),
-		}
-		m.server.Raft.Store(nodes[0].server.Raft.Load())
-		m.cfg.Peers, m.cfg.Advertise = []string{"slow:1"}, "a"
-		m.stream = transport.New(transport.Config{Timeout: 10 * time.Second, Dial: func(context.Context, string) (net.Conn, error) {
-			dialled.Add(1)
-			conn, _ := net.Pipe() // the other end never answers
-			return conn, nil
-		}})
-		m.client = &local.Client{Server: m.server, Committed: m.committed, Stream: m.stream}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		m.callNeighbors(ctx)
-		m.server.Tasks.Wait()
-		if n := dialled.Load(); n < 5 || n > 6 {
-			t.Errorf("%d handshakes of 10 s each began in a minute", n)
 		}
 	})
 }

@@ -106,7 +106,7 @@ func (m *Member) warnings(r *raft.Raft) []string {
 	if err := m.Fenced(); err != nil {
 		return []string{err.Error()}
 	}
-	warnings := append(m.neighbors.warnings(), m.foundingWarnings(raftstate.Latest(r))...)
+	warnings := m.bootstrap.Warnings(raftstate.Latest(r))
 	if stall := m.commits.Stall(); stall != "" {
 		warnings = append(warnings, stall)
 	}
@@ -212,3 +212,6 @@ type ReachabilityConfig = health.ReachabilityConfig
 func (m *Member) WatchReachability(ctx context.Context, cfg ReachabilityConfig) error {
 	return m.reachability.Watch(ctx, cfg)
 }
+
+// RecoveredFrom returns the IDs of the clusters that this one replaced by recovery, oldest first.
+func (m *Member) RecoveredFrom() []string { return slices.Clone(m.server.Identity.Get().RecoveredFrom) }

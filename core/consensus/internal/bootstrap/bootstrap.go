@@ -1,4 +1,6 @@
-package consensus
+// Package bootstrap forms a cluster from empty servers, joins an existing one, and prevents and detects split brain.
+// The leader's side of a join is in package membership.
+package bootstrap
 
 import (
 	"context"
@@ -8,12 +10,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
@@ -31,70 +36,103 @@ import (
 // proposal replaces what was prepared. After it the proposer has state, so nobody forms
 // another cluster beside it: a server that finds state elsewhere asks to be let in.
 
-// formation is the search of an empty server for its first cluster.
-type formation struct {
-	member *Member
-	logged string // the last wait that was logged; only run
+// Config configures a Manager.
+type Config struct {
+	Server    *local.Server
+	Client    *local.Client
+	Committed *raftstate.Committed
+	Logger    hclog.Logger
+
+	// See consensus.Config.
+	DataDir, PeersFile                string
+	BootstrapExpect                   int
+	JoinOnly                          bool
+	FoundingDelay, PollInterval, Tick time.Duration
+	Now                               func() time.Time
+
+	StartRaft      func() error // does nothing if Raft runs
+	IsRemoved      func() bool
+	ObserveMembers func(cluster string, list *transport.Members) // may conclude that this server was removed
 }
 
-func newFormation(m *Member) *formation { return &formation{member: m} }
+// Manager gives an empty store its cluster, and keeps a second cluster from serving beside it.
+type Manager struct {
+	Config
+	neighbors *neighbors
+}
 
-// run looks at the peers until the store belongs to a cluster or ctx is done.
-func (f *formation) run(ctx context.Context) {
-	m := f.member
-	for ctx.Err() == nil && m.server.Identity.Get().Cluster == "" && !m.server.Failure.Failed() {
-		if waits := f.attempt(); waits != nil {
-			f.wait(waits.Error())
+// New returns a manager.
+func New(cfg Config) *Manager { return &Manager{Config: cfg, neighbors: newNeighbors()} }
+
+// Start is called for an empty store. If the server has no peers and no cluster expects it, it forms a cluster alone and
+// starts Raft. Otherwise the search for a cluster continues in the background.
+func (m *Manager) Start() error {
+	joins := !m.Client.BootstrapsAlone
+	if !joins {
+		var err error
+		if joins, err = m.expectedElsewhere(); err != nil {
+			return err
 		}
-		retry.Sleep(ctx, m.cfg.Timing.Poll)
 	}
-	m.server.WaitsFor.Store(new(""))
+	if joins {
+		m.Server.Tasks.Go(func() { m.run(m.Server.Ctx) })
+		return nil
+	}
+	if err := m.found(m.alone()); err != nil {
+		return err
+	}
+	return m.StartRaft()
 }
 
-// wait notes for whom the member waits, and logs it when that changes.
-func (f *formation) wait(reason string) {
-	f.member.server.WaitsFor.Store(&reason)
-	if reason == f.logged {
-		return
+// run polls the peers until the store belongs to a cluster or ctx is done. It logs the reason to wait when that changes.
+func (m *Manager) run(ctx context.Context) {
+	var logged string
+	for ctx.Err() == nil && m.Server.ClusterID() == "" && !m.Server.Failure.Failed() {
+		if err := m.attempt(); err != nil {
+			reason := err.Error()
+			m.Server.WaitsFor.Store(&reason)
+			if reason != logged {
+				logged = reason
+				m.Logger.Warn("waiting to form or join a cluster", "reason", reason)
+			}
+		}
+		retry.Sleep(ctx, m.PollInterval)
 	}
-	f.logged = reason
-	f.member.logger.Warn("waiting to form or join a cluster", "reason", reason)
+	m.Server.WaitsFor.Store(new(""))
 }
 
 // attempt looks at every peer. If one belongs to a cluster it asks to be let in there;
 // if all are empty it proposes a cluster if that is this server's turn. The error says
 // what is missing.
-func (f *formation) attempt() error {
-	m := f.member
-	found := m.client.Survey(m.cfg.Peers)
+func (m *Manager) attempt() error {
+	found := m.Client.Survey(m.Client.Peers)
 	if slices.ContainsFunc(found, local.Answer.IsMember) {
 		return m.requestJoin(found)
 	}
-	if m.cfg.JoinOnly {
+	if m.JoinOnly {
 		return fmt.Errorf("raft.join_only is set, and no member of an existing cluster is reachable%s", missing(found))
 	}
-	if expected, err := m.rejoin(); expected || m.cfg.single() {
+	if expected, err := m.rejoin(); expected || m.Client.BootstrapsAlone {
 		return err
 	}
-	servers, err := f.founders(found)
+	servers, err := m.founders(found)
 	if err != nil {
 		return err
 	}
-	if lowest := servers[0]; lowest.ID != m.ServerID() {
+	if lowest := servers[0]; lowest.ID != m.Server.ID {
 		return fmt.Errorf("all controllers are reachable and empty: waiting for %s at %s to bootstrap the cluster",
 			identity.NameOf(lowest.ID), lowest.Address)
 	}
-	return f.propose(servers)
+	return m.propose(servers)
 }
 
 // founders returns all servers in the order of their addresses, if they are ready to
 // form a cluster.
-func (f *formation) founders(found []local.Answer) ([]identity.Server, error) {
-	m := f.member
-	servers := []identity.Server{{ID: m.ServerID(), Address: m.cfg.Advertise}}
+func (m *Manager) founders(found []local.Answer) ([]identity.Server, error) {
+	servers := []identity.Server{{ID: m.Server.ID, Address: m.Client.Advertise}}
 	alias := ""
 	for _, s := range found {
-		if s.Err == nil && m.client.IsSelf(s.Reply) {
+		if s.Err == nil && m.Client.IsSelf(s.Reply) {
 			alias = s.Target
 			continue
 		}
@@ -112,12 +150,12 @@ func (f *formation) founders(found []local.Answer) ([]identity.Server, error) {
 		return nil, fmt.Errorf("peers are unreachable%s", absent)
 	}
 	slices.SortFunc(servers, func(a, b identity.Server) int { return strings.Compare(a.Address, b.Address) })
-	return servers, f.checkServers(servers, alias)
+	return servers, m.checkServers(servers, alias)
 }
 
 // checkServers refuses a list that does not name each server once. alias is another
 // address of this server in it, "" for none.
-func (f *formation) checkServers(servers []identity.Server, alias string) error {
+func (m *Manager) checkServers(servers []identity.Server, alias string) error {
 	seen := make(map[string]string)
 	for _, s := range servers {
 		for _, key := range []string{s.Address, identity.NameOf(s.ID)} {
@@ -127,8 +165,7 @@ func (f *formation) checkServers(servers []identity.Server, alias string) error 
 			seen[key] = s.ID
 		}
 	}
-	cfg := f.member.cfg
-	expect := cfg.BootstrapExpect
+	cfg, expect := m.Client, m.BootstrapExpect
 	switch {
 	case len(servers) == expect:
 		return nil
@@ -142,44 +179,43 @@ func (f *formation) checkServers(servers []identity.Server, alias string) error 
 }
 
 // agrees refuses to form a cluster with a peer that has one or wants another.
-func (m *Member) agrees(address string, peer transport.Reply) error {
-	self := m.ServerID()
+func (m *Manager) agrees(address string, peer transport.Reply) error {
+	self := m.Server.ID
 	switch {
 	case peer.ServerID == self:
 		return fmt.Errorf("%s has a copy of this controller's store (%s): empty one of the two data directories", address, self)
-	case peer.Ready == ReadySplitBrain:
+	case peer.Ready == local.ReadySplitBrain:
 		return fmt.Errorf("%s (%s) has left service after a split brain: add a member of the real cluster to raft.peers", peer.ServerID, address)
-	case peer.ClusterName != m.cfg.Cluster:
-		return fmt.Errorf("%s (%s) is configured for cluster %q, this controller for %q", peer.ServerID, address, peer.ClusterName, m.cfg.Cluster)
-	case !slices.Equal(peer.Peers, m.cfg.Peers) && !slices.Equal(including(peer.Peers, peer.Address), including(m.cfg.Peers, m.cfg.Advertise)):
-		return fmt.Errorf("%s (%s) lists the peers %v, this controller %v: they must be the same", peer.ServerID, address, peer.Peers, m.cfg.Peers)
+	case peer.ClusterName != m.Client.ClusterName:
+		return fmt.Errorf("%s (%s) is configured for cluster %q, this controller for %q", peer.ServerID, address, peer.ClusterName, m.Client.ClusterName)
+	case !slices.Equal(peer.Peers, m.Client.Peers) && !slices.Equal(Including(peer.Peers, peer.Address), Including(m.Client.Peers, m.Client.Advertise)):
+		return fmt.Errorf("%s (%s) lists the peers %v, this controller %v: they must be the same", peer.ServerID, address, peer.Peers, m.Client.Peers)
 	}
 	return nil
 }
 
-// including returns a list of peers that names the server itself too.
-func including(peers []string, self string) []string {
+// Including returns a list of peers that names the server itself too.
+func Including(peers []string, self string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(peers), self))))
 }
 
 // propose forms the cluster.
-func (f *formation) propose(servers []identity.Server) error {
-	m := f.member
-	p := &identity.Proposal{Cluster: identity.RandomID(), Proposer: m.ServerID(), Servers: servers}
+func (m *Manager) propose(servers []identity.Server) error {
+	p := &identity.Proposal{Cluster: identity.RandomID(), Proposer: m.Server.ID, Servers: servers}
 	for _, s := range servers {
-		if s.ID == m.ServerID() {
+		if s.ID == m.Server.ID {
 			continue
 		}
-		h := m.client.Hello(s.Address)
+		h := m.Client.Hello(s.Address)
 		h.TargetID, h.Propose = s.ID, p
-		if _, err := m.stream.Call(s.Address, transport.PurposePrepare, h); err != nil {
+		if _, err := m.Client.Stream.Call(s.Address, transport.PurposePrepare, h); err != nil {
 			return fmt.Errorf("prepare %s: %w", identity.NameOf(s.ID), err)
 		}
 	}
 	if err := m.found(p); errors.Is(err, errHasCluster) {
 		return err // invited by another meanwhile
 	} else if err != nil {
-		m.server.Failure.Fail(DeathStart, err, time.Now())
+		m.Server.Failure.Fail(failstop.DeathStart, err, time.Now())
 		return err
 	}
 	return m.takePart()
@@ -188,16 +224,16 @@ func (f *formation) propose(servers []identity.Server) error {
 var errHasCluster = errors.New("this controller already belongs to a cluster")
 
 // alone is the cluster of this server only.
-func (m *Member) alone() *identity.Proposal {
-	self := identity.Server{ID: m.ServerID(), Address: m.cfg.Advertise}
+func (m *Manager) alone() *identity.Proposal {
+	self := identity.Server{ID: m.Server.ID, Address: m.Client.Advertise}
 	return &identity.Proposal{Cluster: identity.RandomID(), Proposer: self.ID, Servers: []identity.Server{self}}
 }
 
 // found makes this server the first of the proposed cluster.
-func (m *Member) found(p *identity.Proposal) error {
-	m.server.Identity.Lock()
-	defer m.server.Identity.Unlock()
-	id := m.server.Identity.Get()
+func (m *Manager) found(p *identity.Proposal) error {
+	m.Server.Identity.Lock()
+	defer m.Server.Identity.Unlock()
+	id := m.Server.Identity.Get()
 	if id.Cluster != "" {
 		return fmt.Errorf("bootstrap cluster %s: %w: %s", p.Cluster, errHasCluster, id.Cluster)
 	}
@@ -206,57 +242,57 @@ func (m *Member) found(p *identity.Proposal) error {
 	if err != nil {
 		return err
 	}
-	if err := m.server.Identity.Bootstrap(id, entries); err != nil {
+	if err := m.Server.Identity.Bootstrap(id, entries); err != nil {
 		return err
 	}
-	m.logger.Info("formed cluster", "cluster_id", p.Cluster, "servers", len(p.Servers))
+	m.Logger.Info("formed cluster", "cluster_id", p.Cluster, "servers", len(p.Servers))
 	return nil
 }
 
-// prepare puts another server's proposal on disk.
-func (m *Member) prepare(h transport.Hello) error {
+// HandlePrepare puts another server's proposal on disk.
+func (m *Manager) HandlePrepare(h transport.Hello) error {
 	p := h.Propose
 	if err := m.checkProposal(h); err != nil {
 		return err
 	}
-	m.server.Identity.Lock()
-	defer m.server.Identity.Unlock()
-	id := m.server.Identity.Get()
+	m.Server.Identity.Lock()
+	defer m.Server.Identity.Unlock()
+	id := m.Server.Identity.Get()
 	if id.Cluster != "" {
 		return fmt.Errorf("controller %s already belongs to cluster %s", id.ServerID(), id.Cluster)
 	}
 	id.Pending = p
-	if err := m.server.Identity.Save(id); err != nil {
-		m.server.Failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
+	if err := m.Server.Identity.Save(id); err != nil {
+		m.Server.Failure.Fail(failstop.DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
 		return err
 	}
-	m.logger.Info("prepared for cluster", "cluster_id", p.Cluster, "proposer", p.Proposer)
+	m.Logger.Info("prepared for cluster", "cluster_id", p.Cluster, "proposer", p.Proposer)
 	return nil
 }
 
 // checkProposal refuses what no server that follows the rules would propose.
-func (m *Member) checkProposal(h transport.Hello) error {
-	p, self := h.Propose, m.ServerID()
+func (m *Manager) checkProposal(h transport.Hello) error {
+	p, self := h.Propose, m.Server.ID
 	switch {
 	case p == nil || p.Cluster == "" || len(p.Cluster) > identity.MaxClusterIDBytes:
 		return errors.New("no cluster is proposed")
-	case h.ClusterName != m.cfg.Cluster:
-		return fmt.Errorf("proposal is for cluster %q, controller %s is configured for %q", h.ClusterName, self, m.cfg.Cluster)
+	case h.ClusterName != m.Client.ClusterName:
+		return fmt.Errorf("proposal is for cluster %q, controller %s is configured for %q", h.ClusterName, self, m.Client.ClusterName)
 	case h.TargetID != self || !p.Includes(self):
 		return fmt.Errorf("this is controller %s, not %s", self, h.TargetID)
 	case p.Proposer != h.SenderID || !p.Includes(h.SenderID):
 		return fmt.Errorf("controller %s sent a proposal on behalf of %s", h.SenderID, p.Proposer)
-	case len(p.Servers) != m.cfg.BootstrapExpect:
-		return core.Errorf(core.Conflict, "proposal has %d controllers, controller %s expects %d", len(p.Servers), self, m.cfg.BootstrapExpect)
+	case len(p.Servers) != m.BootstrapExpect:
+		return core.Errorf(core.Conflict, "proposal has %d controllers, controller %s expects %d", len(p.Servers), self, m.BootstrapExpect)
 	}
 	return nil
 }
 
 // adopt joins the cluster that this store was prepared for.
-func (m *Member) adopt(h transport.Hello) error {
-	m.server.Identity.Lock()
-	defer m.server.Identity.Unlock()
-	id := m.server.Identity.Get()
+func (m *Manager) adopt(h transport.Hello) error {
+	m.Server.Identity.Lock()
+	defer m.Server.Identity.Unlock()
+	id := m.Server.Identity.Get()
 	if id.Cluster != "" {
 		return nil
 	}
@@ -265,11 +301,11 @@ func (m *Member) adopt(h transport.Hello) error {
 			id.ServerID(), h.Cluster, h.SenderID)
 	}
 	id.Cluster, id.Pending = h.Cluster, nil
-	if err := m.server.Identity.Save(id); err != nil {
-		m.server.Failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
+	if err := m.Server.Identity.Save(id); err != nil {
+		m.Server.Failure.Fail(failstop.DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
 		return err
 	}
-	m.logger.Info("joined cluster", "cluster_id", id.Cluster, "leader", h.SenderID)
+	m.Logger.Info("joined cluster", "cluster_id", id.Cluster, "leader", h.SenderID)
 	return nil
 }
 
@@ -288,12 +324,12 @@ func missing(found []local.Answer) string {
 }
 
 // firstEntries is what the log of a new cluster begins with: its servers and its level.
-func (m *Member) firstEntries(servers raft.Configuration) ([]*raft.Log, error) {
+func (m *Manager) firstEntries(servers raft.Configuration) ([]*raft.Log, error) {
 	entries := []*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(servers)}}
-	common := m.client.CommonLevel(servers.Servers)
+	common := m.Client.CommonLevel(servers.Servers)
 	if common <= 1 {
 		return entries, nil
 	}
-	data, err := proto.Marshal(&wire.Entry{TimeUnixNano: m.cfg.Now().UnixNano(), FeatureLevel: common})
+	data, err := proto.Marshal(&wire.Entry{TimeUnixNano: m.Now().UnixNano(), FeatureLevel: common})
 	return append(entries, &raft.Log{Index: 2, Term: 1, Type: raft.LogCommand, Data: data}), err
 }

@@ -1,4 +1,4 @@
-package consensus
+package bootstrap
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ import (
 )
 
 // fenceFile, in the data directory, keeps the founder of an accidental cluster out of service across restarts.
-const fenceFile = "split-brain"
+const FenceFile = "split-brain"
 
 // foreignCluster is what a handshake says about a cluster with another ID.
 type foreignCluster struct {
@@ -35,14 +35,14 @@ type foreignCluster struct {
 }
 
 // meetCluster reports a second cluster with this cluster's name, and leaves service if this one is the accident.
-func (m *Member) meetCluster(other foreignCluster) {
-	id := m.server.Identity.Get()
-	if other.id == "" || other.id == id.Cluster || other.name != m.cfg.Cluster || m.Fenced() != nil ||
+func (m *Manager) meetCluster(other foreignCluster) {
+	id := m.Server.Identity.Get()
+	if other.id == "" || other.id == id.Cluster || other.name != m.Client.ClusterName || m.Server.Fenced() != nil ||
 		slices.Contains(id.RecoveredFrom, other.id) || slices.Contains(other.recoveredFrom, id.Cluster) { // see replaced.go
 		return
 	}
 	peer := fmt.Sprintf("controller %s at %s", identity.NameOf(other.server), other.address)
-	if isAccidental(id, m.committed.Get(), other) {
+	if isAccidental(id, m.Committed.Get(), other) {
 		m.fence(fmt.Sprintf("it formed a second cluster named %q (ID %s) beside that of %s (ID %s)",
 			other.name, id.Cluster, peer, other.id))
 		return
@@ -53,8 +53,8 @@ func (m *Member) meetCluster(other foreignCluster) {
 	}
 	text := fmt.Sprintf("split brain: %s belongs to a second cluster named %q (ID %s, this one is %s): %s",
 		peer, other.name, other.id, id.Cluster, remedy)
-	if m.neighbors.noteForeign(other.id, notice{text, time.Now().Add(foreignPolls * m.cfg.Timing.Poll)}) {
-		m.logger.Error("split brain: found a second cluster with this cluster's name", "reason", text)
+	if m.neighbors.noteForeign(other.id, notice{text, time.Now().Add(foreignPolls * m.PollInterval)}) {
+		m.Logger.Error("split brain: found a second cluster with this cluster's name", "reason", text)
 	}
 }
 
@@ -72,24 +72,24 @@ func isAccidental(id identity.Record, own raftstate.Configuration, other foreign
 }
 
 // fence takes this member out of service until an operator intervenes.
-func (m *Member) fence(reason string) {
+func (m *Manager) fence(reason string) {
 	if !m.leaveService(reason) {
 		return
 	}
-	if m.stream != nil {
-		m.stream.Disconnect()
+	if m.Client.Stream != nil {
+		m.Client.Stream.Disconnect()
 	}
-	if err := datadir.WriteFile(filepath.Join(m.cfg.DataDir, fenceFile), []byte(reason+"\n")); err != nil {
-		m.logger.Error("cannot record the split brain: do not restart this controller on its data", "error", err)
+	if err := datadir.WriteFile(filepath.Join(m.DataDir, FenceFile), []byte(reason+"\n")); err != nil {
+		m.Logger.Error("cannot record the split brain: do not restart this controller on its data", "error", err)
 	}
 }
 
-// restoreFence keeps a member out of service that was fenced before its restart.
-func (m *Member) restoreFence() error {
-	if m.cfg.DataDir == "" || m.ClusterID() == "" {
+// RestoreFence keeps a member out of service that was fenced before its restart.
+func (m *Manager) RestoreFence() error {
+	if m.DataDir == "" || m.Server.ClusterID() == "" {
 		return nil
 	}
-	reason, err := os.ReadFile(filepath.Join(m.cfg.DataDir, fenceFile))
+	reason, err := os.ReadFile(filepath.Join(m.DataDir, FenceFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -99,11 +99,11 @@ func (m *Member) restoreFence() error {
 	return err
 }
 
-func (m *Member) leaveService(reason string) (first bool) {
+func (m *Manager) leaveService(reason string) (first bool) {
 	err := core.Errorf(core.Unavailable, "split brain: controller %s has left service because %s; stop it, move its data "+
-		"directory away, set raft.peers and start it again (docs/high-availability.md)", m.cfg.Name, reason)
-	if first = m.server.Fence.CompareAndSwap(nil, &err); first {
-		m.logger.Error("split brain: this controller is out of service", "error", err)
+		"directory away, set raft.peers and start it again (docs/high-availability.md)", m.Client.Name, reason)
+	if first = m.Server.Fence.CompareAndSwap(nil, &err); first {
+		m.Logger.Error("split brain: this controller is out of service", "error", err)
 	}
 	return first
 }

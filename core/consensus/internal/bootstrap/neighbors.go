@@ -1,4 +1,4 @@
-package consensus
+package bootstrap
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
+	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -92,38 +93,38 @@ func (n *neighbors) unverified(addresses []string, period time.Duration) []strin
 	return slices.DeleteFunc(addresses, func(address string) bool { return !n.verified[address].IsZero() })
 }
 
-// callNeighbors calls the addresses of raft.peers and of the Raft configuration until ctx is done. Through these
+// CallNeighbors calls the addresses of raft.peers and of the Raft configuration until ctx is done. Through these
 // calls an empty server learns that this cluster expects it, and both sides learn of a second cluster.
-func (m *Member) callNeighbors(ctx context.Context) {
+func (m *Manager) CallNeighbors(ctx context.Context) {
 	var logged bool
-	for ; ctx.Err() == nil; retry.Sleep(ctx, m.cfg.Timing.Poll) {
-		r := m.server.Raft.Load()
-		if r == nil || m.server.Usable() != nil || m.removal.IsRemoved() {
+	for ; ctx.Err() == nil; retry.Sleep(ctx, m.PollInterval) {
+		r := m.Server.Raft.Load()
+		if r == nil || m.Server.Usable() != nil || m.IsRemoved() {
 			continue
 		}
-		addresses := slices.Clone(m.cfg.Peers)
+		addresses := slices.Clone(m.Client.Peers)
 		for _, s := range raftstate.Latest(r).Servers {
-			addresses = including(addresses, raftstate.AddressOf(s))
+			addresses = Including(addresses, raftstate.AddressOf(s))
 		}
-		if _, ready := m.Ready(); ready {
-			addresses = m.neighbors.unverified(addresses, memberPolls*m.cfg.Timing.Poll)
+		if _, ready := m.Server.Ready(); ready {
+			addresses = m.neighbors.unverified(addresses, memberPolls*m.PollInterval)
 			if err := m.rememberPeers(); err != nil && !logged {
 				logged = true
-				m.logger.Warn("cannot record the addresses of the other controllers: set raft.peers", "error", err)
+				m.Logger.Warn("cannot record the addresses of the other controllers: set raft.peers", "error", err)
 			}
 		}
 		for _, address := range addresses {
-			if address != m.cfg.Advertise && !m.stream.IsBusy(address) {
-				m.server.Tasks.Go(func() { m.callNeighbor(address) }) // ends within Timing.Transport; an unreachable one delays no other
+			if address != m.Client.Advertise && !m.Client.Stream.IsBusy(address) {
+				m.Server.Tasks.Go(func() { m.callNeighbor(address) }) // ends within Timing.Transport; an unreachable one delays no other
 			}
 		}
 	}
 }
 
-func (m *Member) callNeighbor(address string) {
-	h := m.client.Hello(address)
+func (m *Manager) callNeighbor(address string) {
+	h := m.Client.Hello(address)
 	h.Expects = true
-	a, err := m.stream.Call(address, transport.PurposeIdentity, h)
+	a, err := m.Client.Stream.Call(address, transport.PurposeIdentity, h)
 	switch {
 	case err != nil:
 	case a.Cluster == h.Cluster:
@@ -131,25 +132,25 @@ func (m *Member) callNeighbor(address string) {
 	default:
 		m.meetCluster(foreignCluster{
 			id: a.Cluster, name: a.ClusterName, server: a.ServerID, address: address, members: a.Members,
-			recoveredFrom: a.RecoveredFrom, created: a.Created, serving: a.Ready == ReadyOK, fenced: a.Ready == ReadySplitBrain,
-			hasPeers: len(including(a.Peers, a.Address)) > 1,
+			recoveredFrom: a.RecoveredFrom, created: a.Created, serving: a.Ready == local.ReadyOK, fenced: a.Ready == local.ReadySplitBrain,
+			hasPeers: len(Including(a.Peers, a.Address)) > 1,
 		})
 	}
 }
 
-// noteCaller takes note of a controller whose cluster expects a member at this address.
-func (m *Member) noteCaller(p transport.Purpose, h transport.Hello) {
-	if h.Cluster == "" || h.ClusterName != m.cfg.Cluster ||
+// ObserveCaller takes note of a controller whose cluster expects a member at this address.
+func (m *Manager) ObserveCaller(p transport.Purpose, h transport.Hello) {
+	if h.Cluster == "" || h.ClusterName != m.Client.ClusterName ||
 		(p != transport.PurposeRaft && p != transport.PurposeInvite && !h.Expects) {
 		return
 	}
-	if m.ClusterID() == "" {
+	if m.Server.ClusterID() == "" {
 		m.neighbors.addSeed(h.SenderAddress)
 		return
 	}
 	m.meetCluster(foreignCluster{
 		id: h.Cluster, name: h.ClusterName, server: h.SenderID, address: h.SenderAddress, members: h.Members,
 		recoveredFrom: h.RecoveredFrom, created: h.Created, serving: h.Serving,
-		hasPeers: true, claimsUs: p == transport.PurposeRaft && identity.NameOf(h.TargetID) == m.cfg.Name,
+		hasPeers: true, claimsUs: p == transport.PurposeRaft && identity.NameOf(h.TargetID) == m.Client.Name,
 	})
 }
