@@ -8,18 +8,18 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
-// newStream returns the member's Raft port. The methods in this file decide who may connect to it.
+// newStream returns the member's Raft port.
 func (m *Member) newStream() *transport.Stream {
 	cfg := m.cfg
 	return transport.New(transport.Config{
 		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
-		Logger: failstop.LibraryLogger{Logger: m.logger.Named("transport"), Failure: m.server.Failure}, Timeout: cfg.Timing.Transport,
+		Logger: failstop.RaftLogger{Logger: m.logger.Named("transport"), Failure: m.server.Failure}, Timeout: cfg.Timing.Transport,
 		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
 		Greet:           m.client.RaftHello, Admit: m.admit, OnReply: m.removal.ObserveReply, OnFailure: m.failed,
 	})
 }
 
-// admit answers a connection.
+// admit answers a handshake.
 func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 	err := m.serve(p, h)
 	a := m.client.Reply()
@@ -35,9 +35,10 @@ func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 	return a
 }
 
+// serve routes a handshake to the package that handles its purpose. An error refuses it.
 func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 	if m.server.Failure.Failed() || m.server.Stopping.Load() {
-		return m.server.Gone()
+		return m.server.Unavailable()
 	}
 	if m.stream != nil {
 		m.stream.Peers.RecordHello(h)

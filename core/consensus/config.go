@@ -200,9 +200,9 @@ func (t Timing) commitTimeout() time.Duration {
 // time for which a failing leadership transfer blocks proposals.
 func (t Timing) commitGrace() time.Duration { return max(t.Stall, 2*t.Election+t.Transport) }
 
-// scoutPause is the time between two searches for the other servers. A cluster that is configured for slow heartbeats
+// discoveryPause is the time between two searches for the other servers. A cluster that is configured for slow heartbeats
 // needs its CPU for the election.
-func (t Timing) scoutPause() time.Duration { return max(t.Poll, t.Heartbeat-time.Second) }
+func (t Timing) discoveryPause() time.Duration { return max(t.Poll, t.Heartbeat-time.Second) }
 
 // unreachable is how long a port of another member may fail its probes before it counts as unreachable. Like notice, it
 // grows with Heartbeat.

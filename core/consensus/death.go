@@ -5,7 +5,7 @@ import "github.com/rowelhq/rowel/core/consensus/internal/failstop"
 // Death is the fatal error of a member: its Kind, its Cause, and Since when the fault existed. The process must restart.
 type Death = failstop.Death
 
-// The kinds of death.
+// The kinds of Death. Package internal/failstop explains how each is detected.
 const (
 	DeathStateMachine        = failstop.DeathStateMachine        // it panicked, refused an entry, or could not be restored
 	DeathLogStore            = failstop.DeathLogStore            // reading or writing the log failed
@@ -22,17 +22,15 @@ const (
 	DeathDiverged            = failstop.DeathDiverged            // the state is not that of most voters; the store is quarantined
 )
 
-// Died returns the channel that delivers the member's death, once, and is then closed.
-// It has one reader, the supervisor; everyone else asks Death. Closing a member is not
-// a death.
+// Died delivers the member's fatal error once, to the supervisor, and is then closed. Close is not a fatal error.
 func (m *Member) Died() <-chan Death { return m.server.Failure.Died }
 
-// Death returns the member's death, if it died.
+// Death returns the member's fatal error, if there is one.
 func (m *Member) Death() (Death, bool) {
 	return m.server.Failure.Death()
 }
 
-// The operations that say most of how a member does. Config.Timed hears of others too.
+// The most important operations that Config.Timed reports.
 const (
 	OperationAppend   = failstop.OperationAppend // with its flush to the disk
 	OperationApply    = failstop.OperationApply

@@ -55,24 +55,21 @@ type Member struct {
 	checkpoints *fsm.Checkpoints
 	divergence  *divergence.Checker
 
-	snapshots  *raftstate.NewestSnapshot
-	elections  *election.Manager
-	compactor  *snapshot.Compactor
-	membership *membership.Manager
-	wire       *replication.Transport // raft's; guarded by startMu
+	snapshots     *raftstate.NewestSnapshot
+	elections     *election.Manager
+	compactor     *snapshot.Compactor
+	membership    *membership.Manager
+	raftTransport *replication.Transport // guarded by the lock of server.Identity
 
 	starting atomic.Bool // raft is being built: its panics are the caller's errors
 	cancel   context.CancelFunc
 }
 
-// Open locks the data directory, opens or makes its store and takes up the member's
-// place in its cluster. With a store that belongs to a cluster it returns when Raft
-// runs; the error then has ErrLocked, ErrCorrupt or ErrQuarantined in its chain where that is
-// the cause.
-// With an empty one it forms a cluster if this server has no peers and no cluster expects it
-// (see Config.FoundingDelay). Else it looks at
-// its peers in the background: it joins the cluster that it finds, or forms one when every
-// peer is reachable and empty; Ready and the log say for whom it waits. The machine must be empty; Open restores it from the last snapshot.
+// Open locks the data directory, opens or creates its store, and restores the machine, which must be empty. Its error
+// wraps ErrLocked, ErrCorrupt or ErrQuarantined if that is the cause.
+//
+// If the store belongs to a cluster, Open returns when Raft runs. An empty server without peers forms a cluster, unless
+// one expects it (see Config.FoundingDelay). Any other forms or joins one in the background; see Status.WaitsFor.
 func Open(cfg Config, machine Machine) (*Member, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -122,7 +119,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		level:  fsm.NewLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &fsm.Checkpoints{}, snapshots: &raftstate.NewestSnapshot{},
 	}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
-	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.cutOff), m.progress)
+	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.isolate), m.progress)
 	m.client = &local.Client{
 		Server: m.server, Committed: m.committed, Name: cfg.Name, ClusterName: cfg.Cluster, Advertise: cfg.Advertise,
 		APIAddress: cfg.APIAddress, Version: cfg.Version, Level: cfg.Level, Peers: cfg.Peers, BootstrapsAlone: cfg.single(), Short: cfg.Short,
@@ -192,7 +189,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		ProbeRaft: m.paths.ProbeRaft, RaftFails: m.paths.RaftFails, Transfer: m.elections.Transfer, Commit: m.proposer.Commit,
 	})
 	m.discovery = &membership.Discovery{
-		Server: m.server, Client: m.client, Removal: m.removal, Logger: m.logger, PollInterval: cfg.Timing.Poll, Pause: cfg.Timing.scoutPause(),
+		Server: m.server, Client: m.client, Removal: m.removal, Logger: m.logger, PollInterval: cfg.Timing.Poll, Pause: cfg.Timing.discoveryPause(),
 	}
 	m.bootstrap = bootstrap.New(bootstrap.Config{
 		Server: m.server, Client: m.client, Committed: m.committed, Logger: m.logger,
@@ -232,8 +229,7 @@ func (m *Member) begin() error {
 	return m.startRaft()
 }
 
-// startRaft builds the raft instance on a store that belongs to a cluster. It does
-// nothing if that is done already.
+// startRaft starts Raft on a store that belongs to a cluster, unless it runs already.
 func (m *Member) startRaft() (err error) {
 	m.server.Identity.Lock()
 	defer m.server.Identity.Unlock()
@@ -250,23 +246,23 @@ func (m *Member) startRaft() (err error) {
 	if trans == nil {
 		trans, receiving = m.stream.NewRaftTransport(), &m.stream.ReceivingSnapshot
 	}
-	guarded := replication.New(trans, replication.Config{
+	wrapped := replication.New(trans, replication.Config{
 		Server: m.server, Progress: m.progress, Contacts: m.contacts, Freshness: &m.freshness,
 		Tick: m.cfg.inject.tick, Filter: m.elections.FilterVotes, Receiving: receiving,
 	})
-	r, err := m.newRaft(id, guarded)
+	r, err := m.newRaft(id, wrapped)
 	if err == nil && m.server.Failure.Failed() { // raft passes over a snapshot that cannot be restored
 		_ = r.Shutdown()
 		err = failstop.ErrFailed
 	}
 	if err != nil {
-		m.server.Tasks.Go(func() { _ = guarded.Close() }) // waits for handshakes, one of which may have called
+		m.server.Tasks.Go(func() { _ = wrapped.Close() }) // waits for handshakes, one of which may have called
 		if death, dead := m.Death(); dead {
 			err = death.Cause
 		}
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
-	m.wire = guarded
+	m.raftTransport = wrapped
 	m.server.Raft.Store(r)
 	m.monitor.Attach(r)
 	m.server.Tasks.Go(func() { m.stalls.Ping(m.server.Ctx, r) })
@@ -291,7 +287,7 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 	}()
 	started := func() bool { return !m.starting.Load() }
 	conf := m.cfg.raftConfig(id)
-	conf.Logger = failstop.LibraryLogger{Logger: m.logger.Named("raft"), Failure: m.server.Failure}
+	conf.Logger = failstop.RaftLogger{Logger: m.logger.Named("raft"), Failure: m.server.Failure}
 	return raft.NewRaft(conf, m.fsm,
 		&failstop.LogStore{LogStore: m.parts.log, Ops: m.ops, Progress: m.progress, Started: started, Appended: m.proposer.Stored},
 		&failstop.StableStore{StableStore: m.parts.stable, Ops: m.ops, Started: started},
@@ -306,7 +302,7 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 func (m *Member) transport() *replication.Transport {
 	m.server.Identity.Lock()
 	defer m.server.Identity.Unlock()
-	return m.wire
+	return m.raftTransport
 }
 
 // ServerID returns name#incarnation: the identity of this member's store.
@@ -315,8 +311,8 @@ func (m *Member) ServerID() string { return m.server.ID }
 // ClusterID returns the ID of the cluster that the store belongs to, "" for none yet.
 func (m *Member) ClusterID() string { return m.server.ClusterID() }
 
-// cutOff ends the member's part in the cluster at its death.
-func (m *Member) cutOff() {
+// isolate closes the Raft port after a fatal error, so that the others can elect a leader.
+func (m *Member) isolate() {
 	if m.stream != nil {
 		m.stream.Isolate()
 	}
@@ -343,7 +339,7 @@ func (m *Member) Close(ctx context.Context) error {
 // shutDown may block for as long as a disk does.
 func (m *Member) shutDown() error {
 	m.server.Identity.Lock() // a start that is under way finishes first
-	r, trans := m.server.Raft.Load(), m.wire
+	r, trans := m.server.Raft.Load(), m.raftTransport
 	m.server.Identity.Unlock()
 	var stopped raft.Future
 	if r != nil {

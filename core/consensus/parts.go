@@ -31,7 +31,7 @@ func openParts(cfg Config) (*parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := logstore.Open(cfg.DataDir, cfg.Name, cfg.LogStore, failstop.LibraryLogger{Logger: cfg.Logger.Named("log")})
+	s, err := logstore.Open(cfg.DataDir, cfg.Name, cfg.LogStore, failstop.RaftLogger{Logger: cfg.Logger.Named("log")})
 	if err != nil {
 		release()
 		return nil, err
@@ -43,7 +43,7 @@ func openParts(cfg Config) (*parts, error) {
 			return s.Close()
 		},
 	}
-	if p.keeper, err = snapfile.Open(cfg.DataDir, failstop.LibraryLogger{Logger: cfg.Logger}); err != nil {
+	if p.keeper, err = snapfile.Open(cfg.DataDir, failstop.RaftLogger{Logger: cfg.Logger}); err != nil {
 		return nil, errors.Join(err, p.close())
 	}
 	closeStore := p.close

@@ -87,7 +87,7 @@ func (m *Member) Status() Status {
 		s.LeaderContact = r.LastContact()
 	}
 	for _, server := range raftstate.Latest(r).Servers {
-		s.Servers = append(s.Servers, m.portray(r, server))
+		s.Servers = append(s.Servers, m.describeServer(r, server))
 	}
 	slices.SortFunc(s.Servers, func(a, b Server) int {
 		switch {
@@ -119,8 +119,8 @@ func (m *Member) warnings(r *raft.Raft) []string {
 	return warnings
 }
 
-// portray says what this member knows of a server.
-func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
+// describeServer adds this member's knowledge of a server to its entry in the configuration.
+func (m *Member) describeServer(r *raft.Raft, server raft.Server) Server {
 	_, leader := r.LeaderWithID()
 	s := raftstate.Describe(server)
 	s.Leader, s.Health = server.ID == leader, HealthUnknown
@@ -163,7 +163,7 @@ func (m *Member) portray(r *raft.Raft, server raft.Server) Server {
 // start of the outage that the current term ended. It reads the log, and returns zero once that entry is compacted.
 func (m *Member) PreviousTermEnd() time.Time { return m.progress.PreviousTermEnd(m.parts.log) }
 
-// The words that Ready answers.
+// The readiness states.
 const (
 	ReadyOK         = local.ReadyOK
 	ReadyDead       = local.ReadyDead       // see Death
@@ -177,8 +177,7 @@ const (
 	ReadySplitBrain = local.ReadySplitBrain // see Fenced
 )
 
-// Ready reports whether this member can serve requests, itself or through the leader,
-// and the word that says why not. It reads memory only and never blocks.
+// Ready returns the readiness state, and whether this member can serve requests. It never blocks.
 func (m *Member) Ready() (word string, ok bool) {
 	return m.server.Ready()
 }
@@ -189,7 +188,7 @@ func (m *Member) Fenced() error {
 	return m.server.Fenced()
 }
 
-// storage returns what this member reports of its own storage.
+// storage returns this member's storage faults.
 func (m *Member) storage() reach.Report {
 	return reach.Report{LowSpace: m.cfg.Short(), NoHistory: m.cfg.HistoryFails()}
 }
@@ -198,8 +197,8 @@ func (m *Member) storage() reach.Report {
 // this member leads and has applied everything that its predecessors committed.
 type Leadership = health.Leadership
 
-// Leadership returns who leads and a channel that closes when that changes. It trails
-// Raft by some milliseconds; a member that died or was closed leads no longer.
+// Leadership returns the current leadership and a channel that closes when it changes. It trails Raft by some
+// milliseconds. A failed or closed member does not lead.
 func (m *Member) Leadership() (Leadership, <-chan struct{}) {
 	return m.monitor.Leadership()
 }

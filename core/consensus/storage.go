@@ -49,20 +49,16 @@ type Machine = fsm.Machine
 // Snapshot is an immutable state. Its method WriteTo runs concurrently with Machine.Apply.
 type Snapshot = fsm.Snapshot
 
-// TakeSnapshot compacts the log of this member and returns the snapshot that came of it,
-// for OpenSnapshot to read, and its length in bytes. It holds everything that was applied
-// here before the call; after Barrier that is everything that was acknowledged anywhere.
-// The caller closes it. An Unavailable error says that there is none at the moment.
+// TakeSnapshot compacts the log and returns the new snapshot, for OpenSnapshot, with its size. It holds everything that
+// this member applied before the call. The caller closes it. Unavailable: there is none at the moment.
 func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error) {
 	return snapshot.Take(ctx, m.server, m.parts.snapshots)
 }
 
-// ErrQuarantined is in the chain of Open's error for a store that was set aside because
-// its state differed from that of the other servers.
+// ErrQuarantined is wrapped by the error of Open for a store whose state diverged from the majority's.
 var ErrQuarantined = divergence.ErrQuarantined
 
-// ErrNoStore is in the chain of OpenOffline's error when the directory is none of a
-// server.
+// ErrNoStore is wrapped by the error of OpenOffline for a directory that holds no store.
 var ErrNoStore = offline.ErrNoStore
 
 // The types of the offline tools. Package internal/offline documents their fields and methods.
@@ -78,9 +74,8 @@ type (
 	Recovery       = offline.Recovery       // the plan or the result of a recovery
 )
 
-// OpenOffline locks the directory that holds raft.db and snapshots, or the data_dir above
-// it. The error has ErrLocked in its chain when a server runs there, and ErrNoStore when
-// none ever did; nothing is made. The caller closes what it gets.
+// OpenOffline locks the directory that holds raft.db, or the data_dir above it, and creates nothing. Its error wraps
+// ErrLocked if a server runs there, and ErrNoStore if none ever did. The caller closes the result.
 func OpenOffline(dir string, meaning Meaning) (*Offline, error) {
 	return offline.Open(dir, meaning, dialTCP)
 }

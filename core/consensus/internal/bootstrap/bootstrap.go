@@ -24,17 +24,12 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// How a cluster forms, once. Every store begins empty, and an empty store takes part in
-// nothing. When all listed servers are reachable, all are empty and all have the same
-// list, the one with the lowest address proposes a cluster with a random ID: it asks
-// each other server to prepare, which puts the proposal on that server's disk, and when
-// all have, writes the first log entry to its own. That write is the commitment. The
-// others join on the first Raft connection of the cluster they prepared for, or by
-// invitation like any later server; see join.go.
+// A cluster forms when all listed servers are reachable and empty, and have the same list. The one with the lowest
+// address proposes a random cluster ID. Every other server persists the proposal, and then the proposer commits it by
+// writing the first log entry. The others join on the first Raft connection of that cluster, or by invitation.
 //
-// A crash before the commitment leaves empty stores, some of them prepared, and the next
-// proposal replaces what was prepared. After it the proposer has state, so nobody forms
-// another cluster beside it: a server that finds state elsewhere asks to be let in.
+// After a crash before the commit, all stores are still empty, and the next proposal replaces the old one. After the
+// commit the proposer has state, so the others join it instead of forming a second cluster.
 
 // Config configures a Manager.
 type Config struct {
@@ -78,7 +73,7 @@ func (m *Manager) Start() error {
 		m.Server.Tasks.Go(func() { m.run(m.Server.Ctx) })
 		return nil
 	}
-	if err := m.found(m.alone()); err != nil {
+	if err := m.initialize(m.soleProposal()); err != nil {
 		return err
 	}
 	return m.StartRaft()
@@ -101,16 +96,14 @@ func (m *Manager) run(ctx context.Context) {
 	m.Server.WaitsFor.Store(new(""))
 }
 
-// attempt looks at every peer. If one belongs to a cluster it asks to be let in there;
-// if all are empty it proposes a cluster if that is this server's turn. The error says
-// what is missing.
+// attempt joins a peer's cluster, or proposes one if all peers are empty. The error is the reason to wait.
 func (m *Manager) attempt() error {
 	found := m.Client.Survey(m.Client.Peers)
 	if slices.ContainsFunc(found, local.Answer.IsMember) {
 		return m.requestJoin(found)
 	}
 	if m.JoinOnly {
-		return fmt.Errorf("raft.join_only is set, and no member of an existing cluster is reachable%s", missing(found))
+		return fmt.Errorf("raft.join_only is set, and no member of an existing cluster is reachable%s", listUnreachable(found))
 	}
 	if expected, err := m.rejoin(); expected || m.Client.BootstrapsAlone {
 		return err
@@ -126,8 +119,7 @@ func (m *Manager) attempt() error {
 	return m.propose(servers)
 }
 
-// founders returns all servers in the order of their addresses, if they are ready to
-// form a cluster.
+// founders returns all servers sorted by address, if they are ready to form a cluster.
 func (m *Manager) founders(found []local.Answer) ([]identity.Server, error) {
 	servers := []identity.Server{{ID: m.Server.ID, Address: m.Client.Advertise}}
 	alias := ""
@@ -139,22 +131,21 @@ func (m *Manager) founders(found []local.Answer) ([]identity.Server, error) {
 		if s.Err != nil {
 			continue
 		}
-		if err := m.agrees(s.Target, s.Reply); err != nil {
+		if err := m.checkPeer(s.Target, s.Reply); err != nil {
 			return nil, err
 		}
 		if known := (identity.Server{ID: s.ServerID, Address: s.Address}); !slices.Contains(servers, known) {
 			servers = append(servers, known)
 		}
 	}
-	if absent := missing(found); absent != "" {
+	if absent := listUnreachable(found); absent != "" {
 		return nil, fmt.Errorf("peers are unreachable%s", absent)
 	}
 	slices.SortFunc(servers, func(a, b identity.Server) int { return strings.Compare(a.Address, b.Address) })
 	return servers, m.checkServers(servers, alias)
 }
 
-// checkServers refuses a list that does not name each server once. alias is another
-// address of this server in it, "" for none.
+// checkServers refuses a list that does not name each server once. alias is a second address of this server, or "".
 func (m *Manager) checkServers(servers []identity.Server, alias string) error {
 	seen := make(map[string]string)
 	for _, s := range servers {
@@ -178,8 +169,8 @@ func (m *Manager) checkServers(servers []identity.Server, alias string) error {
 	}
 }
 
-// agrees refuses to form a cluster with a peer that has one or wants another.
-func (m *Manager) agrees(address string, peer transport.Reply) error {
+// checkPeer refuses a peer that is a clone, is fenced or has another configuration.
+func (m *Manager) checkPeer(address string, peer transport.Reply) error {
 	self := m.Server.ID
 	switch {
 	case peer.ServerID == self:
@@ -194,7 +185,7 @@ func (m *Manager) agrees(address string, peer transport.Reply) error {
 	return nil
 }
 
-// Including returns a list of peers that names the server itself too.
+// Including returns the sorted peers with self among them.
 func Including(peers []string, self string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(peers), self))))
 }
@@ -212,25 +203,25 @@ func (m *Manager) propose(servers []identity.Server) error {
 			return fmt.Errorf("prepare %s: %w", identity.NameOf(s.ID), err)
 		}
 	}
-	if err := m.found(p); errors.Is(err, errHasCluster) {
-		return err // invited by another meanwhile
+	if err := m.initialize(p); errors.Is(err, errHasCluster) {
+		return err // another cluster has invited this server
 	} else if err != nil {
 		m.Server.Failure.Fail(failstop.DeathStart, err, time.Now())
 		return err
 	}
-	return m.takePart()
+	return m.startOrFail()
 }
 
 var errHasCluster = errors.New("this controller already belongs to a cluster")
 
-// alone is the cluster of this server only.
-func (m *Manager) alone() *identity.Proposal {
+// soleProposal returns a cluster of only this server.
+func (m *Manager) soleProposal() *identity.Proposal {
 	self := identity.Server{ID: m.Server.ID, Address: m.Client.Advertise}
 	return &identity.Proposal{Cluster: identity.RandomID(), Proposer: self.ID, Servers: []identity.Server{self}}
 }
 
-// found makes this server the first of the proposed cluster.
-func (m *Manager) found(p *identity.Proposal) error {
+// initialize commits a proposal by writing the cluster's first log entries.
+func (m *Manager) initialize(p *identity.Proposal) error {
 	m.Server.Identity.Lock()
 	defer m.Server.Identity.Unlock()
 	id := m.Server.Identity.Get()
@@ -249,7 +240,7 @@ func (m *Manager) found(p *identity.Proposal) error {
 	return nil
 }
 
-// HandlePrepare puts another server's proposal on disk.
+// HandlePrepare persists another server's proposal.
 func (m *Manager) HandlePrepare(h transport.Hello) error {
 	p := h.Propose
 	if err := m.checkProposal(h); err != nil {
@@ -270,7 +261,6 @@ func (m *Manager) HandlePrepare(h transport.Hello) error {
 	return nil
 }
 
-// checkProposal refuses what no server that follows the rules would propose.
 func (m *Manager) checkProposal(h transport.Hello) error {
 	p, self := h.Propose, m.Server.ID
 	switch {
@@ -288,8 +278,8 @@ func (m *Manager) checkProposal(h transport.Hello) error {
 	return nil
 }
 
-// adopt joins the cluster that this store was prepared for.
-func (m *Manager) adopt(h transport.Hello) error {
+// joinPrepared joins the cluster that this store was prepared for.
+func (m *Manager) joinPrepared(h transport.Hello) error {
 	m.Server.Identity.Lock()
 	defer m.Server.Identity.Unlock()
 	id := m.Server.Identity.Get()
@@ -309,8 +299,8 @@ func (m *Manager) adopt(h transport.Hello) error {
 	return nil
 }
 
-// missing lists the addresses without an answer, "" if there are none.
-func missing(found []local.Answer) string {
+// listUnreachable describes the addresses that did not answer, or returns "".
+func listUnreachable(found []local.Answer) string {
 	var list []string
 	for _, s := range found {
 		if s.Err != nil {
@@ -323,7 +313,7 @@ func missing(found []local.Answer) string {
 	return ": " + strings.Join(list, ", ")
 }
 
-// firstEntries is what the log of a new cluster begins with: its servers and its level.
+// firstEntries returns the log of a new cluster: its configuration and its feature level.
 func (m *Manager) firstEntries(servers raft.Configuration) ([]*raft.Log, error) {
 	entries := []*raft.Log{{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(servers)}}
 	common := m.Client.CommonLevel(servers.Servers)

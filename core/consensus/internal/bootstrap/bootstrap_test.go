@@ -32,7 +32,7 @@ func TestClonedStoreIsNoticed(t *testing.T) {
 	m := newManager(t, "")
 	peer := m.Client.Reply()
 	peer.Nonce = "of another process"
-	if err := m.agrees("elsewhere:1", peer); err == nil || !strings.Contains(err.Error(), "copy of this controller's store") {
+	if err := m.checkPeer("elsewhere:1", peer); err == nil || !strings.Contains(err.Error(), "copy of this controller's store") {
 		t.Fatalf("a clone is answered %v", err)
 	}
 }

@@ -18,16 +18,10 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// How a server comes into a cluster that exists. It asks: an empty server asks the
-// leader that its peers name, or an operator tells the leader where it waits. The leader
-// dials the server back at the address that it claims, makes it a non-voter, and invites
-// it: the invitation names the cluster, and the server puts that on disk before its Raft
-// runs. It gets a vote once it has been caught up and stable for a while; see tenure.go.
-//
-// Every step may be lost. A server that has not got its invitation asks again, and a
-// leader that finds a server of its configuration without a cluster invites it again.
+// To join, an empty server asks the leader, or an operator does. The leader dials it back, adds it as a non-voter and
+// sends an invitation, which the server persists before it starts Raft. Both sides repeat their step until it succeeds.
 
-// requestJoin asks the leader of the cluster that was found to take this server in.
+// requestJoin asks the leader of the peers' cluster to add this server.
 func (m *Manager) requestJoin(found []local.Answer) error {
 	var cluster, leader string
 	var seen []string
@@ -61,7 +55,7 @@ func (m *Manager) requestJoin(found []local.Answer) error {
 	return nil
 }
 
-// HandleInvitation joins the cluster that invites this server, on disk first.
+// HandleInvitation persists an invitation and starts Raft.
 func (m *Manager) HandleInvitation(h transport.Hello) error {
 	self := m.Server.ID
 	if h.TargetID != self {
@@ -74,13 +68,13 @@ func (m *Manager) HandleInvitation(h transport.Hello) error {
 		h.Members == nil || !slices.Contains(h.Members.Servers, self) {
 		return fmt.Errorf("the invitation from %s does not list controller %s as a member", h.SenderID, self)
 	}
-	if err := m.accept(h); err != nil {
+	if err := m.saveInvitation(h); err != nil {
 		return err
 	}
-	return m.takePart()
+	return m.startOrFail()
 }
 
-func (m *Manager) accept(h transport.Hello) error {
+func (m *Manager) saveInvitation(h transport.Hello) error {
 	m.Server.Identity.Lock()
 	defer m.Server.Identity.Unlock()
 	id := m.Server.Identity.Get()
@@ -104,8 +98,7 @@ func (m *Manager) accept(h transport.Hello) error {
 	return nil
 }
 
-// HandleRaft lets a server of the same cluster in that means exactly this one. A store
-// that was prepared for the sender's cluster joins it now, on disk first.
+// HandleRaft admits a Raft connection from this cluster to this server ID. A prepared store joins the cluster first.
 func (m *Manager) HandleRaft(h transport.Hello) error {
 	self := m.Server.ID
 	if h.Cluster == "" {
@@ -115,7 +108,7 @@ func (m *Manager) HandleRaft(h transport.Hello) error {
 		return err
 	}
 	if h.TargetID == self && m.Server.Identity.Get().Cluster == "" {
-		if err := m.adopt(h); err != nil {
+		if err := m.joinPrepared(h); err != nil {
 			return err
 		}
 	}
@@ -125,12 +118,12 @@ func (m *Manager) HandleRaft(h transport.Hello) error {
 	if h.TargetID != self {
 		return fmt.Errorf("server ID mismatch: this is controller %s, not %s, which has lost its data directory or changed its address", self, h.TargetID)
 	}
-	m.ObserveMembers(h.Cluster, h.Members) // raft's leader goes on for a while with who was removed
-	return m.takePart()
+	m.ObserveMembers(h.Cluster, h.Members) // raft's leader keeps calling a removed server for a while
+	return m.startOrFail()
 }
 
-// takePart starts raft on a store that has just got its cluster; else it runs already.
-func (m *Manager) takePart() error {
+// startOrFail starts Raft unless it runs already. An error is fatal.
+func (m *Manager) startOrFail() error {
 	if err := m.StartRaft(); err != nil {
 		m.Server.Failure.Fail(failstop.DeathStart, err, time.Now())
 		return err
@@ -138,10 +131,8 @@ func (m *Manager) takePart() error {
 	return nil
 }
 
-// An empty server without peers is either the first of a new cluster or a founder that has lost its store. It
-// forms a cluster only without evidence of the latter: no cluster of its name calls it, and it has no PeersFile.
-
-// expectedElsewhere listens for the calls of an existing cluster, and reports whether there is one to join.
+// expectedElsewhere reports whether an empty server without peers is a founder that has lost its store: it has a
+// PeersFile, or a cluster of its name calls it within FoundingDelay.
 func (m *Manager) expectedElsewhere() (bool, error) {
 	if m.PeersFile != "" {
 		text, err := os.ReadFile(m.PeersFile)
@@ -158,13 +149,13 @@ func (m *Manager) expectedElsewhere() (bool, error) {
 	return len(m.neighbors.seeds()) > 0, nil
 }
 
-// rejoin asks the cluster that expects this empty server to take it in. found is false if no member answers.
+// rejoin asks to join the cluster that expects this empty server. found is false if no member answers.
 func (m *Manager) rejoin() (found bool, err error) {
 	answers := m.Client.Survey(m.neighbors.seeds())
 	if found = slices.ContainsFunc(answers, local.Answer.IsMember); found {
 		err = m.requestJoin(answers)
 	} else {
-		err = fmt.Errorf("its controllers are unreachable%s", missing(answers))
+		err = fmt.Errorf("its controllers are unreachable%s", listUnreachable(answers))
 	}
 	if err == nil {
 		return true, nil
@@ -199,7 +190,7 @@ func (m *Manager) rememberPeers() error {
 	return datadir.WriteFile(m.PeersFile, []byte(text))
 }
 
-// Warnings names the members that could form a second cluster after losing their data.
+// Warnings describes second clusters, and the members that could form one after losing their data.
 func (m *Manager) Warnings(servers raftstate.Configuration) []string {
 	warnings := m.neighbors.warnings()
 	if len(servers.Servers) < 2 || m.Client.Stream == nil {

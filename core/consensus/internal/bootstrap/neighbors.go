@@ -16,26 +16,25 @@ import (
 
 const (
 	maxNeighbors = 64 // bounds what callers can make a member remember
-	memberPolls  = 10 // Timing.Poll intervals between two calls of an address that answers as a member
-	foreignPolls = 30 // Timing.Poll intervals for which a second cluster is reported after its last sign
+	memberPolls  = 10 // poll intervals between two calls of a verified member
+	foreignPolls = 30 // poll intervals for which a second cluster is reported
 )
 
 // neighbors records what handshakes reveal about the controllers around this one.
 type neighbors struct {
 	mu       sync.Mutex
-	learned  []string             // guarded by mu; addresses of the cluster that expects this empty server
-	verified map[string]time.Time // guarded by mu; address -> when it last answered as a member of this cluster
-	foreign  map[string]notice    // guarded by mu; by the ID of a second cluster
+	learned  []string                  // guarded by mu; addresses of the cluster that expects this empty server
+	verified map[string]time.Time      // guarded by mu; address -> when it last answered as a member of this cluster
+	foreign  map[string]foreignWarning // guarded by mu; by the ID of a second cluster
 }
 
-// notice is the warning about a second cluster.
-type notice struct {
+type foreignWarning struct {
 	text    string
 	expires time.Time
 }
 
 func newNeighbors() *neighbors {
-	return &neighbors{verified: make(map[string]time.Time), foreign: make(map[string]notice)}
+	return &neighbors{verified: make(map[string]time.Time), foreign: make(map[string]foreignWarning)}
 }
 
 func (n *neighbors) addSeed(address string) {
@@ -52,11 +51,11 @@ func (n *neighbors) seeds() []string {
 	return slices.Clone(n.learned)
 }
 
-// noteForeign records a second cluster and reports whether it is new.
-func (n *neighbors) noteForeign(cluster string, warning notice) bool {
+// recordForeign records a second cluster and reports whether it is new.
+func (n *neighbors) recordForeign(cluster string, warning foreignWarning) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	maps.DeleteFunc(n.foreign, func(_ string, known notice) bool { return time.Now().After(known.expires) })
+	maps.DeleteFunc(n.foreign, func(_ string, known foreignWarning) bool { return time.Now().After(known.expires) })
 	_, known := n.foreign[cluster]
 	if !known && len(n.foreign) >= maxNeighbors {
 		return false
@@ -115,7 +114,7 @@ func (m *Manager) CallNeighbors(ctx context.Context) {
 		}
 		for _, address := range addresses {
 			if address != m.Client.Advertise && !m.Client.Stream.IsBusy(address) {
-				m.Server.Tasks.Go(func() { m.callNeighbor(address) }) // ends within Timing.Transport; an unreachable one delays no other
+				m.Server.Tasks.Go(func() { m.callNeighbor(address) }) // bounded by the transport's timeout
 			}
 		}
 	}
@@ -130,7 +129,7 @@ func (m *Manager) callNeighbor(address string) {
 	case a.Cluster == h.Cluster:
 		m.neighbors.verify(address)
 	default:
-		m.meetCluster(foreignCluster{
+		m.handleForeignCluster(foreignCluster{
 			id: a.Cluster, name: a.ClusterName, server: a.ServerID, address: address, members: a.Members,
 			recoveredFrom: a.RecoveredFrom, created: a.Created, serving: a.Ready == local.ReadyOK, fenced: a.Ready == local.ReadySplitBrain,
 			hasPeers: len(Including(a.Peers, a.Address)) > 1,
@@ -138,7 +137,7 @@ func (m *Manager) callNeighbor(address string) {
 	}
 }
 
-// ObserveCaller takes note of a controller whose cluster expects a member at this address.
+// ObserveCaller records a caller whose cluster expects a member at this address.
 func (m *Manager) ObserveCaller(p transport.Purpose, h transport.Hello) {
 	if h.Cluster == "" || h.ClusterName != m.Client.ClusterName ||
 		(p != transport.PurposeRaft && p != transport.PurposeInvite && !h.Expects) {
@@ -148,7 +147,7 @@ func (m *Manager) ObserveCaller(p transport.Purpose, h transport.Hello) {
 		m.neighbors.addSeed(h.SenderAddress)
 		return
 	}
-	m.meetCluster(foreignCluster{
+	m.handleForeignCluster(foreignCluster{
 		id: h.Cluster, name: h.ClusterName, server: h.SenderID, address: h.SenderAddress, members: h.Members,
 		recoveredFrom: h.RecoveredFrom, created: h.Created, serving: h.Serving,
 		hasPeers: true, claimsUs: p == transport.PurposeRaft && identity.NameOf(h.TargetID) == m.Client.Name,

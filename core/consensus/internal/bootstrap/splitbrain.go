@@ -17,13 +17,13 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
-// fenceFile, in the data directory, keeps the founder of an accidental cluster out of service across restarts.
+// FenceFile, in the data directory, keeps the founder of an accidental cluster out of service across restarts.
 const FenceFile = "split-brain"
 
 // foreignCluster is what a handshake says about a cluster with another ID.
 type foreignCluster struct {
 	id, name        string
-	server, address string // of the controller that spoke
+	server, address string // of the controller that sent the handshake
 	created         int64  // see identity.Record; of that controller
 	members         *transport.Members
 	recoveredFrom   []string
@@ -34,11 +34,11 @@ type foreignCluster struct {
 	claimsUs bool // its Raft configuration has this controller's name at this address
 }
 
-// meetCluster reports a second cluster with this cluster's name, and leaves service if this one is the accident.
-func (m *Manager) meetCluster(other foreignCluster) {
+// handleForeignCluster reports a second cluster of the same name, and fences this server if its own is accidental.
+func (m *Manager) handleForeignCluster(other foreignCluster) {
 	id := m.Server.Identity.Get()
 	if other.id == "" || other.id == id.Cluster || other.name != m.Client.ClusterName || m.Server.Fenced() != nil ||
-		slices.Contains(id.RecoveredFrom, other.id) || slices.Contains(other.recoveredFrom, id.Cluster) { // see replaced.go
+		slices.Contains(id.RecoveredFrom, other.id) || slices.Contains(other.recoveredFrom, id.Cluster) { // see membership.Removal
 		return
 	}
 	peer := fmt.Sprintf("controller %s at %s", identity.NameOf(other.server), other.address)
@@ -53,7 +53,7 @@ func (m *Manager) meetCluster(other foreignCluster) {
 	}
 	text := fmt.Sprintf("split brain: %s belongs to a second cluster named %q (ID %s, this one is %s): %s",
 		peer, other.name, other.id, id.Cluster, remedy)
-	if m.neighbors.noteForeign(other.id, notice{text, time.Now().Add(foreignPolls * m.PollInterval)}) {
+	if m.neighbors.recordForeign(other.id, foreignWarning{text, time.Now().Add(foreignPolls * m.PollInterval)}) {
 		m.Logger.Error("split brain: found a second cluster with this cluster's name", "reason", text)
 	}
 }

@@ -28,14 +28,14 @@ import (
 )
 
 const (
-	compareEvery   = time.Second           // between looks whether a checkpoint is due
-	checkpointTime = 10 * time.Second      // after which any change is worth one
-	checkpointSize = 1024                  // entries that are worth one at once
+	compareEvery   = time.Second           // between checks whether a checkpoint is due
+	checkpointTime = 10 * time.Second      // after which any change calls for one
+	checkpointSize = 1024                  // entries that call for one at once
 	compareTime    = 2 * time.Second       // for all answers
 	compareRetry   = 50 * time.Millisecond // to a server that has not applied the checkpoint yet
 )
 
-// Checker is what a leader does to find replicas that differ.
+// Checker compares the replicas while this member leads, and answers the leader otherwise.
 type Checker struct {
 	Server      *local.Server
 	Client      *local.Client
@@ -51,12 +51,12 @@ type Checker struct {
 	Agreed     atomic.Uint64 // the index of the last checkpoint that a majority shared
 	Dissenters atomic.Int64  // the servers with another state
 
-	since  time.Time // of the last look at the replicas, or of this leadership; only run
-	open   bool      // the last comparison lacks an answer or found a difference; only run
-	logged string    // the last disagreement without a majority; only run
+	since  time.Time // of the last comparison, or of this leadership; only Run
+	open   bool      // the last comparison lacks an answer or found a difference; only Run
+	logged string    // the last disagreement without a majority; only Run
 }
 
-// Run compares the replicas again and again until ctx is done.
+// Run compares the replicas until ctx is done.
 func (c *Checker) Run(ctx context.Context) {
 	c.since = time.Now()
 	for ctx.Err() == nil {
@@ -72,8 +72,7 @@ func (c *Checker) Run(ctx context.Context) {
 	}
 }
 
-// due returns a new checkpoint to ask the replicas about if the state has changed or the last
-// comparison is still open, else 0.
+// due commits a checkpoint and returns its index if the state has changed or a comparison is open, and otherwise 0.
 func (c *Checker) due() uint64 {
 	if len(c.Committed.Get().Servers) < 2 {
 		return 0
@@ -90,70 +89,69 @@ func (c *Checker) due() uint64 {
 	return 0
 }
 
-// compare acts on what the servers say of their states at a checkpoint.
+// compare collects the digests at a checkpoint and stops the servers that differ from the majority.
 func (c *Checker) compare(ctx context.Context, index uint64) {
 	c.open = false
 	own, found := c.Checkpoints.At(index)
 	if !found { // a snapshot was restored meanwhile
 		return
 	}
-	now := c.Committed.Get()
-	said := c.ask(ctx, now, index)
-	said[c.Server.ID] = own
-	v := weigh(now.Voters(), said)
+	conf := c.Committed.Get()
+	digests := c.collect(ctx, conf, index)
+	digests[c.Server.ID] = own
+	v := tally(conf.Voters(), digests)
 	c.Dissenters.Store(int64(len(v.dissenters)))
-	c.open = len(said) < len(now.Servers) || len(v.dissenters) > 0
+	c.open = len(digests) < len(conf.Servers) || len(v.dissenters) > 0
 	if len(v.holders) == 0 {
-		c.complain(v)
+		c.logNoMajority(v)
 		return
 	}
 	c.logged = ""
 	c.Agreed.Store(index)
 	for _, id := range v.dissenters {
-		if s, found := now.Find(id); found && id != c.Server.ID {
+		if s, found := conf.Find(id); found && id != c.Server.ID {
 			c.Logger.Warn("state divergence: a controller differs from the majority and is told to stop", "server", id, "index", index)
-			_, _ = c.call(s, c.question(s, v.agreed, v.holders)) // if lost, it is told again
+			_, _ = c.call(s, c.hello(s, v.agreed, v.holders)) // the next comparison repeats it
 		}
 	}
-	c.heed(v.agreed, v.holders)
+	c.enforce(v.agreed, v.holders)
 }
 
-// complain logs, once, that voters differ and nobody can tell who is right.
-func (c *Checker) complain(v verdict) {
-	if said := v.String(); len(v.dissenters) > 0 && said != c.logged {
-		c.logged = said
-		c.Logger.Error("state divergence: the replicas differ and no majority of the voters agrees", "index", v.agreed.Index, "states", said)
+// logNoMajority logs, once, that the voters differ and no majority agrees.
+func (c *Checker) logNoMajority(v verdict) {
+	if digests := v.String(); len(v.dissenters) > 0 && digests != c.logged {
+		c.logged = digests
+		c.Logger.Error("state divergence: the replicas differ and no majority of the voters agrees", "index", v.agreed.Index, "states", digests)
 	}
 }
 
-// ask returns the checkpoints of the other servers at an index, of those that answer in
-// time.
-func (c *Checker) ask(ctx context.Context, now raftstate.Configuration, index uint64) map[string]identity.Checkpoint {
+// collect returns the checkpoints of the other servers that answer in time.
+func (c *Checker) collect(ctx context.Context, conf raftstate.Configuration, index uint64) map[string]identity.Checkpoint {
 	ctx, cancel := context.WithTimeout(ctx, compareTime)
 	defer cancel()
 	var mu sync.Mutex
-	said := make(map[string]identity.Checkpoint)
+	digests := make(map[string]identity.Checkpoint)
 	var wg sync.WaitGroup
-	for _, s := range now.Servers {
+	for _, s := range conf.Servers {
 		if string(s.ID) == c.Server.ID {
 			continue
 		}
 		wg.Go(func() {
-			if answered, ok := c.askOne(ctx, s, index); ok {
+			if answered, ok := c.fetch(ctx, s, index); ok {
 				mu.Lock()
 				defer mu.Unlock()
-				said[string(s.ID)] = answered
+				digests[string(s.ID)] = answered
 			}
 		})
 	}
 	wg.Wait()
-	return said
+	return digests
 }
 
-// askOne asks until the server has applied the checkpoint.
-func (c *Checker) askOne(ctx context.Context, s raft.Server, index uint64) (identity.Checkpoint, bool) {
+// fetch polls a server until it has applied the checkpoint.
+func (c *Checker) fetch(ctx context.Context, s raft.Server, index uint64) (identity.Checkpoint, bool) {
 	for ctx.Err() == nil {
-		a, err := c.call(s, c.question(s, identity.Checkpoint{Index: index}, nil))
+		a, err := c.call(s, c.hello(s, identity.Checkpoint{Index: index}, nil))
 		if err != nil {
 			return identity.Checkpoint{}, false
 		}
@@ -165,13 +163,13 @@ func (c *Checker) askOne(ctx context.Context, s raft.Server, index uint64) (iden
 	return identity.Checkpoint{}, false
 }
 
-func (c *Checker) question(s raft.Server, about identity.Checkpoint, holders []string) transport.Hello {
+func (c *Checker) hello(s raft.Server, about identity.Checkpoint, holders []string) transport.Hello {
 	h := c.Client.Hello(raftstate.AddressOf(s))
 	h.TargetID, h.Checkpoint, h.Holders = string(s.ID), &about, holders
 	return h
 }
 
-// call does a handshake with a server, wherever it is.
+// call sends a handshake to a server, at its alternate address if it has one.
 func (c *Checker) call(s raft.Server, h transport.Hello) (transport.Reply, error) {
 	var address string
 	if c.Client.Stream != nil {
@@ -180,8 +178,7 @@ func (c *Checker) call(s raft.Server, h transport.Hello) (transport.Reply, error
 	return c.Call(cmp.Or(address, raftstate.AddressOf(s)), transport.PurposeCompare, h)
 }
 
-// Handle takes the leader's question what the state was at a checkpoint, or its
-// word what it was on most voters.
+// Handle validates the leader's request for a digest, or enforces the majority's digest if the handshake has one.
 func (c *Checker) Handle(h transport.Hello) error {
 	id := c.Server.Identity.Get()
 	if h.Cluster != id.Cluster || h.TargetID != id.ServerID() || h.Checkpoint == nil {
@@ -195,25 +192,24 @@ func (c *Checker) Handle(h transport.Hello) error {
 	if len(agreeing) <= len(voters)/2 {
 		return fmt.Errorf("%s are not a majority of the voters", strings.Join(h.Holders, ", "))
 	}
-	c.heed(*h.Checkpoint, h.Holders)
+	c.enforce(*h.Checkpoint, h.Holders)
 	return nil
 }
 
-// verdict is what the servers' checkpoints at one index come to.
+// verdict is the result of a comparison.
 type verdict struct {
-	agreed     identity.Checkpoint // what most voters hold; only its index if no majority holds the same
+	agreed     identity.Checkpoint // the majority's checkpoint; without a majority, only its index
 	holders    []string            // the servers that hold it
-	dissenters []string            // those that hold something else; without a majority, all voters that differ
+	dissenters []string            // the others; without a majority, all voters that differ
 	states     map[string]identity.Checkpoint
 }
 
-// weigh finds what a majority of the voters holds. Servers that said nothing, or in
-// another format, count for neither side.
-func weigh(voters []string, said map[string]identity.Checkpoint) verdict {
-	v := verdict{states: said}
+// tally finds the majority's digest. Servers with no digest, or with another format, count for neither side.
+func tally(voters []string, digests map[string]identity.Checkpoint) verdict {
+	v := verdict{states: digests}
 	votes := make(map[identity.Checkpoint]int)
 	for _, id := range voters {
-		if held, spoke := said[id]; spoke {
+		if held, ok := digests[id]; ok {
 			v.agreed.Index = held.Index
 			votes[held]++
 			if votes[held] > len(voters)/2 {
@@ -221,10 +217,10 @@ func weigh(voters []string, said map[string]identity.Checkpoint) verdict {
 			}
 		}
 	}
-	for id, held := range said {
+	for id, held := range digests {
 		switch {
 		case v.agreed.Sum == "":
-			if slices.ContainsFunc(voters, func(other string) bool { return held.Differs(said[other]) }) {
+			if slices.ContainsFunc(voters, func(other string) bool { return held.Differs(digests[other]) }) {
 				v.dissenters = append(v.dissenters, id)
 			}
 		case held == v.agreed:
@@ -238,7 +234,7 @@ func weigh(voters []string, said map[string]identity.Checkpoint) verdict {
 	return v
 }
 
-// String lists who holds what.
+// String lists each server's digest.
 func (v verdict) String() string {
 	var list []string
 	for id, held := range v.states {
@@ -251,39 +247,36 @@ func (v verdict) String() string {
 // ErrQuarantined is wrapped by the error of CheckQuarantine.
 var ErrQuarantined = errors.New("this store is quarantined")
 
-// CheckQuarantine keeps a store that was set aside from taking part again.
+// CheckQuarantine refuses a quarantined store.
 func CheckQuarantine(store local.IdentityStore, dir string) error {
 	id, err := store.Identity()
 	if q := id.Quarantine; err == nil && q != nil {
-		return fmt.Errorf("%s: %w since %s: %s; %s", dir, ErrQuarantined, q.At.UTC().Format(time.RFC3339), q, advice)
+		return fmt.Errorf("%s: %w since %s: %s; %s", dir, ErrQuarantined, q.At.UTC().Format(time.RFC3339), q, remedy)
 	}
 	return err
 }
 
-// advice is what an operator can do.
-const advice = "nothing was deleted; move the data directory away and restart this controller, which rejoins with an empty store"
+const remedy = "nothing was deleted; move the data directory away and restart this controller, which rejoins with an empty store"
 
-// quarantineTime is what writing the mark may take before the death is announced without it.
+// quarantineTime limits how long writing the quarantine marker may delay the failure.
 const quarantineTime = 500 * time.Millisecond
 
-// heed takes what most voters hold. If this replica holds something else its store is set
-// aside, and the member dies: what it would answer is wrong, and how it came to be is to
-// be found in that store.
-func (c *Checker) heed(agreed identity.Checkpoint, holders []string) {
-	mine, found := c.Checkpoints.At(agreed.Index)
-	if !found || !mine.Differs(agreed) {
+// enforce fails the member if its state differs from the majority's. The store is quarantined, and kept for diagnosis.
+func (c *Checker) enforce(agreed identity.Checkpoint, holders []string) {
+	own, found := c.Checkpoints.At(agreed.Index)
+	if !found || !own.Differs(agreed) {
 		return
 	}
-	q := identity.Quarantine{Local: mine, Majority: agreed, Holders: holders, At: c.Now()}
-	cause := fmt.Errorf("%s; the store in %s is quarantined and will not start again: %s", q, c.DataDir, advice)
-	if err := c.setAside(q); err != nil {
+	q := identity.Quarantine{Local: own, Majority: agreed, Holders: holders, At: c.Now()}
+	cause := fmt.Errorf("%s; the store in %s is quarantined and will not start again: %s", q, c.DataDir, remedy)
+	if err := c.quarantine(q); err != nil {
 		cause = fmt.Errorf("%s; the store in %s could not be quarantined, do not start it again: %w", q, c.DataDir, err)
 	}
 	c.Server.Failure.Fail(failstop.DeathDiverged, cause, time.Now())
 }
 
-// setAside writes the mark, before the death ends the process.
-func (c *Checker) setAside(q identity.Quarantine) error {
+// quarantine writes the marker before the failure ends the process.
+func (c *Checker) quarantine(q identity.Quarantine) error {
 	done := make(chan error, 1)
 	go func() { // outlives the call only on a disk that hangs
 		c.Server.Identity.Lock()

@@ -15,7 +15,7 @@ func TestMajorityOfTheVotersSaysWhatTheStateIs(t *testing.T) {
 	x, y, z, newer := at(1, "x"), at(1, "y"), at(1, "z"), at(2, "x")
 	voters := []string{"a", "b", "c"}
 	for name, test := range map[string]struct {
-		said       map[string]identity.Checkpoint
+		digests    map[string]identity.Checkpoint
 		agreed     identity.Checkpoint
 		holders    []string
 		dissenters []string
@@ -32,7 +32,7 @@ func TestMajorityOfTheVotersSaysWhatTheStateIs(t *testing.T) {
 		"non-voters are no majority":    {map[string]identity.Checkpoint{"a": x, "n": x, "m": x}, at(0, ""), nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := weigh(voters, test.said)
+			v := tally(voters, test.digests)
 			if diff := cmp.Diff(test.agreed, v.agreed); diff != "" {
 				t.Errorf("agreed (-want +got):\n%s", diff)
 			}

@@ -14,28 +14,26 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// succession shortens the time without a leader after the leader's process has ended and
-// its machine has not: a crash, a kill, an exit after a death. Raft can only wait for
-// heartbeats that do not come, for a timeout or two. But a port that refuses connections
-// says at once that nobody is there, and a follower that hears it campaigns.
-type succession struct {
+// failover speeds up the election after the leader's process has ended. Raft would wait one or two heartbeat timeouts,
+// but a refused connection proves at once that the process is gone. Its fields belong to the goroutine of Run.
+type failover struct {
 	*Manager
-	asked  time.Time // when the leader's port was last tried; only run
-	leader led       // the last one that was followed; only run
+	asked  time.Time  // when the leader's port was last tried
+	leader leaderTerm // the last one that was followed
 }
 
 const (
-	successionEvery = 25 * time.Millisecond
-	portEvery       = 100 * time.Millisecond // between two tries of a silent leader's port
-	portTimeout     = 100 * time.Millisecond // of one try; no answer is no refusal
-	voteTime        = 100 * time.Millisecond // for a candidate to store its term and ask for votes
+	failoverEvery = 25 * time.Millisecond
+	portEvery     = 100 * time.Millisecond // between two tries of a silent leader's port
+	portTimeout   = 100 * time.Millisecond // of one try; a timeout is not a refusal
+	voteTime      = 100 * time.Millisecond // for a candidate to store its term and ask for votes
 )
 
-// Run looks at the leader again and again until ctx is done.
+// Run starts an election when a silent leader's port refuses connections, until ctx is done.
 func (m *Manager) Run(ctx context.Context) {
-	s := &succession{Manager: m}
+	s := &failover{Manager: m}
 	for ctx.Err() == nil {
-		retry.Sleep(ctx, max(successionEvery, s.leaseLeft()))
+		retry.Sleep(ctx, max(failoverEvery, s.leaseLeft()))
 		leader, rank, silent := s.silentLeader()
 		if !silent || time.Since(s.asked) < portEvery {
 			continue
@@ -55,7 +53,7 @@ func (m *Manager) Run(ctx context.Context) {
 }
 
 // leaseLeft returns the earliest time from now at which a leader can have been silent for a whole lease.
-func (s *succession) leaseLeft() time.Duration {
+func (s *failover) leaseLeft() time.Duration {
 	lease := s.LeaderLease
 	r := s.Server.Raft.Load()
 	if r == nil || r.State() != raft.Follower {
@@ -67,26 +65,24 @@ func (s *succession) leaseLeft() time.Duration {
 	return lease - time.Since(r.LastContact())
 }
 
-// led is a leadership as a follower knows it.
-type led struct {
+type leaderTerm struct {
 	id, name, address string
 	term              uint64
 }
 
-// silentLeader returns the leader that this server has not heard from for Timing.LeaderLease,
-// and this server's place among the other voters. It returns false if this server cannot
-// succeed the leader: it is not ready, has no vote or is no follower.
-func (s *succession) silentLeader() (leader led, rank int, silent bool) {
+// silentLeader returns the leader if it has been silent for LeaderLease, and this server's rank among the other voters.
+// It returns false unless this server is a ready, voting follower.
+func (s *failover) silentLeader() (leader leaderTerm, rank int, silent bool) {
 	r := s.Server.Raft.Load()
 	if r == nil || r.State() != raft.Follower {
-		s.leader = led{}
-		return led{}, 0, false
+		s.leader = leaderTerm{}
+		return leaderTerm{}, 0, false
 	}
 	if address, id := r.LeaderWithID(); id != "" {
-		s.leader = led{string(id), identity.NameOf(string(id)), string(raftstate.Plain(address)), r.CurrentTerm()}
+		s.leader = leaderTerm{string(id), identity.NameOf(string(id)), string(raftstate.Plain(address)), r.CurrentTerm()}
 	}
 	if _, ready := s.Server.Ready(); !ready || s.leader.id == "" || time.Since(r.LastContact()) < s.LeaderLease {
-		return led{}, 0, false
+		return leaderTerm{}, 0, false
 	}
 	others := slices.DeleteFunc(s.Committed.Get().Voters(), func(id string) bool { return id == s.leader.id })
 	slices.SortStableFunc(others, s.Matrix(s.Committed.Get()).CompareStorage)
@@ -95,9 +91,8 @@ func (s *succession) silentLeader() (leader led, rank int, silent bool) {
 	return s.leader, rank, rank >= 0 && r.CurrentTerm() <= s.leader.term+uint64(rank)
 }
 
-// isRefusing reports whether nobody listens at the leader's address. Anything but a
-// refusal may be the network's doing.
-func (s *succession) isRefusing(ctx context.Context, leader led) bool {
+// isRefusing reports whether the leader's port refuses connections. Any other error may be a network fault.
+func (s *failover) isRefusing(ctx context.Context, leader leaderTerm) bool {
 	ctx, cancel := context.WithTimeout(ctx, portTimeout)
 	defer cancel()
 	conn, err := s.Dial(ctx, leader.address)
@@ -107,9 +102,7 @@ func (s *succession) isRefusing(ctx context.Context, leader led) bool {
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// Campaign makes this server stand for election as if its leader had asked it to: the
-// other followers vote although they have not missed the leader yet. A vote still goes
-// only to who holds every committed entry.
+// Campaign starts an election as in a leadership transfer: the other followers vote although they still know a leader.
 func (m *Manager) Campaign(ctx context.Context) {
 	m.Transport().Deliver(ctx, raft.RPC{Command: campaignRequest(), RespChan: make(chan raft.RPCResponse, 1)})
 }
@@ -119,13 +112,10 @@ func campaignRequest() *raft.TimeoutNowRequest {
 	return &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
 }
 
-// FilterVotes lets a request for a vote pass where only a silent leader stands in its way.
+// FilterVotes shortens leader stickiness to LeaderLease, and refuses the pre-votes of badly placed candidates.
 //
-// A server that knows a leader refuses to vote, so that one that lost contact deposes nobody (Raft
-// dissertation, 4.2.3). raft v1.8.0 forgets a leader when a timer of its own has run out, up to three heartbeat
-// timeouts after the last word, and a candidate needs a majority that has. Here a leader counts as lost after
-// Timing.LeaderLease. This is about when there is an
-// election; who can win it is left to raft, except for withholdsVote and outranks.
+// A server that knows a leader refuses to vote (Raft dissertation, 4.2.3). raft v1.8.0 forgets a silent leader only
+// after up to three heartbeat timeouts, and a candidate needs a majority that has forgotten it.
 func (m *Manager) FilterVotes(rpc raft.RPC, heard time.Time) raft.RPC {
 	r := m.Server.Raft.Load()
 	if request, is := rpc.Command.(*raft.RequestPreVoteRequest); is && r != nil &&
@@ -138,9 +128,9 @@ func (m *Manager) FilterVotes(rpc raft.RPC, heard time.Time) raft.RPC {
 	}
 	switch request := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
-		asked := *request // in memory, the sender shares it with others
+		asked := *request // an in-memory sender shares the request
 		if leader, _ := r.LeaderWithID(); leader != "" {
-			asked.Addr = []byte(leader) // raft hears the leader itself out; it knows the candidate by its ID
+			asked.Addr = []byte(leader) // raft exempts the leader's address, and knows the candidate by its ID
 		}
 		rpc.Command = &asked
 	case *raft.RequestVoteRequest:
@@ -151,16 +141,15 @@ func (m *Manager) FilterVotes(rpc raft.RPC, heard time.Time) raft.RPC {
 	return rpc
 }
 
-// withholdsVote reports whether this member refuses a candidate's pre-vote, because the candidate is cut off and another
-// voter is not. A leader that follow has deposed has the longest log, and would often win again. The refusal ends some time
-// after a leader was last heard, in case no other voter can win.
+// withholdsVote reports whether a candidate is cut off while another voter is not. A deposed leader has the longest
+// log, and would often win again. The refusal ends after UnreachableAfter, in case no other voter can win.
 func (m *Manager) withholdsVote(r *raft.Raft, candidate string, heard time.Time) bool {
 	matrix := m.Matrix(raftstate.Latest(r))
 	return time.Since(heard) < m.UnreachableAfter && matrix.CutOff(candidate) && len(matrix.Successors(candidate, 0)) > 0
 }
 
-// outranks reports whether this voter should lead instead of a candidate whose storage is in worse order. It does so
-// only if its own log is as long, and for a limited time after a leader was last heard: any leader is better than none.
+// outranks reports whether this voter has healthier storage than a candidate, and as long a log. The refusal ends after
+// UnreachableAfter, because any leader is better than none.
 func (m *Manager) outranks(r *raft.Raft, candidate *raft.RequestPreVoteRequest, heard time.Time) bool {
 	matrix := m.Matrix(raftstate.Latest(r))
 	return matrix.CompareStorage(m.Server.ID, string(candidate.ID)) < 0 && r.LastIndex() >= candidate.LastLogIndex &&

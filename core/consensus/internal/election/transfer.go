@@ -50,7 +50,7 @@ func (m *Manager) Transfer(ctx context.Context, ref string) error {
 	return m.TransferTo(ctx, ref)
 }
 
-// TransferTo is TransferLeadership for a caller that has weighed the voter's reachability.
+// TransferTo is Transfer for a caller that has checked the voter's reachability.
 func (m *Manager) TransferTo(ctx context.Context, ref string) error {
 	r := m.Server.Raft.Load()
 	if r == nil || r.State() != raft.Leader {
@@ -88,7 +88,7 @@ func (m *Manager) TransferTo(ctx context.Context, ref string) error {
 func (m *Manager) awaitReplication(ctx context.Context, r *raft.Raft, id string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*m.ElectionTimeout)
 	defer cancel()
-	for ; ctx.Err() == nil; retry.Sleep(ctx, local.Poll) {
+	for ; ctx.Err() == nil; retry.Sleep(ctx, local.ShortPoll) {
 		if r.State() != raft.Leader {
 			return m.Server.NotLeader()
 		}
@@ -100,13 +100,13 @@ func (m *Manager) awaitReplication(ctx context.Context, r *raft.Raft, id string)
 		identity.NameOf(id))
 }
 
-// successor finds the voter that is to lead.
+// successor returns the target of a transfer.
 func (m *Manager) successor(r *raft.Raft, ref string) (raft.Server, error) {
-	now := raftstate.Latest(r) // also before it is committed
+	conf := raftstate.Latest(r)
 	if ref == "" {
-		return m.mostAdvanced(now)
+		return m.mostAdvanced(conf)
 	}
-	s, err := now.Resolve(ref)
+	s, err := conf.Resolve(ref)
 	switch id := string(s.ID); {
 	case err != nil:
 		return s, err
@@ -124,16 +124,15 @@ func (m *Manager) successor(r *raft.Raft, ref string) (raft.Server, error) {
 	return s, nil
 }
 
-// mostAdvanced returns the voter beside this one that holds most of the log, of those
-// that answer, can be reached and have no storage fault, if there are any.
-func (m *Manager) mostAdvanced(now raftstate.Configuration) (raft.Server, error) {
-	others := slices.DeleteFunc(slices.Clone(now.Servers), func(s raft.Server) bool {
+// mostAdvanced returns the other voter with the longest log, preferring reachable ones with healthy storage.
+func (m *Manager) mostAdvanced(conf raftstate.Configuration) (raft.Server, error) {
+	others := slices.DeleteFunc(slices.Clone(conf.Servers), func(s raft.Server) bool {
 		return s.Suffrage != raft.Voter || string(s.ID) == m.Server.ID
 	})
 	if len(others) == 0 {
 		return raft.Server{}, core.Errorf(core.Conflict, "transfer leadership: this controller is the only voter")
 	}
-	matrix := m.Matrix(now)
+	matrix := m.Matrix(conf)
 	reachable := slices.DeleteFunc(slices.Clone(others), func(s raft.Server) bool {
 		id := string(s.ID)
 		return matrix.CutOff(id) || matrix.Reports[id].Stranded > 0 || !m.Contacts.IsAnswering(id)

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	maxSlowdown = 5                // the most by which slow commits multiply Timing.commitTimeout
+	maxSlowdown = 5                // the most by which slow commits multiply MinTimeout
 	maxBackoff  = 11 * time.Second // exceeds raft's longest pause between replication attempts, 10.24 s
 )
 
@@ -34,9 +34,8 @@ type CommitConfig struct {
 	ForceElection func(*raft.Raft)         // must not block
 }
 
-// CommitWatchdog measures readiness end to end: whatever the cause, a member that applies no newly committed
-// entry within timeout is not ready. A leader dies of it only if no other voter can be the cause, so lost
-// quorum and slow followers restart nothing. See docs/decisions/0013-commit-watchdog.md.
+// CommitWatchdog makes a member unready if it applies no newly committed entry in time, whatever the cause. That is
+// fatal only for a leader, and only if no other voter can be the cause. See docs/decisions/0013-commit-watchdog.md.
 type CommitWatchdog struct {
 	CommitConfig
 
@@ -45,7 +44,7 @@ type CommitWatchdog struct {
 	problem  atomic.Pointer[string]    // description of the stall, nil for none
 	Refusing atomic.Bool               // this leader is stalled and refuses proposals
 
-	// The remaining fields belong to the monitor's run goroutine.
+	// The remaining fields belong to the goroutine that calls Check.
 	committed, applied uint64           // the indexes at advanced
 	gaps               [2]time.Duration // between the last three commits
 	term               uint64           // the term that this member leads
@@ -121,7 +120,7 @@ func (w *CommitWatchdog) describe(r *raft.Raft) string {
 	stalled := fmt.Sprintf("commits are stalled: no log entry was committed for %s", w.Idle().Round(time.Second))
 	switch {
 	case leader == "":
-		return w.Stall() // an election ends no stall, and the lack of a leader has its own word
+		return w.Stall() // an election ends no stall, and no-leader is a state of its own
 	case r.State() != raft.Leader:
 		if !w.SendsProbes(string(leader)) {
 			return "" // a leader of an older version commits nothing while idle

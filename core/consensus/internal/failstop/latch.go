@@ -10,12 +10,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Death is why and since when a member cannot replicate any more. There is no way back:
-// the process is to end and start again.
+// Death is a fatal error. The member cannot replicate any more, and the process must restart.
 type Death struct {
 	Kind  string // one of the Death constants
 	Cause error
-	Since time.Time // when what killed it began
+	Since time.Time // when the fault began
 }
 
 // The kinds of Death. The package comment explains each.
@@ -35,34 +34,35 @@ const (
 	DeathDiverged            = "diverged"
 )
 
-// ErrFailed is what a dead member's stores answer: nothing is written after a death.
+// ErrFailed refuses every write after a fatal error.
 var ErrFailed = errors.New("this member has failed")
 
-// Latch keeps the first death. Its zero value is not usable; see newMortality.
+// Latch records the first fatal error of a member.
 type Latch struct {
-	first atomic.Pointer[Death]
-	Done  chan struct{} // closed at death
-	Died  chan Death    // gets it once, then is closed
-	cut   func()        // stops the member from holding the cluster up
+	first   atomic.Pointer[Death]
+	Done    chan struct{} // closed at the fatal error
+	Died    chan Death    // delivers it once, and is then closed
+	isolate func()
 }
 
-func NewLatch(cut func()) *Latch {
-	return &Latch{Done: make(chan struct{}), Died: make(chan Death, 1), cut: cut}
+// NewLatch returns a latch that calls isolate at the fatal error, so that the member does not delay the others.
+func NewLatch(isolate func()) *Latch {
+	return &Latch{Done: make(chan struct{}), Died: make(chan Death, 1), isolate: isolate}
 }
 
-// Fail records a death. The first one wins; later ones are its consequences.
+// Fail records a fatal error. Later ones are consequences of the first, and are ignored.
 func (l *Latch) Fail(kind string, cause error, since time.Time) {
 	death := &Death{Kind: kind, Cause: cause, Since: since}
 	if !l.first.CompareAndSwap(nil, death) {
 		return
 	}
 	close(l.Done)
-	l.cut()
+	l.isolate()
 	l.Died <- *death
 	close(l.Died)
 }
 
-// Failed reports whether the member died.
+// Failed reports whether there was a fatal error.
 func (l *Latch) Failed() bool { return l.first.Load() != nil }
 
 // Death returns the first fatal error, if there is one.
@@ -83,16 +83,15 @@ func CatchPanic(call func() error) (err error) {
 	return call()
 }
 
-// LibraryLogger is the logger of the Raft libraries. They report as errors both faults that they retry, such as an
-// unreachable peer, and the consequences of a fatal fault. A failed controller logs one error, which names the cause,
-// so their errors become warnings, and debug messages once the member has failed.
-type LibraryLogger struct {
+// RaftLogger is the logger of the Raft libraries. They log as errors both faults that they retry and the consequences
+// of a fatal one. Only the cause should be an error, so theirs become warnings, and debug messages after a failure.
+type RaftLogger struct {
 	hclog.Logger
 	Failure *Latch // nil while the stores are opened
 }
 
 // Log implements hclog.Logger.
-func (l LibraryLogger) Log(level hclog.Level, msg string, args ...any) {
+func (l RaftLogger) Log(level hclog.Level, msg string, args ...any) {
 	limit := hclog.Warn
 	if l.Failure != nil && l.Failure.Failed() {
 		limit = hclog.Debug
@@ -101,17 +100,17 @@ func (l LibraryLogger) Log(level hclog.Level, msg string, args ...any) {
 }
 
 // Warn implements hclog.Logger.
-func (l LibraryLogger) Warn(msg string, args ...any) { l.Log(hclog.Warn, msg, args...) }
+func (l RaftLogger) Warn(msg string, args ...any) { l.Log(hclog.Warn, msg, args...) }
 
 // Error implements hclog.Logger.
-func (l LibraryLogger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
+func (l RaftLogger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
 // With implements hclog.Logger.
-func (l LibraryLogger) With(args ...any) hclog.Logger {
-	return LibraryLogger{l.Logger.With(args...), l.Failure}
+func (l RaftLogger) With(args ...any) hclog.Logger {
+	return RaftLogger{l.Logger.With(args...), l.Failure}
 }
 
 // Named implements hclog.Logger.
-func (l LibraryLogger) Named(name string) hclog.Logger {
-	return LibraryLogger{l.Logger.Named(name), l.Failure}
+func (l RaftLogger) Named(name string) hclog.Logger {
+	return RaftLogger{l.Logger.Named(name), l.Failure}
 }

@@ -16,25 +16,23 @@ const (
 	OperationSnapshot = "finish snapshot"
 )
 
-// Operations knows which operations on the disk and on the state machine are under way and
-// since when. In hashicorp/raft a leader whose store or state machine hangs goes on
-// sending heartbeats, and no public call tells: only the wrappers that feed this do.
+// Operations tracks the running calls into the stores and the state machine. A hashicorp/raft leader keeps sending
+// heartbeats while one of them hangs, and its API does not reveal that.
 type Operations struct {
 	Failure  *Latch
 	timed    func(operation string, took time.Duration) // may be nil
 	applying applyProgress
 
-	mu       sync.Mutex
-	next     uint64               // guarded by mu
-	running  map[uint64]operation // guarded by mu
-	restores int                  // guarded by mu; state machine restores under way
-	moved    time.Time            // guarded by mu; when the last entry was applied or the last bytes of a snapshot came
-	applied  time.Time            // guarded by mu; see applyAdvanced
+	mu           sync.Mutex
+	next         uint64               // guarded by mu
+	running      map[uint64]operation // guarded by mu
+	restores     int                  // guarded by mu; state machine restores under way
+	lastProgress time.Time            // guarded by mu; of an Apply or a snapshot's transfer
+	applied      time.Time            // guarded by mu; see applyAdvanced
 }
 
-// operation is one call into a store or the state machine.
 type operation struct {
-	kind  string // the death it causes by not returning
+	kind  string // the kind of Death if it hangs
 	name  string
 	since time.Time
 }
@@ -44,7 +42,7 @@ func NewOperations(failure *Latch, timed func(string, time.Duration), machine an
 	return &Operations{Failure: failure, timed: timed, applying: applyProgress{machine: machine}, running: make(map[uint64]operation)}
 }
 
-// Begin notes an operation; the returned function ends it.
+// Begin records the start of an operation. The returned function records its end.
 func (w *Operations) Begin(kind, name string) (since time.Time, end func()) {
 	since = time.Now()
 	w.mu.Lock()
@@ -60,7 +58,6 @@ func (w *Operations) Begin(kind, name string) (since time.Time, end func()) {
 	}
 }
 
-// took tells who wants to know that an operation is done.
 func (w *Operations) took(operation string, since time.Time) {
 	if w.timed != nil {
 		w.timed(operation, time.Since(since))
@@ -92,15 +89,14 @@ func (w *Operations) overdue(limit time.Duration, age func(since time.Time) time
 	return oldest, found
 }
 
-// applyAdvanced notes that the entry under way is slow, and does not hang.
+// applyAdvanced records that the running Apply is slow but not hung.
 func (w *Operations) applyAdvanced() {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.moved, w.applied = now, now
+	w.lastProgress, w.applied = now, now
 }
 
-// isApplyAdvancing reports whether that was so within the last limit.
 func (w *Operations) isApplyAdvancing(limit time.Duration) bool {
 	now := time.Now()
 	w.mu.Lock()
@@ -108,8 +104,7 @@ func (w *Operations) isApplyAdvancing(limit time.Duration) bool {
 	return now.Sub(w.applied) <= limit
 }
 
-// BeginRestore notes that the state machine takes on a snapshot, which may take long and
-// holds up Raft's main loop while it does.
+// BeginRestore records the start of a restore, which blocks raft's main loop and has no time limit.
 func (w *Operations) BeginRestore() (since time.Time, end func()) {
 	since = time.Now()
 	w.mu.Lock()
@@ -122,31 +117,30 @@ func (w *Operations) BeginRestore() (since time.Time, end func()) {
 	}
 }
 
-// IsRestoring reports whether the state machine takes on a snapshot.
+// IsRestoring reports whether the state machine is being restored.
 func (w *Operations) IsRestoring() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.restores > 0
 }
 
-// Progressed notes that an entry was applied, or that bytes of a snapshot came.
+// Progressed records that an entry was applied, or that part of a snapshot was transferred.
 func (w *Operations) Progressed() {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.moved = now
+	w.lastProgress = now
 }
 
-// progressing reports whether that was so within the last limit. Receiving a snapshot holds
-// up the main loop, and so does a log to be replayed, which it reads and hands over.
+// progressing reports recent progress. Receiving a snapshot and replaying the log both block raft's main loop.
 func (w *Operations) progressing(limit time.Duration) bool {
 	now := time.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return now.Sub(w.moved) < limit
+	return now.Sub(w.lastProgress) < limit
 }
 
-// progressCounter is a Machine that counts its work. Progress must not block, and is called beside Apply.
+// progressCounter is a state machine that counts its work. Progress must not block, and runs concurrently with Apply.
 type progressCounter interface {
 	// Progress returns a number that changes while Apply reads or writes records.
 	Progress() uint64
@@ -155,20 +149,20 @@ type progressCounter interface {
 // minRunTime is the CPU time from which a thread counts as having run. One that polls for something uses less.
 const minRunTime = 10 * time.Millisecond
 
-// applyProgress tells an Apply that is slow from one that hangs. A committed entry is applied by every controller at
-// every start, so exiting on a slow one would end the cluster for good. An Apply advances while the machine's counter
-// does. Between two counts it may use Timing.Stall of CPU time, however long a busy machine takes to grant that.
+// applyProgress tells a slow Apply from a hung one. Every controller applies a committed entry at every start, so
+// exiting on a slow one would end the cluster for good. Apply advances while the machine's counter does, and between
+// two counts it may use the stall timeout in CPU time.
 type applyProgress struct {
 	machine any
 	running atomic.Pointer[applyThread] // nil between entries
 }
 
-// applyThread is one call of Apply. The fields after id belong to the monitor's run goroutine.
+// applyThread is one call of Apply. The fields after id belong to the goroutine that calls StallWatchdog.Check.
 type applyThread struct {
 	id int
 
 	seen       bool
-	count      uint64        // the machine's, at the last look
+	count      uint64        // the machine's, at the last check
 	cpuAtCount time.Duration // the thread's CPU time when count last changed
 	cpu        time.Duration // the thread's CPU time at the last advance
 }

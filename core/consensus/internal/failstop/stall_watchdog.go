@@ -16,7 +16,7 @@ import (
 
 const (
 	pingEvery = 200 * time.Millisecond // of the main loop
-	fileEvery = 250 * time.Millisecond // looks at the store's file
+	fileEvery = 250 * time.Millisecond // between checks of the store's files
 )
 
 // StallWatchdog fails the member when the disk, the state machine or Raft's main loop hangs.
@@ -30,12 +30,12 @@ type StallWatchdog struct {
 	pinged atomic.Pointer[time.Time] // when the unanswered ping was sent, nil for none
 
 	// The remaining fields belong to the goroutine that calls Check and IsStalled.
-	looked     time.Time // the last call of Check
+	checked    time.Time // the last call of Check
 	awake      time.Time // since when this process has not been stopped
 	starvation starvation
 }
 
-// Check declares the member dead if something takes too long.
+// Check fails the member if Raft has stopped or a stall has outlasted Timeout. It does not block.
 func (w *StallWatchdog) Check(r *raft.Raft) {
 	now, limit := time.Now(), w.Timeout
 	w.noticePause(now)
@@ -55,18 +55,17 @@ func (w *StallWatchdog) Check(r *raft.Raft) {
 	}
 }
 
-// noticePause finds out that the process itself stood still, by SIGSTOP or on a starved
-// machine: what seems to hang then only waits its turn, and gets its time anew.
+// noticePause detects that the process itself was stopped or starved of CPU. That time does not count as a stall.
 func (w *StallWatchdog) noticePause(now time.Time) {
-	if now.Sub(w.looked) > w.Notice {
+	if now.Sub(w.checked) > w.Notice {
 		w.awake = now
-	} else if late := now.Sub(w.looked) - 2*w.Tick; late > 0 {
+	} else if late := now.Sub(w.checked) - 2*w.Tick; late > 0 {
 		w.starvation.add(now, late)
 	}
-	w.looked = now
+	w.checked = now
 }
 
-// age is how long something has taken of the time that this process was running.
+// age returns how long this process has run since a time.
 func (w *StallWatchdog) age(now, since time.Time) time.Duration {
 	if since.Before(w.awake) {
 		since = w.awake
@@ -74,12 +73,12 @@ func (w *StallWatchdog) age(now, since time.Time) time.Duration {
 	return now.Sub(since) - w.starvation.since(since)
 }
 
-// isCatchingUp reports whether the main loop is held up by a snapshot or a long log, as it may be.
+// isCatchingUp reports whether the main loop is busy with a snapshot or a long log, which is not a stall.
 func (w *StallWatchdog) isCatchingUp(limit time.Duration) bool {
 	return w.Ops.IsRestoring() || w.Ops.progressing(limit)
 }
 
-// IsStalled reports whether something has been hanging for long enough to say so.
+// IsStalled reports whether a stall has outlasted Notice.
 func (w *StallWatchdog) IsStalled() bool {
 	now, notice := time.Now(), w.Notice
 	if op, running := w.Ops.Oldest(); running && w.age(now, op.since) > notice {
@@ -89,9 +88,8 @@ func (w *StallWatchdog) IsStalled() bool {
 	return sent != nil && w.age(now, *sent) > notice && !w.isCatchingUp(notice)
 }
 
-// Ping asks the main loop for an answer again and again. To bootstrap the empty
-// configuration is refused in every state, without disk or quorum, so any answer proves
-// that the loop turns; GetConfiguration, which reads a copy, proves nothing.
+// Ping keeps a request pending in raft's main loop until ctx is done. Bootstrapping an empty configuration is refused
+// in every state, without disk or quorum. GetConfiguration would prove nothing, because it reads a copy.
 func (w *StallWatchdog) Ping(ctx context.Context, r *raft.Raft) {
 	for ctx.Err() == nil {
 		sent := time.Now()
@@ -111,8 +109,7 @@ func (w *StallWatchdog) Ping(ctx context.Context, r *raft.Raft) {
 	}
 }
 
-// WatchFile notices a store whose file is not there any more: writes to it succeed and
-// are gone at the next start.
+// WatchFile fails the member if the store's file is gone: writes would succeed, and be lost at the next start.
 func (w *StallWatchdog) WatchFile(ctx context.Context, replaced func() error) {
 	for ctx.Err() == nil {
 		if err := replaced(); err != nil {
@@ -123,7 +120,7 @@ func (w *StallWatchdog) WatchFile(ctx context.Context, replaced func() error) {
 	}
 }
 
-// WatchSnapshot has deleted snapshot files written back. A repair whose own files are deleted is repeated.
+// WatchSnapshot restores deleted snapshot files. A repair whose own files are deleted is repeated.
 func (w *StallWatchdog) WatchSnapshot(ctx context.Context, repair func() error) {
 	for ctx.Err() == nil && !w.Ops.Failure.Failed() {
 		if err := repair(); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -148,7 +145,6 @@ type delay struct {
 	before time.Duration // the total of the earlier ones
 }
 
-// add records a delay that has just ended.
 func (s *starvation) add(now time.Time, length time.Duration) {
 	if len(s.delays) == maxDelays {
 		s.delays = slices.Delete(s.delays, 0, maxDelays/4)

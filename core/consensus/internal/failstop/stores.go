@@ -14,17 +14,16 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
-// LogStore stands between raft and the log store: it times every call, declares the
-// member dead at the first error, and tells progress which entries there are.
+// LogStore wraps raft's log store. It times the calls, makes every error fatal, and reports the entries to Progress.
 type LogStore struct {
 	raft.LogStore
 	Ops      *Operations
 	Progress *raftstate.Progress
-	Started  func() bool     // whether raft runs, see fatal
-	Appended chan<- struct{} // see proposer.stored
+	Started  func() bool     // whether raft runs; see exitGoroutine
+	Appended chan<- struct{} // signalled after each append, without blocking
 }
 
-// IsMonotonic passes on what the store below says of itself.
+// IsMonotonic implements raft.MonotonicLogStore.
 func (l *LogStore) IsMonotonic() bool {
 	m, ok := l.LogStore.(raft.MonotonicLogStore)
 	return ok && m.IsMonotonic()
@@ -52,7 +51,7 @@ func (l *LogStore) GetLog(index uint64, entry *raft.Log) error {
 		return raft.ErrLogNotFound // raft compares without errors.Is
 	}
 	err = l.check("read log entry", err)
-	fatal(l.Started)
+	exitGoroutine(l.Started)
 	return err
 }
 
@@ -77,8 +76,7 @@ func (l *LogStore) StoreLogs(entries []*raft.Log) error {
 	return nil
 }
 
-// DeleteRange is not timed: it is many short transactions, and a disk that stalls in one
-// of them stalls the next append, or the main loop, as well.
+// DeleteRange is not timed: it is many short transactions, and a stalled disk also stalls the next append.
 func (l *LogStore) DeleteRange(lowest, highest uint64) error {
 	if l.Ops.Failure.Failed() {
 		return ErrFailed
@@ -87,15 +85,15 @@ func (l *LogStore) DeleteRange(lowest, highest uint64) error {
 	return l.check("truncate log", l.LogStore.DeleteRange(lowest, highest))
 }
 
-func (l *LogStore) check(doing string, err error) error {
+func (l *LogStore) check(action string, err error) error {
 	if err != nil {
-		err = fmt.Errorf("%s: %w", doing, err)
+		err = fmt.Errorf("%s: %w", action, err)
 		l.Ops.Failure.Fail(DeathLogStore, err, time.Now())
 	}
 	return err
 }
 
-// StableStore is the same for the stable store.
+// StableStore wraps raft's stable store as LogStore does.
 type StableStore struct {
 	raft.StableStore
 	Ops     *Operations
@@ -127,39 +125,36 @@ func (s *StableStore) Set(key, value []byte) error {
 
 func (s *StableStore) SetUint64(key []byte, value uint64) error {
 	if s.Ops.Failure.Failed() {
-		fatal(s.Started)
+		exitGoroutine(s.Started)
 		return ErrFailed
 	}
 	_, end := s.Ops.Begin(DeathStalledStore, "write "+string(key))
 	defer end()
 	err := s.check("write "+string(key), s.StableStore.SetUint64(key, value))
 	if err != nil {
-		fatal(s.Started)
+		exitGoroutine(s.Started)
 	}
 	return err
 }
 
-func (s *StableStore) check(doing string, err error) error {
+func (s *StableStore) check(action string, err error) error {
 	if err == nil || err.Error() == logstore.ErrKeyNotFound.Error() {
 		return err
 	}
-	err = fmt.Errorf("%s: %w", doing, err)
+	err = fmt.Errorf("%s: %w", action, err)
 	s.Ops.Failure.Fail(DeathStableStore, err, time.Now())
 	return err
 }
 
-// fatal ends the calling goroutine of raft, deferred clean-up included, where raft would
-// answer the store's error with a panic that takes the process down with exit code 2.
-// The death has been announced by then, and the supervisor ends the process with its
-// reason. While Open still builds the instance the error reaches the caller instead.
-func fatal(started func() bool) {
+// exitGoroutine ends the calling goroutine where raft would panic on a store's error, and so exit 2 instead of 70.
+// While raft.NewRaft runs, the error reaches its caller instead.
+func exitGoroutine(started func() bool) {
 	if started() {
 		runtime.Goexit()
 	}
 }
 
-// SnapshotStore stands between raft and the snapshot store as watchedLog does for the
-// log. raft itself only logs a failed snapshot and lets the log grow.
+// SnapshotStore wraps raft's snapshot store as LogStore does. raft itself only logs a failure and lets the log grow.
 type SnapshotStore struct {
 	raft.SnapshotStore
 	Ops       *Operations
@@ -167,7 +162,7 @@ type SnapshotStore struct {
 	Newest    *raftstate.NewestSnapshot
 	Started   func() bool
 	Stopping  func() bool
-	Record    func(index uint64) error // see Member.recordSnapshot
+	Record    func(index uint64) error // persists the index of a finished snapshot
 }
 
 func (s *SnapshotStore) Create(version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration,
@@ -198,28 +193,26 @@ func (s *SnapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	}
 	s.Newest.Record(raftstate.SnapshotMark{Index: meta.Index, Bytes: meta.Size})
 	s.Committed.Record(meta.ConfigurationIndex, meta.Configuration) // committed, or it would not be in a snapshot
-	return meta, &watchedReader{ReadCloser: reader, id: id, store: s}, nil
+	return meta, &snapshotReader{ReadCloser: reader, id: id, store: s}, nil
 }
 
 // check makes an error fatal, except for files deleted under a running member: raft retries, and exiting would
 // lose the copy that snapfile.Store holds.
-func (s *SnapshotStore) check(doing string, err error) error {
+func (s *SnapshotStore) check(action string, err error) error {
 	if err == nil {
 		return nil
 	}
-	err = fmt.Errorf("%s: %w", doing, err)
+	err = fmt.Errorf("%s: %w", action, err)
 	if !errors.Is(err, fs.ErrNotExist) || !s.Started() {
 		s.Ops.Failure.Fail(DeathSnapshotStore, err, time.Now())
 	}
 	return err
 }
 
-// ErrStopping interrupts who writes or restores a snapshot when the member closes: with a
-// million jobs that takes longer than anybody waits for a process to end.
+// ErrStopping interrupts writing or restoring a snapshot when the member closes, because a large one takes too long.
 var ErrStopping = errors.New("this member is stopping")
 
-// Sink is a snapshot being written. Close is not timed: making gigabytes durable
-// may take long, and runs beside the main loop.
+// Sink is a snapshot being written. Close is not timed: it may flush gigabytes, and does not block the main loop.
 type Sink struct {
 	raft.SnapshotSink
 	since time.Time // when it was begun
@@ -253,14 +246,14 @@ func (s *Sink) Close() error {
 	return nil
 }
 
-// watchedReader is a snapshot being read, to restore it here or to send it.
-type watchedReader struct {
+// snapshotReader is a snapshot being read, to restore it here or to send it.
+type snapshotReader struct {
 	io.ReadCloser
 	id    string
 	store *SnapshotStore
 }
 
-func (r *watchedReader) Read(b []byte) (int, error) {
+func (r *snapshotReader) Read(b []byte) (int, error) {
 	if r.store.Stopping() {
 		return 0, ErrStopping
 	}

@@ -10,23 +10,22 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
+// NewCheckpoint returns the checkpoint of a digest at a log index.
 func NewCheckpoint(index uint64, d core.Digest) identity.Checkpoint {
 	return identity.Checkpoint{Index: index, Format: d.Format, Sum: hex.EncodeToString(d.Sum[:])}
 }
 
-// maxCheckpoints is how many a replica remembers: it may have gone on by the time the
-// leader asks.
+// maxCheckpoints is how many a replica keeps: it may have applied further ones when the leader asks.
 const maxCheckpoints = 8
 
-// Checkpoints keeps this replica's newest checkpoints. Every entry without commands is
-// one: all replicas note there what their state is.
+// Checkpoints keeps this replica's newest state digests. Every entry without commands is a checkpoint.
 type Checkpoints struct {
 	mu      sync.Mutex
 	recent  []identity.Checkpoint // guarded by mu; by index
 	pending int                   // guarded by mu; entries with commands applied since the last comparison
 }
 
-// Applied notes an entry that may have changed the state.
+// Applied counts an entry that may have changed the state.
 func (c *Checkpoints) Applied() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -50,7 +49,7 @@ func (c *Checkpoints) Compared(changes int) {
 	c.pending = max(0, c.pending-changes)
 }
 
-// restored forgets all: they are of another state than the one a snapshot brought.
+// restored discards the checkpoints of the state that a snapshot has replaced.
 func (c *Checkpoints) restored() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -85,8 +84,7 @@ func (c *Checkpoints) Changes() int {
 	return c.pending
 }
 
-// Clock gives the times that entries are stamped with: the leader's wall clock, but never
-// before a time that was stamped or applied here.
+// Clock provides the times of entries: the wall clock, but never earlier than a time that was stamped or applied here.
 type Clock struct {
 	Now func() time.Time
 
@@ -105,7 +103,7 @@ func (c *Clock) Stamp() time.Time {
 	return c.last
 }
 
-// atLeast keeps later stamps from going below at.
+// atLeast sets a lower bound for later stamps.
 func (c *Clock) atLeast(at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

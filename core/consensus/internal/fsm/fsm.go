@@ -18,35 +18,29 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Machine is the replicated state machine that a member drives. Apply, Snapshot and
-// Restore are called from one goroutine at a time, never together. See also progressCounter.
+// Machine is the replicated state machine. Its methods are never called concurrently. If it also has a method
+// Progress() uint64, an Apply is not a stall while that number changes; Progress runs concurrently and must not block.
 type Machine interface {
-	// Reach tells what feature level the cluster is at, from 1, before the first Apply and
-	// whenever it has gone up: what a version does to the state that the one before did not, it does from
-	// the version's level on, so that replicas of both agree until then.
+	// Reach announces the cluster's feature level, from 1, before the first Apply and whenever it rises. New behaviour
+	// must depend on the level, so that replicas of different versions agree.
 	Reach(level uint32)
-	// Apply changes the state by the commands of one log entry, in order, all at the
-	// leader's time, and returns one result for each; a result that is an error refused
-	// its command. An error in its own right says that the entry cannot be applied: the
-	// member dies, because to skip an entry would make replicas differ.
+	// Apply applies the commands of one entry in order, at the leader's time, and returns one result for each. A result
+	// that is an error refuses its command. Returning an error is fatal, because skipping an entry would diverge.
 	Apply(index uint64, at time.Time, commands [][]byte) ([]core.Result, error)
-	// Snapshot returns the state as it is now. It must be cheap: Apply waits for it.
+	// Snapshot returns the current state. It must be cheap: Apply waits for it.
 	Snapshot() (Snapshot, error)
-	// Restore replaces the state by the one in a snapshot's bytes. It reads r to its end
-	// before it changes anything: there alone r finds damaged bytes out.
+	// Restore replaces the state. It must first read r to its end, because only then is corruption detected.
 	Restore(r io.Reader) error
-	// Digest returns what stands for the state as it is now: equal states have equal
-	// digests, whatever way they came to be. It is asked for after an Apply without commands.
+	// Digest returns a value that is equal for equal states. It is called after an Apply without commands.
 	Digest() core.Digest
 }
 
-// Snapshot is a state that no longer changes. WriteTo runs beside Apply.
+// Snapshot is an immutable state. WriteTo runs concurrently with Apply.
 type Snapshot interface {
 	WriteTo(w io.Writer) (int64, error)
 }
 
-// FSM is the Machine as raft wants it. It keeps the machine's panics from ending the
-// process and its errors from going unnoticed.
+// FSM implements raft.BatchingFSM.
 type FSM struct {
 	Machine     Machine
 	Ops         *failstop.Operations
@@ -58,11 +52,10 @@ type FSM struct {
 	ClusterID   func() string
 	Header      snapfile.SnapshotHeader // the fields that all snapshots of this member share
 
-	at time.Time // of the last entry; only raft's FSM goroutine, and startRaft before it runs
+	at time.Time // of the last entry; only raft's FSM goroutine, and raft.NewRaft
 }
 
-// ApplyBatch applies committed entries. raft gives it commands and configurations; with
-// a plain FSM it would not show configurations, and a snapshot right after one fails.
+// ApplyBatch applies committed entries. Without it raft would withhold configurations, and a snapshot after one fails.
 func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 	responses := make([]any, len(entries))
 	for i, entry := range entries {
@@ -71,7 +64,7 @@ func (f *FSM) ApplyBatch(entries []*raft.Log) []any {
 	return responses
 }
 
-// Apply applies one entry and returns []core.Result, or an error after a death.
+// Apply applies one entry and returns []core.Result, or a fatal error.
 func (f *FSM) Apply(entry *raft.Log) any {
 	if f.Ops.Failure.Failed() {
 		return failstop.ErrFailed
@@ -108,7 +101,6 @@ func (f *FSM) Apply(entry *raft.Log) any {
 	return results
 }
 
-// beginApply notes that an entry is being applied.
 func (f *FSM) beginApply(restores bool) (since time.Time, end func()) {
 	if restores {
 		return f.Ops.BeginRestore()
@@ -120,8 +112,7 @@ func (f *FSM) apply(index uint64, e *wire.Entry) ([]core.Result, error) {
 	if err := f.Level.Reach(e.GetFeatureLevel(), f.Machine); err != nil {
 		return nil, err
 	}
-	// Leaders stamp times that never go back; a replica that saw one do so would not
-	// agree with one that restored a snapshot in between, so all of them clamp.
+	// Every replica clamps the time, so that it agrees with one that restored a snapshot in between.
 	if at := time.Unix(0, e.GetTimeUnixNano()); at.After(f.at) {
 		f.at = at
 	}
@@ -166,8 +157,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	return &fsmSnapshot{fsm: f, state: state, header: header}, nil
 }
 
-// Restore takes on a snapshot of this cluster. A failure is a death: what the machine
-// holds then is neither the old state nor the new one.
+// Restore restores a snapshot of this cluster. An error is fatal, because the machine's state is then unknown.
 func (f *FSM) Restore(r io.ReadCloser) error {
 	since, end := f.Ops.BeginRestore()
 	defer end()
@@ -187,8 +177,7 @@ func (f *FSM) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-// Restore gives a machine the state in a snapshot of the cluster; cluster is empty
-// for any. The machine is not touched if the snapshot is of a level that is not known.
+// Restore restores a machine from a snapshot of the cluster, or of any if that is "". It refuses a newer feature level.
 func Restore(machine Machine, r io.Reader, cluster string, reached *Level) (header snapfile.SnapshotHeader, err error) {
 	err = failstop.CatchPanic(func() error {
 		snapshot, err := snapfile.NewReader(r)
@@ -211,14 +200,13 @@ func Restore(machine Machine, r io.Reader, cluster string, reached *Level) (head
 	return header, err
 }
 
-// fsmSnapshot is a state on its way to disk.
 type fsmSnapshot struct {
 	fsm    *FSM
 	state  Snapshot
 	header snapfile.SnapshotHeader
 }
 
-// Persist writes the snapshot, beside Apply.
+// Persist writes the snapshot, concurrently with Apply.
 func (s *fsmSnapshot) Persist(sink raft.SnapshotSink) error {
 	since := time.Now()
 	if watched, ok := sink.(*failstop.Sink); ok {

@@ -10,18 +10,15 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Versions differ in the commands that they know, and a member that does not know all of one
-// in the log dies. So each version has a feature level, and the cluster has one, from which a command's
-// encoding follows. A new cluster begins at the level that all of its founders know; the leader raises it, by
-// an entry without commands, when all members have announced a higher one. It never goes down,
-// and a version below it does not start.
-
-// Level is the cluster's feature level as of the last entry that was applied.
+// Level is the cluster's feature level as of the last applied entry. It decides how commands are encoded, because an
+// unknown command is fatal. A new cluster begins at its founders' common level, and the leader raises it once all
+// members announce a higher one. It never falls, and an older version does not start.
 type Level struct {
 	Known   uint32 // to this version
 	cluster atomic.Uint32
 }
 
+// NewLevel returns level 1, for a version that supports the levels up to known.
 func NewLevel(known uint32) *Level {
 	l := &Level{Known: max(known, 1)}
 	l.cluster.Store(1)
@@ -31,7 +28,7 @@ func NewLevel(known uint32) *Level {
 // Cluster returns the cluster's level.
 func (l *Level) Cluster() uint32 { return l.cluster.Load() }
 
-// Reach notes that the log, or a snapshot, is of a level, or says why this version cannot follow.
+// Reach raises the level to that of an entry or snapshot, or returns an error if this version does not support it.
 func (l *Level) Reach(at uint32, machine Machine) error {
 	if err := l.follows(at); err != nil || at <= l.cluster.Load() {
 		return err
@@ -48,11 +45,10 @@ func (l *Level) follows(at uint32) error {
 	return nil
 }
 
-// maxLevelEntry is more bytes than an entry without commands has.
+// maxLevelEntry exceeds the size of an entry without commands.
 const maxLevelEntry = 64
 
-// CheckLog looks through the log for a level that this version does not know, before any of it
-// is applied.
+// CheckLog refuses a log with an unsupported level, before any of it is applied.
 func (l *Level) CheckLog(log raft.LogStore) error {
 	first, err := log.FirstIndex()
 	if err != nil || first == 0 {
@@ -72,7 +68,7 @@ func (l *Level) CheckLog(log raft.LogStore) error {
 		}
 		var e wire.Entry
 		if err := proto.Unmarshal(entry.Data, &e); err != nil || e.GetTimeUnixNano() == 0 {
-			continue // it is no entry of ours: who applies it says so
+			continue // Apply reports an invalid entry
 		}
 		if err := l.follows(e.GetFeatureLevel()); err != nil {
 			return fmt.Errorf("log entry %d: %w", index, err)

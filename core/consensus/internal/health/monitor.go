@@ -32,26 +32,25 @@ type Config struct {
 	Transfer     func(ctx context.Context, ref string) error
 }
 
-// Monitor watches the member. Its run goroutine never touches the disk, Raft's main loop
-// or the machine, so that it notices when one of them hangs; what may block is done by
-// goroutines of their own, whose silence it measures.
+// Monitor decides readiness and leadership. Its goroutine never waits for the disk, raft's main loop or the state
+// machine, so that it notices when one of them hangs.
 type Monitor struct {
 	Config
-	board board
-	Wake  chan raft.Observation // Raft changed state or leader; may overflow, ticks make up for it
+	published published
+	Wake      chan raft.Observation // Raft changed state or leader; may overflow, ticks make up for it
 
-	target   uint64    // commit index to reach after the start; only run
-	caughtUp bool      // only run
-	followed time.Time // when a leader was last followed; only run
-	stalled  bool      // only run
+	target   uint64    // commit index to reach after the start; only Run
+	caughtUp bool      // only Run
+	followed time.Time // when a leader was last followed; only Run
+	stalled  bool      // only Run
 }
 
 // NewMonitor returns a monitor. The caller starts Run.
 func NewMonitor(cfg Config) *Monitor {
-	return &Monitor{Config: cfg, board: board{changed: make(chan struct{})}, Wake: make(chan raft.Observation, 16)}
+	return &Monitor{Config: cfg, published: published{changed: make(chan struct{})}, Wake: make(chan raft.Observation, 16)}
 }
 
-// Attach begins to watch raft.
+// Attach subscribes to raft's changes of state and leader, without ever blocking it.
 func (mon *Monitor) Attach(r *raft.Raft) {
 	r.RegisterObserver(raft.NewObserver(mon.Wake, false, func(o *raft.Observation) bool {
 		switch o.Data.(type) {
@@ -62,28 +61,27 @@ func (mon *Monitor) Attach(r *raft.Raft) {
 	}))
 }
 
-// Run looks at everything on each tick and whenever Raft changes, until the member
-// closes.
+// Run checks the member at each tick and each change of Raft, until it fails or closes.
 func (mon *Monitor) Run() {
 	ticker := time.NewTicker(mon.Stalls.Tick)
 	defer ticker.Stop()
 	for {
-		mon.look()
+		mon.check()
 		select {
 		case <-ticker.C:
 		case <-mon.Wake:
 		case <-mon.Server.Failure.Done:
-			mon.board.publish(Leadership{})
+			mon.published.publish(Leadership{})
 			mon.Server.Readiness.Store(new(local.ReadyDead))
 			return
 		case <-mon.Server.Ctx.Done():
-			mon.board.publish(Leadership{})
+			mon.published.publish(Leadership{})
 			return
 		}
 	}
 }
 
-func (mon *Monitor) look() {
+func (mon *Monitor) check() {
 	r := mon.Server.Raft.Load()
 	mon.Stalls.Check(r)
 	if r != nil && mon.Server.Fenced() == nil {
@@ -92,15 +90,14 @@ func (mon *Monitor) look() {
 		mon.SyncedAt() // a leader's contacts count only while it leads
 	}
 	l := mon.leadership(r)
-	if mon.board.publish(l) {
+	if mon.published.publish(l) {
 		mon.Logger.Info("leadership changed", "leader", l.LeaderName, "addr", l.LeaderAddress, "term", l.Term, "leading", l.Leading)
 	}
-	if word := mon.judge(r, l); word != *mon.Server.Readiness.Swap(&word) {
-		mon.Logger.Info("readiness changed", "ready", word)
+	if state := mon.readiness(r, l); state != *mon.Server.Readiness.Swap(&state) {
+		mon.Logger.Info("readiness changed", "ready", state)
 	}
 }
 
-// leadership reads the leadership off raft.
 func (mon *Monitor) leadership(r *raft.Raft) Leadership {
 	if r == nil || mon.Server.Stopping.Load() || mon.Server.Failure.Failed() || mon.Server.Fenced() != nil {
 		return Leadership{}
@@ -113,8 +110,8 @@ func (mon *Monitor) leadership(r *raft.Raft) Leadership {
 	}
 }
 
-// judge finds the word. Only the monitor's run goroutine calls it.
-func (mon *Monitor) judge(r *raft.Raft, l Leadership) string {
+// readiness returns the readiness state. The first condition that holds decides.
+func (mon *Monitor) readiness(r *raft.Raft, l Leadership) string {
 	switch {
 	case mon.Server.Failure.Failed():
 		return local.ReadyDead
@@ -124,7 +121,7 @@ func (mon *Monitor) judge(r *raft.Raft, l Leadership) string {
 		return local.ReadyRestoring
 	case r == nil:
 		return local.ReadyJoining
-	case mon.judgeStall(r):
+	case mon.checkStall(r):
 		return local.ReadyStalled
 	case mon.IsRemoved():
 		return local.ReadyRemoved
@@ -142,9 +139,8 @@ func (mon *Monitor) judge(r *raft.Raft, l Leadership) string {
 	return local.ReadyOK
 }
 
-// judgeStall reports a stall; a leader that stalls tries to give leadership away, which
-// helps while its main loop still turns.
-func (mon *Monitor) judgeStall(r *raft.Raft) bool {
+// checkStall reports a stall. A leader tries to transfer leadership, which works while its main loop still runs.
+func (mon *Monitor) checkStall(r *raft.Raft) bool {
 	stalled := mon.Stalls.IsStalled()
 	if stalled && !mon.stalled && r.State() == raft.Leader {
 		mon.Server.Tasks.Go(func() {
@@ -159,10 +155,8 @@ func (mon *Monitor) judgeStall(r *raft.Raft) bool {
 	return stalled
 }
 
-// hasLeader reports whether requests can reach a leader. A leader must be established,
-// and its lease ends it when the quorum is silent. A follower stays ready for a grace
-// when it loses its leader: all followers lose it at the same moment, and a service
-// whose every endpoint is unready drops requests that would only have had to wait.
+// hasLeader reports whether requests can reach a leader. A follower stays ready for LeaderGrace without one: all
+// followers lose it together, and a service without a ready endpoint drops requests that could have waited.
 func (mon *Monitor) hasLeader(r *raft.Raft, l Leadership) bool {
 	if r.State() == raft.Leader {
 		mon.followed = time.Time{} // no grace for a leader that steps down
@@ -175,8 +169,7 @@ func (mon *Monitor) hasLeader(r *raft.Raft, l Leadership) bool {
 	return !mon.followed.IsZero() && now.Sub(mon.followed) < mon.LeaderGrace
 }
 
-// hasCaughtUp reports whether the state machine has ever held what was committed when
-// this member first heard of a leader.
+// hasCaughtUp reports whether the state machine has reached the first commit index that this member learned.
 func (mon *Monitor) hasCaughtUp(r *raft.Raft, l Leadership) bool {
 	if mon.caughtUp {
 		return true
@@ -192,7 +185,7 @@ func (mon *Monitor) hasCaughtUp(r *raft.Raft, l Leadership) bool {
 	return mon.caughtUp
 }
 
-// Leadership is who leads, as this member knows it.
+// Leadership describes the leader as this member knows it.
 type Leadership struct {
 	Leading       bool   // this member leads and has applied all that its predecessors committed
 	LeaderID      string // name#incarnation; empty when no leader is known
@@ -201,8 +194,8 @@ type Leadership struct {
 	Term          uint64
 }
 
-// board publishes the current Leadership.
-type board struct {
+// published holds the current Leadership.
+type published struct {
 	mu      sync.Mutex
 	current Leadership    // guarded by mu
 	changed chan struct{} // guarded by mu; closed when current is replaced
@@ -210,14 +203,14 @@ type board struct {
 
 // Leadership returns the current leadership, and a channel that closes when it changes.
 func (mon *Monitor) Leadership() (Leadership, <-chan struct{}) {
-	b := &mon.board
+	b := &mon.published
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.current, b.changed
 }
 
 // publish replaces the current value if it differs.
-func (b *board) publish(l Leadership) (changed bool) {
+func (b *published) publish(l Leadership) (changed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if l == b.current {

@@ -37,24 +37,23 @@ type Paths struct {
 	agents *reach.Agents    // guarded by mu; nil until the first tick
 }
 
-// peer is another member.
 type peer struct {
 	api, raft path
 	report    *reach.Report // nil: there is no recent one
 	reportAge time.Duration
 }
 
-// path is the way to one port.
+// path is the probe state of one port.
 type path struct {
-	address string
-	silence time.Duration // since the last successful probe
-	rested  time.Duration // since the last probe began
-	took    time.Duration // of the last probe that succeeded
-	probing bool
-	err     error // of the last probe
+	address    string
+	silence    time.Duration // since the last successful probe
+	sinceProbe time.Duration // since the last probe began
+	took       time.Duration // of the last probe that succeeded
+	probing    bool
+	err        error // of the last probe
 }
 
-// Tick ages the evidence and starts the probes that are due.
+// Tick ages the reports and starts the probes that are due.
 func (p *Paths) Tick(ctx context.Context, probes *sync.WaitGroup, servers raftstate.Configuration, cfg ReachabilityConfig) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -87,13 +86,13 @@ func (p *Paths) probe(probes *sync.WaitGroup, to *path, address string, send fun
 		return
 	}
 	if address != to.address {
-		to.address, to.silence, to.rested = address, 0, pathProbeEvery
+		to.address, to.silence, to.sinceProbe = address, 0, pathProbeEvery
 	}
-	to.silence, to.rested = to.silence+pathTick, to.rested+pathTick
-	if to.probing || to.rested < p.interval(to) {
+	to.silence, to.sinceProbe = to.silence+pathTick, to.sinceProbe+pathTick
+	if to.probing || to.sinceProbe < p.interval(to) {
 		return
 	}
-	to.probing, to.rested = true, 0
+	to.probing, to.sinceProbe = true, 0
 	probes.Go(func() {
 		began := time.Now()
 		err := send(address)

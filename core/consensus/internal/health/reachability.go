@@ -68,14 +68,14 @@ func (m *Reachability) Watch(ctx context.Context, cfg ReachabilityConfig) error 
 	}
 }
 
-// watcher acts on the evidence of paths. Its fields belong to the goroutine of WatchReachability.
+// watcher is the state of one call of Watch.
 type watcher struct {
 	*Reachability
 	cfg        ReachabilityConfig
 	background sync.WaitGroup
 
 	// How long each condition has held.
-	misplaced time.Duration // the leader should be replaced for the controllers' sake
+	misplaced time.Duration // the other controllers cannot reach the leader
 	hidden    time.Duration // no other member reaches this one's API
 	settled   time.Duration // this member leads, and all reach it
 

@@ -27,7 +27,7 @@ type Client struct {
 	Short                 func() bool
 }
 
-// Hello is what this member says of itself.
+// Hello returns a handshake that describes this server.
 func (c *Client) Hello(targetAddress string) transport.Hello {
 	id := c.Server.Identity.Get()
 	_, ready := c.Server.Ready()
@@ -40,7 +40,7 @@ func (c *Client) Hello(targetAddress string) transport.Hello {
 	}
 }
 
-// RaftHello introduces this member to the server it dials for Raft.
+// RaftHello returns the handshake for a Raft connection, or an error if this server must not make one.
 func (c *Client) RaftHello(targetID, targetAddress string) (transport.Hello, error) {
 	id := c.Server.Identity.Get()
 	if id.Cluster == "" {
@@ -54,7 +54,7 @@ func (c *Client) RaftHello(targetID, targetAddress string) (transport.Hello, err
 	return h, nil
 }
 
-// Reply is what this member answers to anyone.
+// Reply returns a reply that describes this server.
 func (c *Client) Reply() transport.Reply {
 	id := c.Server.Identity.Get()
 	a := transport.Reply{
@@ -78,14 +78,14 @@ func (c *Client) Reply() transport.Reply {
 	return a
 }
 
-// members is the newest roster as others get it, nil for none.
+// members returns the committed configuration for a handshake, or nil if there is none.
 func (c *Client) members() *transport.Members {
-	now := c.Committed.Get()
-	if now.Index == 0 {
+	conf := c.Committed.Get()
+	if conf.Index == 0 {
 		return nil
 	}
-	list := &transport.Members{Index: now.Index}
-	for _, s := range now.Servers {
+	list := &transport.Members{Index: conf.Index}
+	for _, s := range conf.Servers {
 		list.Servers = append(list.Servers, string(s.ID))
 	}
 	return list
@@ -115,13 +115,13 @@ func (c *Client) CommonLevel(servers []raft.Server) uint32 {
 	return common
 }
 
-// announced returns the level that a server said it knows, 0 if it has said nothing yet.
+// announced returns the level that a server has announced, or 0 if it has sent no handshake.
 func (c *Client) announced(id string) uint32 {
 	p := c.Profile(id)
 	if p == (transport.Profile{}) {
 		return 0
 	}
-	return max(p.Level, 1) // the first version had no word for it
+	return max(p.Level, 1) // the first version announced none
 }
 
 // CheckTarget refuses a handshake that is meant for another server or cluster.
@@ -132,7 +132,7 @@ func (c *Client) CheckTarget(h transport.Hello) error {
 	return nil
 }
 
-// RefuseReplaced keeps servers out of a cluster that this one took the place of.
+// RefuseReplaced refuses a server of a cluster that this one replaced by recovery.
 func (c *Client) RefuseReplaced(h transport.Hello) error {
 	id := c.Server.Identity.Get()
 	if h.Cluster == "" || !slices.Contains(id.RecoveredFrom, h.Cluster) {
@@ -142,7 +142,7 @@ func (c *Client) RefuseReplaced(h transport.Hello) error {
 		h.SenderID, h.Cluster, id.Cluster)
 }
 
-// Answer is what came of asking one address who is there.
+// Answer is the result of Identify for the address Target.
 type Answer struct {
 	Target string
 	transport.Reply
@@ -154,8 +154,7 @@ func (s Answer) IsMember() bool {
 	return s.Err == nil && s.Cluster != "" && s.Ready != ReadySplitBrain
 }
 
-// Survey asks every address but this server's own, all at once, and returns the answers
-// in the order of the addresses. It takes as long as the slowest, at most a handshake.
+// Survey calls Identify concurrently for every address except this server's, and returns the answers in order.
 func (c *Client) Survey(addresses []string) []Answer {
 	found := make([]Answer, 0, len(addresses))
 	for _, address := range addresses {
@@ -174,7 +173,7 @@ func (c *Client) Survey(addresses []string) []Answer {
 	return found
 }
 
-// IsSelf reports whether an answer is this process's own, under another address.
+// IsSelf reports whether a reply comes from this process, reached at another address.
 func (c *Client) IsSelf(a transport.Reply) bool {
 	return a.ServerID == c.Server.ID && a.Nonce == c.Server.Identity.Nonce
 }

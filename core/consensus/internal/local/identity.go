@@ -10,15 +10,15 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
-// IdentityStore keeps the identity beside the log.
+// IdentityStore persists the identity with the log.
 type IdentityStore interface {
 	Identity() (identity.Record, error)
 	SaveIdentity(id identity.Record) error
-	// Bootstrap makes the empty store the first of its cluster, with the entries that its log begins with.
+	// Bootstrap writes the identity and the first entries of a new cluster to an empty store.
 	Bootstrap(id identity.Record, entries []*raft.Log) error
 }
 
-// Identity is the member's identity in memory, kept equal to the one on disk.
+// Identity caches the stored identity.
 type Identity struct {
 	sync.Mutex // serializes updates and the start of Raft
 	Store      IdentityStore
@@ -26,7 +26,7 @@ type Identity struct {
 	Nonce      string // of this process
 }
 
-// NewIdentity reads the identity, which whoever opened the store has checked.
+// NewIdentity reads the identity, which was validated when the store was opened.
 func NewIdentity(store IdentityStore) *Identity {
 	i := &Identity{Store: store, Nonce: identity.RandomID()}
 	id, err := store.Identity()
@@ -37,9 +37,10 @@ func NewIdentity(store IdentityStore) *Identity {
 	return i
 }
 
+// Get returns the identity without waiting for the lock.
 func (i *Identity) Get() identity.Record { return *i.current.Load() }
 
-// Save makes id durable and then current. Callers take turns, see Member.startMu.
+// Save persists id and then makes it current. The caller holds the lock.
 func (i *Identity) Save(id identity.Record) error {
 	if err := i.Store.SaveIdentity(id); err != nil {
 		return err
@@ -48,7 +49,7 @@ func (i *Identity) Save(id identity.Record) error {
 	return nil
 }
 
-// Bootstrap is save for the first member of a cluster.
+// Bootstrap is Save for the first member of a cluster.
 func (i *Identity) Bootstrap(id identity.Record, entries []*raft.Log) error {
 	if err := i.Store.Bootstrap(id, entries); err != nil {
 		return err

@@ -63,18 +63,18 @@ const (
 )
 
 // Ready returns the readiness state, and whether it is ReadyOK. It never blocks.
-func (s *Server) Ready() (word string, ok bool) {
+func (s *Server) Ready() (state string, ok bool) {
 	switch {
 	case s.Failure.Failed():
-		word = ReadyDead
+		state = ReadyDead
 	case s.Stopping.Load():
-		word = ReadyStopping
+		state = ReadyStopping
 	case s.Fenced() != nil:
-		word = ReadySplitBrain
+		state = ReadySplitBrain
 	default:
-		word = *s.Readiness.Load()
+		state = *s.Readiness.Load()
 	}
-	return word, word == ReadyOK
+	return state, state == ReadyOK
 }
 
 // Fenced returns why the server has left service after a split brain, or nil.
@@ -85,7 +85,7 @@ func (s *Server) Fenced() error {
 	return nil
 }
 
-// Usable returns the reason why this member serves nobody, if there is one.
+// Usable returns an error if the server has failed, is stopping or is fenced.
 func (s *Server) Usable() error {
 	if death, dead := s.Failure.Death(); dead {
 		return core.Errorf(core.Unavailable, "this controller's Raft core has failed (%s): %w", death.Kind, death.Cause)
@@ -96,15 +96,15 @@ func (s *Server) Usable() error {
 	return s.Fenced()
 }
 
-// Gone is usable for a member that is known not to be.
-func (s *Server) Gone() error {
+// Unavailable is Usable for a caller that knows that the server has ended. It never returns nil.
+func (s *Server) Unavailable() error {
 	if err := s.Usable(); err != nil {
 		return err
 	}
 	return core.Errorf(core.Unavailable, "this controller is stopping")
 }
 
-// NotLeader says whom to ask instead.
+// NotLeader returns the error for a request that needs the leader.
 func (s *Server) NotLeader() error {
 	r := s.Raft.Load()
 	if r == nil {
@@ -125,8 +125,7 @@ func (s *Server) RaftState() raft.RaftState {
 	return raft.Follower
 }
 
-// Leads reports whether this member may act as leader: it is one, and holds everything
-// that was committed before it became it.
+// Leads reports whether this server is an established leader, which has applied all entries of earlier terms.
 func (s *Server) Leads(r *raft.Raft) bool {
 	return r.State() == raft.Leader && s.progress.Established(r.CurrentTerm(), r.CommitIndex())
 }
@@ -143,15 +142,14 @@ func (s *Server) Leading() (*raft.Raft, error) {
 	return r, nil
 }
 
-// Poll is how often the proposer of a new leader looks whether it may stamp.
-const Poll = 2 * time.Millisecond
+// ShortPoll is the polling interval for conditions that usually hold within a round trip.
+const ShortPoll = 2 * time.Millisecond
 
-// AwaitEstablished waits until this leader has applied what its predecessors committed:
-// before that it could stamp an entry with an older time than theirs.
+// AwaitEstablished waits until this leader is established. Before that, its clock and commit index may be behind.
 func (s *Server) AwaitEstablished(ctx context.Context, r *raft.Raft) error {
 	for {
 		if s.Failure.Failed() || s.Ctx.Err() != nil {
-			return s.Gone()
+			return s.Unavailable()
 		}
 		if r.State() != raft.Leader {
 			return s.NotLeader()
@@ -162,11 +160,11 @@ func (s *Server) AwaitEstablished(ctx context.Context, r *raft.Raft) error {
 		if ctx.Err() != nil {
 			return core.Errorf(core.Unavailable, "command was not replicated: %w", ctx.Err())
 		}
-		retry.Sleep(ctx, Poll)
+		retry.Sleep(ctx, ShortPoll)
 	}
 }
 
-// Wait waits for done, for ctx, or for the member to end.
+// Wait waits for done, and returns an error if ctx or the server ends first.
 func (s *Server) Wait(ctx context.Context, done <-chan struct{}) error {
 	select {
 	case <-done:
@@ -174,8 +172,8 @@ func (s *Server) Wait(ctx context.Context, done <-chan struct{}) error {
 	case <-ctx.Done():
 		return core.Errorf(core.Unavailable, "confirm leadership: %w", ctx.Err())
 	case <-s.Failure.Done:
-		return s.Gone()
+		return s.Unavailable()
 	case <-s.Ctx.Done():
-		return s.Gone()
+		return s.Unavailable()
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
-// HandleJoin takes a server in that asks for it, or notes that a member has moved.
+// HandleJoin adds the sender of a handshake, or updates its address if it is a member.
 func (m *Manager) HandleJoin(h transport.Hello) error {
 	if _, err := m.Server.Leading(); err != nil {
 		return err
@@ -38,9 +38,9 @@ func (m *Manager) HandleJoin(h transport.Hello) error {
 	ctx, cancel := context.WithTimeout(m.Server.Ctx, m.TransportTimeout*4/5)
 	defer cancel()
 	if h.Cluster != "" {
-		return m.relocate(ctx, a)
+		return m.updateAddress(ctx, a)
 	}
-	_, err = m.takeIn(ctx, a)
+	_, err = m.addAndInvite(ctx, a)
 	return err
 }
 
@@ -66,24 +66,23 @@ func (m *Manager) Add(ctx context.Context, address string) (raft.Server, error) 
 		return raft.Server{}, core.Errorf(core.Conflict, "%s at %s is already a member",
 			identity.NameOf(a.ServerID), raftstate.AddressOf(s))
 	}
-	a.Address = address // as the operator says it is reached
-	return m.takeIn(ctx, a)
+	a.Address = address // the operator's address overrides the advertised one
+	return m.addAndInvite(ctx, a)
 }
 
-// takeIn makes a server a non-voter and invites it.
-func (m *Manager) takeIn(ctx context.Context, a transport.Reply) (raft.Server, error) {
+func (m *Manager) addAndInvite(ctx context.Context, a transport.Reply) (raft.Server, error) {
 	if reached := m.Level.Cluster(); max(a.Level, 1) < reached {
 		return raft.Server{}, core.Errorf(core.Conflict, "%s runs version %s, which is too old for this cluster (feature level %d of %d): upgrade it first",
 			identity.NameOf(a.ServerID), a.Version, max(a.Level, 1), reached)
 	}
 	s, known := m.Committed.Get().Find(a.ServerID)
 	if known && raftstate.AddressOf(s) != a.Address { // it was invited at another address
-		if err := m.relocate(ctx, a); err != nil {
+		if err := m.updateAddress(ctx, a); err != nil {
 			return s, err
 		}
 	}
 	if !known {
-		if err := m.retireNamesake(ctx, a); err != nil {
+		if err := m.removeSameName(ctx, a); err != nil {
 			return s, err
 		}
 		if err := m.AddNonvoter(ctx, a); err != nil {
@@ -95,32 +94,31 @@ func (m *Manager) takeIn(ctx context.Context, a transport.Reply) (raft.Server, e
 	return s, m.invite(a.ServerID, a.Address)
 }
 
+// AddNonvoter adds a server to the configuration without inviting it.
 func (m *Manager) AddNonvoter(ctx context.Context, a transport.Reply) error {
-	if err := m.takeTurn(ctx); err != nil {
+	if err := m.lock(ctx); err != nil {
 		return err
 	}
-	defer m.endTurn()
+	defer m.unlock()
 	r, err := m.Server.Leading()
 	if err != nil {
 		return err
 	}
-	now := m.Committed.Get()
-	if _, known := now.Find(a.ServerID); known {
+	conf := m.Committed.Get()
+	if _, known := conf.Find(a.ServerID); known {
 		return nil
 	}
-	for _, s := range now.Servers {
+	for _, s := range conf.Servers {
 		if raftstate.AddressOf(s) == a.Address {
 			return core.Errorf(core.Conflict, "%s is the address of member %s: remove that controller first, or give %s another address",
 				a.Address, identity.NameOf(string(s.ID)), identity.NameOf(a.ServerID))
 		}
 	}
-	return m.awaitChange(ctx, r.AddNonvoter(raft.ServerID(a.ServerID), raft.ServerAddress(a.Address), now.Index, m.EnqueueTimeout))
+	return m.awaitChange(ctx, r.AddNonvoter(raft.ServerID(a.ServerID), raft.ServerAddress(a.Address), conf.Index, m.EnqueueTimeout))
 }
 
-// retireNamesake removes the server whose name the new one has, if it is gone: its disk
-// was wiped, and the cluster waits for a vote that never comes. It never removes one that
-// lives, nor one without which the others have no quorum.
-func (m *Manager) retireNamesake(ctx context.Context, a transport.Reply) error {
+// removeSameName removes the former incarnation of a wiped server, unless it still runs or the quorum needs it.
+func (m *Manager) removeSameName(ctx context.Context, a transport.Reply) error {
 	i := slices.IndexFunc(m.Committed.Get().Servers, func(s raft.Server) bool {
 		return identity.NameOf(string(s.ID)) == identity.NameOf(a.ServerID) && string(s.ID) != a.ServerID
 	})
@@ -139,13 +137,13 @@ func (m *Manager) retireNamesake(ctx context.Context, a transport.Reply) error {
 			identity.NameOf(id), id, raftstate.AddressOf(old), a.ServerID, a.Address)
 	}
 	m.Logger.Warn("replacing a controller that lost its store", "server", id, "by", a.ServerID)
-	err := m.reconfigure(ctx, id, func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+	err := m.reconfigure(ctx, id, func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage == raft.Voter {
-			if err := m.spare(ctx, now, id); err != nil {
+			if err := m.checkQuorumWithout(ctx, conf, id); err != nil {
 				return nil, err
 			}
 		}
-		return r.RemoveServer(s.ID, now.Index, m.EnqueueTimeout), nil
+		return r.RemoveServer(s.ID, conf.Index, m.EnqueueTimeout), nil
 	})
 	if err != nil {
 		return fmt.Errorf("%s rejoined with an empty store, but its old membership cannot be removed: %w",
@@ -154,9 +152,9 @@ func (m *Manager) retireNamesake(ctx context.Context, a transport.Reply) error {
 	return nil
 }
 
-// relocate notes in the configuration where a member is now.
-func (m *Manager) relocate(ctx context.Context, a transport.Reply) error {
-	return m.reconfigure(ctx, a.ServerID, func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+// updateAddress changes a member's address, unless a copy of it runs at the old one.
+func (m *Manager) updateAddress(ctx context.Context, a transport.Reply) error {
+	return m.reconfigure(ctx, a.ServerID, func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if raftstate.AddressOf(s) == a.Address {
 			return noChange{}, nil
 		}
@@ -166,23 +164,23 @@ func (m *Manager) relocate(ctx context.Context, a transport.Reply) error {
 				a.ServerID, raftstate.AddressOf(s), a.Address)
 		}
 		m.Logger.Info("controller address changed", "server", a.ServerID, "from", raftstate.AddressOf(s), "to", a.Address)
-		return m.setAddress(r, now, s, a.Address), nil
+		return m.setAddress(r, conf, s, a.Address), nil
 	})
 }
 
-// setAddress changes a server's address and nothing else.
-func (m *Manager) setAddress(r *raft.Raft, now raftstate.Configuration, s raft.Server, address string) raft.IndexFuture {
+// setAddress keeps the server's suffrage and standby mark.
+func (m *Manager) setAddress(r *raft.Raft, conf raftstate.Configuration, s raft.Server, address string) raft.IndexFuture {
 	to := raft.ServerAddress(address)
 	if raftstate.IsOnStandby(s) {
 		to = raftstate.OnStandby(to)
 	}
 	if s.Suffrage == raft.Voter {
-		return r.AddVoter(s.ID, to, now.Index, m.EnqueueTimeout)
+		return r.AddVoter(s.ID, to, conf.Index, m.EnqueueTimeout)
 	}
-	return r.AddNonvoter(s.ID, to, now.Index, m.EnqueueTimeout)
+	return r.AddNonvoter(s.ID, to, conf.Index, m.EnqueueTimeout)
 }
 
-// noChange is the future of a change that there is no need for.
+// noChange is the future of an unnecessary change.
 type noChange struct{}
 
 func (noChange) Error() error  { return nil }

@@ -15,10 +15,8 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// Discovery looks for the others when Raft has lost them: this server has no leader, or it
-// is not where the cluster's configuration says. It asks the addresses of the
-// configuration and the seeds who is there, so that Raft finds servers that moved, this
-// server learns that it was removed, and the leader learns where this server is.
+// Discovery searches the configured addresses and the peers while this server has no leader or has moved. That lets
+// Raft find moved servers, this server learn of its removal, and the leader learn this server's address.
 type Discovery struct {
 	Server       *local.Server
 	Client       *local.Client
@@ -27,15 +25,15 @@ type Discovery struct {
 	PollInterval time.Duration
 	Pause        time.Duration // after a search
 
-	logged string // only run
+	logged string // only Run
 }
 
-// Run looks every now and then until ctx is done.
+// Run searches whenever that is needed, until ctx is done.
 func (d *Discovery) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		pause := d.PollInterval
 		if r := d.Server.Raft.Load(); r != nil && d.needed(r) {
-			d.look(r)
+			d.search(r)
 			pause = d.Pause
 		}
 		retry.Sleep(ctx, pause)
@@ -55,7 +53,7 @@ func (d *Discovery) hasMoved(r *raft.Raft) bool {
 	return found && raftstate.AddressOf(self) != d.Client.Advertise
 }
 
-func (d *Discovery) look(r *raft.Raft) {
+func (d *Discovery) search(r *raft.Raft) {
 	known := raftstate.Latest(r)
 	addresses := slices.Clone(d.Client.Peers)
 	for _, server := range known.Servers {
@@ -68,25 +66,24 @@ func (d *Discovery) look(r *raft.Raft) {
 			d.Removal.Observe(answer.Cluster, answer.Members)
 		}
 	}
-	d.learn(known, found)
+	d.recordAddresses(known, found)
 	if d.hasMoved(r) {
 		d.announce(found)
 	}
 }
 
-// learn notes which servers answer elsewhere than where they should be. A server that is
-// where it should be is not looked for elsewhere: what answers there is a copy of it.
-func (d *Discovery) learn(known raftstate.Configuration, found []local.Answer) {
-	home := make(map[string]bool)
+// recordAddresses records where servers have moved. If one also answers at its configured address, the other is a copy.
+func (d *Discovery) recordAddresses(known raftstate.Configuration, found []local.Answer) {
+	atConfigured := make(map[string]bool)
 	for _, answer := range found {
 		if server, listed := known.Find(answer.ServerID); listed && answer.Err == nil && raftstate.AddressOf(server) == answer.Target {
-			home[answer.ServerID] = true
+			atConfigured[answer.ServerID] = true
 			d.Client.Stream.Peers.ClearAltAddress(answer.ServerID)
 		}
 	}
 	for _, answer := range found {
 		_, listed := known.Find(answer.ServerID)
-		if answer.Err != nil || !listed || home[answer.ServerID] || answer.Cluster != d.Server.ClusterID() {
+		if answer.Err != nil || !listed || atConfigured[answer.ServerID] || answer.Cluster != d.Server.ClusterID() {
 			continue
 		}
 		if answer.ServerID == d.Server.ID {
@@ -99,7 +96,7 @@ func (d *Discovery) learn(known raftstate.Configuration, found []local.Answer) {
 	}
 }
 
-// announce tells the leader where this server is.
+// announce sends this server's address to the leader.
 func (d *Discovery) announce(found []local.Answer) {
 	for _, answer := range found {
 		if answer.Err != nil || !answer.Leading || answer.Cluster != d.Server.ClusterID() {

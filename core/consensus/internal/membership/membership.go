@@ -52,7 +52,7 @@ func New(cfg Config) *Manager { return &Manager{Config: cfg, changing: make(chan
 
 // Promote makes a non-voter a voter, if it is caught up.
 func (m *Manager) Promote(ctx context.Context, ref string) error {
-	return m.reconfigure(ctx, ref, func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+	return m.reconfigure(ctx, ref, func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		switch {
 		case s.Suffrage == raft.Voter:
 			return nil, core.Errorf(core.Conflict, "%s is already a voter", identity.NameOf(string(s.ID)))
@@ -67,110 +67,109 @@ func (m *Manager) Promote(ctx context.Context, ref string) error {
 		if problem := m.verifyReplicas(ctx, []raft.Server{s}, 1); problem != "" {
 			return nil, core.Errorf(core.Conflict, "%s: promoting it would weaken the quorum", problem)
 		}
-		return r.AddVoter(s.ID, raftstate.Plain(s.Address), now.Index, m.EnqueueTimeout), nil
+		return r.AddVoter(s.ID, raftstate.Plain(s.Address), conf.Index, m.EnqueueTimeout), nil
 	})
 }
 
 // Demote makes a server a non-voter that is not promoted automatically.
 func (m *Manager) Demote(ctx context.Context, ref string) error {
-	s, err := m.leave(ctx, ref, errandDemote)
+	s, err := m.resolveOrDelegate(ctx, ref, opDemote)
 	if err != nil || s.ID == "" {
 		return err
 	}
-	// The mark comes first: were the leader lost between the two, a voter with a mark is
-	// a voter, but a demoted server without one would be promoted again.
-	mark := func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+	// The standby mark comes first. If the leader fails in between, a marked voter is harmless, but an unmarked
+	// non-voter would be promoted again.
+	mark := func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage != raft.Voter && raftstate.IsOnStandby(s) {
 			return nil, core.Errorf(core.Conflict, "%s is already a non-voter", identity.NameOf(string(s.ID)))
 		}
 		if s.Suffrage != raft.Voter {
-			return r.AddNonvoter(s.ID, raftstate.OnStandby(s.Address), now.Index, m.EnqueueTimeout), nil
+			return r.AddNonvoter(s.ID, raftstate.OnStandby(s.Address), conf.Index, m.EnqueueTimeout), nil
 		}
-		if err := m.spare(ctx, now, string(s.ID)); err != nil {
+		if err := m.checkQuorumWithout(ctx, conf, string(s.ID)); err != nil {
 			return nil, err
 		}
-		return r.AddVoter(s.ID, raftstate.OnStandby(s.Address), now.Index, m.EnqueueTimeout), nil
+		return r.AddVoter(s.ID, raftstate.OnStandby(s.Address), conf.Index, m.EnqueueTimeout), nil
 	}
 	if err := m.reconfigure(ctx, string(s.ID), mark); err != nil || s.Suffrage != raft.Voter {
 		return err
 	}
-	return m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
-		if err := m.spare(ctx, now, string(s.ID)); err != nil {
+	return m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+		if err := m.checkQuorumWithout(ctx, conf, string(s.ID)); err != nil {
 			return nil, err
 		}
-		return r.DemoteVoter(s.ID, now.Index, m.EnqueueTimeout), nil
+		return r.DemoteVoter(s.ID, conf.Index, m.EnqueueTimeout), nil
 	})
 }
 
 // Remove removes a server and notifies it.
 func (m *Manager) Remove(ctx context.Context, ref string) error {
-	s, err := m.leave(ctx, ref, errandRemove)
+	s, err := m.resolveOrDelegate(ctx, ref, opRemove)
 	if err != nil || s.ID == "" {
 		return err
 	}
-	err = m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+	err = m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage == raft.Voter {
-			if err := m.spare(ctx, now, string(s.ID)); err != nil {
+			if err := m.checkQuorumWithout(ctx, conf, string(s.ID)); err != nil {
 				return nil, err
 			}
 		}
-		return r.RemoveServer(s.ID, now.Index, m.EnqueueTimeout), nil
+		return r.RemoveServer(s.ID, conf.Index, m.EnqueueTimeout), nil
 	})
 	if err == nil {
 		m.Logger.Info("removed controller", "server", string(s.ID), "addr", raftstate.AddressOf(s))
-		m.dismiss(s)
+		m.notifyRemoved(s)
 	}
 	return err
 }
 
-// leave returns the server, or none after having had the errand done by a successor
-// because the server is this one.
-func (m *Manager) leave(ctx context.Context, ref string, errand string) (raft.Server, error) {
+// resolveOrDelegate returns the server. If that is this leader, it transfers leadership, delegates the operation to its
+// successor, and returns the zero value.
+func (m *Manager) resolveOrDelegate(ctx context.Context, ref string, operation string) (raft.Server, error) {
 	if _, err := m.Server.Leading(); err != nil {
 		return raft.Server{}, err
 	}
-	now := m.Committed.Get()
-	s, err := now.Resolve(ref)
+	conf := m.Committed.Get()
+	s, err := conf.Resolve(ref)
 	if err != nil || string(s.ID) != m.Server.ID {
 		return s, err
 	}
-	if err := m.spare(ctx, now, string(s.ID)); err != nil {
+	if err := m.checkQuorumWithout(ctx, conf, string(s.ID)); err != nil {
 		return s, err
 	}
 	if err := m.Transfer(ctx, ""); err != nil {
 		return s, err
 	}
-	return raft.Server{}, m.sendErrand(ctx, errand)
+	return raft.Server{}, m.delegate(ctx, operation)
 }
 
-// reconfigure makes one change of the configuration that concerns one server, and
-// returns when it is committed. Changes take turns; each is guarded by the index of the
-// configuration that it was decided on.
+// reconfigure makes one change to one server, and waits until it is committed. raft refuses it if the configuration has
+// changed since decide saw it.
 func (m *Manager) reconfigure(ctx context.Context, ref string,
-	decide func(r *raft.Raft, now raftstate.Configuration, s raft.Server) (raft.IndexFuture, error),
+	decide func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error),
 ) error {
-	if err := m.takeTurn(ctx); err != nil {
+	if err := m.lock(ctx); err != nil {
 		return err
 	}
-	defer m.endTurn()
+	defer m.unlock()
 	r, err := m.Server.Leading()
 	if err != nil {
 		return err
 	}
-	now := m.Committed.Get()
-	s, err := now.Resolve(ref)
+	conf := m.Committed.Get()
+	s, err := conf.Resolve(ref)
 	if err != nil {
 		return err
 	}
-	future, err := decide(r, now, s)
+	future, err := decide(r, conf, s)
 	if err != nil {
 		return err
 	}
 	return m.awaitChange(ctx, future)
 }
 
-// takeTurn waits until no other change of the membership is under way.
-func (m *Manager) takeTurn(ctx context.Context) error {
+// lock waits until no other change is in progress.
+func (m *Manager) lock(ctx context.Context) error {
 	select {
 	case m.changing <- struct{}{}:
 		return nil
@@ -179,7 +178,7 @@ func (m *Manager) takeTurn(ctx context.Context) error {
 	}
 }
 
-func (m *Manager) endTurn() { <-m.changing }
+func (m *Manager) unlock() { <-m.changing }
 
 // awaitChange returns when the change is committed and applied here.
 func (m *Manager) awaitChange(ctx context.Context, future raft.IndexFuture) error {
@@ -205,35 +204,32 @@ func (m *Manager) awaitChange(ctx context.Context, future raft.IndexFuture) erro
 	}
 }
 
-// A leader that is asked to remove or demote itself hands leadership over and asks its
-// successor to do it.
-
-// The errands of a leader that has to hand leadership over first.
+// The operations that a leader delegates to its successor. Handshakes carry them.
 const (
-	errandRemove = "remove"
-	errandDemote = "demote"
+	opRemove = "remove"
+	opDemote = "demote"
 )
 
-// sendErrand has the new leader do to this server what the errand says.
-func (m *Manager) sendErrand(ctx context.Context, errand string) error {
+// delegate asks the new leader to remove or demote this server.
+func (m *Manager) delegate(ctx context.Context, operation string) error {
 	r := m.Server.Raft.Load()
 	var last error
 	for ctx.Err() == nil && m.Server.Ctx.Err() == nil {
 		address, id := r.LeaderWithID()
 		if id != "" && string(id) != m.Server.ID {
 			h := m.Client.Hello(string(address))
-			h.TargetID, h.Operation = string(id), errand
+			h.TargetID, h.Operation = string(id), operation
 			if _, last = m.Client.Stream.Call(string(address), transport.PurposeDelegate, h); last == nil {
 				return nil
 			}
 		}
-		retry.Sleep(ctx, local.Poll*10)
+		retry.Sleep(ctx, local.ShortPoll*10)
 	}
 	return core.Errorf(core.Unavailable, "leadership was transferred, but the new leader did not %s %s; retry there: %w (%v)",
-		errand, m.Client.Name, context.Cause(ctx), last)
+		operation, m.Client.Name, context.Cause(ctx), last)
 }
 
-// HandleDelegated does to the sender, the leader before this one, what it was asked for.
+// HandleDelegated removes or demotes the sender, which is the previous leader.
 func (m *Manager) HandleDelegated(h transport.Hello) error {
 	if err := m.Client.CheckTarget(h); err != nil {
 		return err
@@ -241,23 +237,22 @@ func (m *Manager) HandleDelegated(h transport.Hello) error {
 	ctx, cancel := context.WithTimeout(m.Server.Ctx, m.TransportTimeout*4/5)
 	defer cancel()
 	switch h.Operation {
-	case errandRemove:
+	case opRemove:
 		return m.Remove(ctx, h.SenderID)
-	case errandDemote:
+	case opDemote:
 		return m.Demote(ctx, h.SenderID)
 	default:
 		return fmt.Errorf("unknown membership request %q", h.Operation)
 	}
 }
 
-// dismiss tells a server that it was removed, in the background. It would learn so by
-// itself, from whoever refuses it, but later.
-func (m *Manager) dismiss(s raft.Server) {
+// notifyRemoved tells a server of its removal in the background. It would otherwise learn of it later.
+func (m *Manager) notifyRemoved(s raft.Server) {
 	if m.Client.Stream == nil {
 		return
 	}
 	go func() { // ends with the stream at the latest
 		address := raftstate.AddressOf(s)
-		_, _ = m.Client.Identify(address) // its greeting has the members
+		_, _ = m.Client.Identify(address) // the handshake lists the members
 	}()
 }

@@ -12,12 +12,12 @@ import (
 
 // TestWhoDoesNotLeadAnyMoreJudgesNobodysSilence: nobody answers a leader that has just handed over, and who is to be
 // removed then, as when two of three are scaled away at once, must ask its successor instead of being refused.
-func TestWhoDoesNotLeadAnyMoreJudgesNobodysSilence(t *testing.T) {
+func TestFormerLeaderDoesNotReportLostQuorum(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := newManager(t, "a", "b", "c")
 		membertest.StartRaft(t, m.Server, "a", "b", "c")
-		if err := m.spare(t.Context(), m.Committed.Get(), "c#1"); core.KindOf(err) != core.NotLeader {
+		if err := m.checkQuorumWithout(t.Context(), m.Committed.Get(), "c#1"); core.KindOf(err) != core.NotLeader {
 			t.Errorf("removing a voter gives %v, want who leads", err)
 		}
 	})

@@ -16,9 +16,9 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// spare returns an error if the cluster cannot do without a voter: a majority of the others must be able to replicate.
-func (m *Manager) spare(ctx context.Context, now raftstate.Configuration, id string) error {
-	rest := slices.DeleteFunc(slices.Clone(now.Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter || string(s.ID) == id })
+// checkQuorumWithout returns an error unless a majority of the other voters can replicate.
+func (m *Manager) checkQuorumWithout(ctx context.Context, conf raftstate.Configuration, id string) error {
+	rest := slices.DeleteFunc(slices.Clone(conf.Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter || string(s.ID) == id })
 	if len(rest) == 0 {
 		return core.Errorf(core.Conflict, "%s is the last voter: a cluster needs at least one", identity.NameOf(id))
 	}
@@ -27,7 +27,7 @@ func (m *Manager) spare(ctx context.Context, now raftstate.Configuration, id str
 	if problems == "" {
 		return nil
 	}
-	if _, err := m.Server.Leading(); err != nil { // it lost its voice, not they: ask who leads now
+	if _, err := m.Server.Leading(); err != nil { // the others are silent because this member no longer leads
 		return err
 	}
 	return core.Errorf(core.Conflict, "without %s there would be %d voters with a quorum of %d, and %s: the cluster would lose its quorum",
@@ -47,10 +47,10 @@ func (m *Manager) verifyReplicas(ctx context.Context, servers []raft.Server, nee
 			probed[i].Store(new(error))
 			continue
 		}
-		go func() { probed[i].Store(new(m.ProbeRaft(s))) }() // ends within Timing.Transport
+		go func() { probed[i].Store(new(m.ProbeRaft(s))) }() // ends within TransportTimeout
 	}
-	for deadline := time.Now().Add(2 * m.ElectionTimeout); ; retry.Sleep(ctx, local.Poll) {
-		var silent, stuck, narrow []string
+	for deadline := time.Now().Add(2 * m.ElectionTimeout); ; retry.Sleep(ctx, local.ShortPoll) {
+		var silent, stuck, blocked []string
 		probing := false
 		for i, s := range servers {
 			name, contact, err := identity.NameOf(string(s.ID)), m.Contacts.Get(string(s.ID)), probed[i].Load()
@@ -61,17 +61,17 @@ func (m *Manager) verifyReplicas(ctx context.Context, servers []raft.Server, nee
 			case contact.Replicated.Before(asked):
 				stuck = append(stuck, name)
 			case err == nil || *err != nil:
-				narrow, probing = append(narrow, name), probing || err == nil
+				blocked, probing = append(blocked, name), probing || err == nil
 			}
 		}
-		if len(servers)-len(silent)-len(stuck)-len(narrow) >= need {
+		if len(servers)-len(silent)-len(stuck)-len(blocked) >= need {
 			return ""
 		}
 		if time.Now().After(deadline) && !probing || ctx.Err() != nil {
 			return strings.Join(slices.Concat(
 				describeAll(silent, "unreachable"),
 				describeAll(stuck, "not receiving log entries"),
-				describeAll(narrow, "not accepting new connections or large packets (check the firewall and the MTU)"),
+				describeAll(blocked, "not accepting new connections or large packets (check the firewall and the MTU)"),
 			), ", and ")
 		}
 	}

@@ -18,29 +18,28 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Inspection is what a data directory says of its server. What could not be read has its
-// zero value, and a line in Damage.
+// Inspection describes a data directory. An unreadable field has its zero value, and an item in Damage.
 type Inspection struct {
 	Dir        string // that holds raft.db
 	StoreBytes int64  // of raft.db
 
 	ServerID       string
 	Name           string
-	ClusterID      string // "" : it belongs to none
-	Quarantine     string // why the store does not start any more, "" for one that does
+	ClusterID      string // "" for none
+	Quarantine     string // why the store is quarantined, or ""
 	PendingCluster string // a cluster that it was prepared for and has not joined
 	InvitedAt      uint64 // index of the configuration it was invited with; 0: it founded the cluster
 
 	Term     uint64
 	VoteTerm uint64 // the last in which it voted; 0: never
-	Vote     string // the Raft address of whom it voted for then
+	Vote     string // the Raft address of the candidate
 
 	FirstIndex    uint64 // of the log; 0: it is empty
 	LastIndex     uint64
 	Configuration *Configuration   // the newest, of the log or a snapshot; may not be committed; nil: none
 	Snapshots     []StoredSnapshot // newest first
 	Unfinished    []string         // snapshots half written or half removed when a process ended
-	Entries       []Entry          // those that were asked for
+	Entries       []Entry          // the selected ones
 
 	Damage []datadir.Damage
 }
@@ -54,7 +53,7 @@ type Entry struct {
 	File     string             // in Inspection.Dir: raft.db, or raft.wal for the newest ones
 	Bytes    int                // in the file
 	Offset   int64              // in the file
-	Commands []string           // what Meaning.Command calls them, in order
+	Commands []string           // their names by Meaning.Command, in order
 	Servers  []raftstate.Server // of a configuration
 }
 
@@ -64,8 +63,7 @@ type Selection struct {
 	From  uint64 // the first; 0: the last Count
 }
 
-// Inspect reads what describes the server, and the selected entries. It does not look
-// for damage, but tells what it comes across; see Verify for the search.
+// Inspect reads the server's metadata and the selected entries. Unlike Verify, it does not search for corruption.
 func (o *Offline) Inspect(show Selection) (Inspection, error) {
 	i := Inspection{Dir: o.dir}
 	var found datadir.Report
@@ -85,12 +83,12 @@ func (o *Offline) Inspect(show Selection) (Inspection, error) {
 	return i, nil
 }
 
-// inspectStore reads raft.db. Its error is one that is no damage.
+// inspectStore reads raft.db. It adds corruption to found, and returns other errors.
 func (o *Offline) inspectStore(i *Inspection, show Selection, found *datadir.Report) error {
-	shown := window{selection: show}
+	shown := selector{selection: show}
 	var newest logstore.Record // configuration
 	c, err := logstore.Scan(o.dir, found, func(r logstore.Record) {
-		shown.take(r)
+		shown.visit(r)
 		if r.IsConfiguration() {
 			newest = r
 		}
@@ -106,20 +104,20 @@ func (o *Offline) inspectStore(i *Inspection, show Selection, found *datadir.Rep
 	i.FirstIndex, i.LastIndex = c.First, c.Last
 	i.Term, i.VoteTerm = c.Terms(found)
 	i.Vote = c.Vote()
-	i.tellIdentity(c.Identity)
-	i.tellConfiguration(newest, found)
+	i.setIdentity(c.Identity)
+	i.setConfiguration(newest, found)
 	for _, r := range shown.records() {
 		e, err := o.meaning.read(r)
 		if err == nil {
 			i.Entries = append(i.Entries, e)
-		} else if r.Index != newest.Index { // of which it was told
+		} else if r.Index != newest.Index { // setConfiguration has reported that one
 			found.AddAt(r.File, r.Offset, r.Index, err)
 		}
 	}
 	return nil
 }
 
-func (i *Inspection) tellIdentity(id *identity.Record) {
+func (i *Inspection) setIdentity(id *identity.Record) {
 	if id == nil {
 		return
 	}
@@ -132,9 +130,8 @@ func (i *Inspection) tellIdentity(id *identity.Record) {
 	}
 }
 
-// tellConfiguration takes the last configuration in the log, if there is one: the log
-// goes further than any snapshot.
-func (i *Inspection) tellConfiguration(newest logstore.Record, found *datadir.Report) {
+// setConfiguration uses the log's last configuration, if any: it is at least as new as a snapshot's.
+func (i *Inspection) setConfiguration(newest logstore.Record, found *datadir.Report) {
 	if newest.Index == 0 {
 		return
 	}
@@ -150,7 +147,7 @@ func (i *Inspection) tellConfiguration(newest logstore.Record, found *datadir.Re
 	found.AddAt(newest.File, newest.Offset, newest.Index, err)
 }
 
-// decodeConfiguration is raft.DecodeConfiguration, which panics.
+// decodeConfiguration is raft.DecodeConfiguration without its panic.
 func decodeConfiguration(data []byte) (c raft.Configuration, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -160,14 +157,14 @@ func decodeConfiguration(data []byte) (c raft.Configuration, err error) {
 	return raft.DecodeConfiguration(data), nil
 }
 
-// window keeps the selected records of a log that passes.
-type window struct {
+// selector keeps the selected records during a scan of the log.
+type selector struct {
 	selection Selection
 	kept      []logstore.Record // a ring if the last ones are wanted
 	next      int               // in the ring
 }
 
-func (w *window) take(r logstore.Record) {
+func (w *selector) visit(r logstore.Record) {
 	full := uint64(len(w.kept)) >= w.selection.Count
 	switch {
 	case w.selection.Count == 0, r.Index < w.selection.From:
@@ -179,11 +176,10 @@ func (w *window) take(r logstore.Record) {
 	}
 }
 
-func (w *window) records() []logstore.Record {
+func (w *selector) records() []logstore.Record {
 	return append(slices.Clone(w.kept[w.next:]), w.kept[:w.next]...)
 }
 
-// read says what is in a record of the log.
 func (m Meaning) read(r logstore.Record) (Entry, error) {
 	var entry raft.Log
 	if err := r.Decode(&entry); err != nil {
@@ -194,7 +190,6 @@ func (m Meaning) read(r logstore.Record) (Entry, error) {
 	return e, err
 }
 
-// entry says what is in an entry of the log.
 func (m Meaning) entry(entry *raft.Log) (Entry, error) {
 	e := Entry{Index: entry.Index, Term: entry.Term, At: entry.AppendedAt, Type: entryType(entry.Type)}
 	switch entry.Type {
@@ -213,7 +208,7 @@ func (m Meaning) entry(entry *raft.Log) (Entry, error) {
 		}
 		for _, data := range batch.GetCommands() {
 			name, err := m.Command(data)
-			if err != nil { // of a newer version: the entry itself is whole
+			if err != nil { // from a newer version; the entry is intact
 				name = "unknown (" + err.Error() + ")"
 			}
 			e.Commands = append(e.Commands, name)
@@ -243,16 +238,16 @@ type StoredSnapshot struct {
 	Index         uint64 // of the last entry in it
 	Term          uint64
 	Bytes         int64
-	WrittenAt     time.Time // as its directory says; zero if that says nothing
+	WrittenAt     time.Time // from the directory's name; zero if unknown
 	StateAt       time.Time // of the last command in it; zero for none
 	ClusterID     string
 	Configuration Configuration
 }
 
-// Configuration is who belongs to the cluster as of an index of the log.
+// Configuration is the Raft configuration at a log index.
 type Configuration struct {
 	Index   uint64
-	Servers []raftstate.Server // ID, Name, Address, Voter and Standby alone
+	Servers []raftstate.Server // with only ID, Name, Address, Voter and Standby
 }
 
 func toConfiguration(index uint64, c raft.Configuration) Configuration {
@@ -263,7 +258,7 @@ func toConfiguration(index uint64, c raft.Configuration) Configuration {
 	return list
 }
 
-// snapshots looks at the beginning of every snapshot.
+// snapshots reads the header of every snapshot.
 func (o *Offline) snapshots(names []string, found *datadir.Report) []StoredSnapshot {
 	var list []StoredSnapshot
 	for _, name := range names {

@@ -20,8 +20,7 @@ var ErrNoStore = errors.New("contains no controller data")
 
 type dialer func(ctx context.Context, address string) (net.Conn, error)
 
-// Offline is the data directory of a server that does not run. It is locked, so that the
-// server cannot start meanwhile, and no file in it is opened for writing.
+// Offline is the data directory of a stopped server. It is locked, and no file in it is opened for writing.
 type Offline struct {
 	dir     string
 	meaning Meaning
@@ -29,13 +28,12 @@ type Offline struct {
 	dial    dialer
 }
 
-// Meaning says what the bytes in a store mean, which this package does not know.
+// Meaning decodes the commands and states in a store.
 type Meaning struct {
 	Level uint32 // the feature level that this version knows; default 1
-	// Machine makes an empty state machine.
+	// Machine returns an empty state machine.
 	Machine func() fsm.Machine
-	// Renew changes a machine whose newest entries may be lost, so that what those gave out
-	// is not given out again. nil: there is nothing to change.
+	// Renew, if set, keeps a recovered machine from reissuing the IDs that lost entries may have issued.
 	Renew func(fsm.Machine)
 	// Command names the command in data, as Machine.Apply gets it.
 	Command func(data []byte) (string, error)
@@ -57,11 +55,10 @@ func Open(dir string, meaning Meaning, dial dialer) (*Offline, error) {
 // Dir returns the directory that holds the store.
 func (o *Offline) Dir() string { return o.dir }
 
-// Close lets a server start again.
+// Close unlocks the directory.
 func (o *Offline) Close() { o.release() }
 
-// locateStore finds the store in dir, or in dir/raft, where a controller keeps it. What
-// is left of one counts: snapshots without a log are damage, and worth a look.
+// locateStore finds the store in dir or dir/raft. Snapshots without a log count as a corrupt store.
 func locateStore(dir string) (string, error) {
 	info, err := os.Stat(dir)
 	if err != nil {

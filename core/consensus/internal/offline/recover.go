@@ -23,17 +23,11 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
-// A cluster whose majority is gone for good can do nothing by itself: it cannot know that
-// the others do not go on somewhere without it. An operator can, and recovers it from one
-// server. That becomes a new server, alone in a new cluster with all the state that the old
-// one held, also what may never have been committed. Everyone else joins it with an empty
-// store. The IDs are new, so no server of the old cluster can vote in the new one, append
-// to it or be appended to.
-//
-// Nothing is changed in place. The new store is written beside the old one and swapped
-// with it in one step of the file system; the old one stays under another name.
+// After a permanent loss of quorum, an operator recovers the cluster from one server. That becomes the only member of a
+// new cluster with all of its state, including uncommitted entries. The IDs are new, so no old server can take part;
+// the others rejoin with empty stores. The new store is written beside the old one and swapped with it atomically.
 
-// Recovery is what a recovery would do, or did.
+// Recovery is the plan or the result of a recovery.
 type Recovery struct {
 	Dir       string
 	Name      string
@@ -48,21 +42,18 @@ type Recovery struct {
 	StateIndex  uint64             // the last entry of the log that is kept
 	StateTerm   uint64
 	StateAt     time.Time // of the last command that is kept
-	LastIndex   uint64    // of the log; above StateIndex: those in between cannot be read
-	Unconfirmed uint64    // entries that are kept and need not have been acknowledged; 0: none
+	LastIndex   uint64    // of the log; the entries after StateIndex are unreadable
+	Unconfirmed uint64    // kept entries that may not have been committed
 	Damage      []datadir.Damage
 
-	all everything
+	all fullScan
 }
 
-// askTime is how long a server of the old cluster may take to answer.
-const askTime = 3 * time.Second
+const peerTimeout = 3 * time.Second
 
-// PlanRecovery looks at whether this server can go on alone, and with what. It refuses, as
-// Conflict, what needs no recovery or must not have one: a store of no cluster, one that
-// was quarantined or removed, a whole store that is alone in its cluster already, and a
-// cluster of which another server answers. It has ErrCorrupt in its error's chain if
-// nothing can be kept. Nothing is changed.
+// PlanRecovery plans a recovery and changes nothing. It refuses, as Conflict, a store that has no cluster, is
+// quarantined or removed, or is intact and the only member, and a cluster of which another server answers. Its error
+// wraps ErrCorrupt if nothing can be kept.
 func (o *Offline) PlanRecovery(ctx context.Context) (Recovery, error) {
 	i, err := o.Inspect(Selection{})
 	if err != nil {
@@ -77,7 +68,7 @@ func (o *Offline) PlanRecovery(ctx context.Context) (Recovery, error) {
 		StateIndex: all.replay.index, StateTerm: all.replay.term, StateAt: all.replay.at, LastIndex: all.LastIndex,
 		Damage: all.Damage, all: all,
 	}
-	if err := r.members(i); err != nil {
+	if err := r.findMembers(i); err != nil {
 		return r, err
 	}
 	confirmed := uint64(1)
@@ -85,11 +76,11 @@ func (o *Offline) PlanRecovery(ctx context.Context) (Recovery, error) {
 		confirmed = i.Snapshots[0].Index
 	}
 	r.Unconfirmed = r.StateIndex - min(r.StateIndex, confirmed)
-	return r, r.askOthers(ctx, o.dial)
+	return r, r.checkPeersStopped(ctx, o.dial)
 }
 
-// members finds this server and the others in the configurations of the store.
-func (r *Recovery) members(i Inspection) error {
+// findMembers finds this server and the others in the configurations of the store.
+func (r *Recovery) findMembers(i Inspection) error {
 	switch {
 	case i.ServerID == "":
 		return fmt.Errorf("%s: %w: the store's identity is unreadable, so it cannot be recovered; restore a backup", r.Dir, datadir.ErrCorrupt)
@@ -122,13 +113,12 @@ func (r *Recovery) members(i Inspection) error {
 	return nil
 }
 
-// askOthers refuses if any server of the old cluster, or something that does not say who it
-// is, is where one should be. A controller that hangs still takes connections.
-func (r *Recovery) askOthers(ctx context.Context, dial dialer) error {
+// checkPeersStopped refuses if an old server or an unidentified, perhaps hung, process listens at a peer's address.
+func (r *Recovery) checkPeersStopped(ctx context.Context, dial dialer) error {
 	errs := make([]error, len(r.LeftBehind))
 	var wg sync.WaitGroup
 	for i, s := range r.LeftBehind {
-		wg.Go(func() { errs[i] = r.ask(ctx, dial, s) })
+		wg.Go(func() { errs[i] = r.checkStopped(ctx, dial, s) })
 	}
 	wg.Wait()
 	for _, err := range errs {
@@ -139,12 +129,12 @@ func (r *Recovery) askOthers(ctx context.Context, dial dialer) error {
 	return nil
 }
 
-func (r *Recovery) ask(ctx context.Context, dial dialer, s raftstate.Server) error {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+func (r *Recovery) checkStopped(ctx context.Context, dial dialer, s raftstate.Server) error {
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	conn, err := dial(ctx, s.Address)
 	if err != nil {
-		return nil //nolint:nilerr // nobody there is what is hoped for
+		return nil //nolint:nilerr // the peer is stopped
 	}
 	defer conn.Close() //nolint:errcheck // nothing is kept
 	a, err := transport.Identify(ctx, conn, transport.Hello{
@@ -166,8 +156,7 @@ func (r *Recovery) ask(ctx context.Context, dial dialer, s raftstate.Server) err
 		identity.NameOf(a.ServerID), s.Address, a.LastIndex, a.Term)
 }
 
-// Recover makes the plan true, and returns it with the new IDs. It is done as a whole or
-// not at all, at whatever moment it ends.
+// Recover carries out a plan atomically, and returns it with the new IDs.
 func (o *Offline) Recover(r Recovery, at time.Time) (Recovery, error) {
 	id := logstore.NewIdentity(r.Name)
 	id.Cluster = identity.RandomID()
@@ -187,7 +176,7 @@ func (o *Offline) Recover(r Recovery, at time.Time) (Recovery, error) {
 	if err := r.write(fresh, id); err != nil {
 		return r, fmt.Errorf("write the recovered store: %w", err)
 	}
-	if err := likeOwnerOf(o.dir, fresh); err != nil {
+	if err := chownLike(o.dir, fresh); err != nil {
 		return r, fmt.Errorf("write the recovered store: %w", err)
 	}
 	if err := unix.Renameat2(unix.AT_FDCWD, fresh, unix.AT_FDCWD, o.dir, unix.RENAME_EXCHANGE); err != nil {
@@ -200,7 +189,7 @@ func (o *Offline) Recover(r Recovery, at time.Time) (Recovery, error) {
 	return r, datadir.Sync(filepath.Dir(o.dir))
 }
 
-// write makes a data directory with the state, as a snapshot, and an empty log.
+// write creates a data directory with the state as a snapshot, and an empty log.
 func (r *Recovery) write(dir string, id identity.Record) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
@@ -224,7 +213,7 @@ func (r *Recovery) writeSnapshot(dir string, id identity.Record) error {
 	defer snapshots.Close() //nolint:errcheck // closing the sink has made the snapshot durable
 	address := raft.ServerAddress(r.Address)
 	servers := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(id.ServerID()), Address: address}}}
-	_, encoder := raft.NewInmemTransport(address) // encodes addresses, no more
+	_, encoder := raft.NewInmemTransport(address) // only encodes addresses
 	sink, err := snapshots.Create(raft.SnapshotVersionMax, r.StateIndex, r.StateTerm, servers, r.StateIndex, encoder)
 	if err != nil {
 		return err
@@ -237,9 +226,8 @@ func (r *Recovery) writeSnapshot(dir string, id identity.Record) error {
 	return sink.Close()
 }
 
-// likeOwnerOf gives all below dir to the owner of another directory: root recovers what a
-// service runs on.
-func likeOwnerOf(other, dir string) error {
+// chownLike gives dir and its contents the owner of another directory, because root may recover a service's store.
+func chownLike(other, dir string) error {
 	info, err := os.Stat(other)
 	if err != nil || os.Geteuid() != 0 {
 		return err

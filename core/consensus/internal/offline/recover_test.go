@@ -15,7 +15,7 @@ import (
 func TestServerThatCameBackEmptyIsLeftBehindOnce(t *testing.T) {
 	own, old, now := raftstate.Server{ID: "a#1", Name: "a", Address: "a:1"}, raftstate.Server{ID: "b#1", Name: "b", Address: "b:1"}, raftstate.Server{ID: "b#2", Name: "b", Address: "b:1"}
 	r := Recovery{StateIndex: 9}
-	err := r.members(Inspection{
+	err := r.findMembers(Inspection{
 		ServerID: own.ID, ClusterID: "c", Configuration: &Configuration{Index: 9, Servers: []raftstate.Server{own, now}},
 		Snapshots: []StoredSnapshot{{Configuration: Configuration{Index: 1, Servers: []raftstate.Server{own, old}}}},
 	})

@@ -21,39 +21,37 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Verification is what reading all of a data directory came to.
+// Verification is the result of Verify.
 type Verification struct {
 	Dir        string
 	StoreBytes int64  // of raft.db
-	Pages      int    // of raft.db that hold something
+	Pages      int    // of raft.db that are in use
 	FirstIndex uint64 // of the log; 0: it is empty
 	LastIndex  uint64
 	Snapshots  int    // that were read to their end
-	StateIndex uint64 // the last entry up to which the state machine could be taken; 0: none
-	Quarantine string // why the store does not start any more, "" for one that does
-	Diagnosis  string // what replaying its log says of the cause; "" without quarantine
+	StateIndex uint64 // the last entry that could be replayed; 0: none
+	Quarantine string // why the store is quarantined, or ""
+	Diagnosis  string // the likely cause of the quarantine, or ""
 	Damage     []datadir.Damage
 }
 
-// Verify reads every page of the store that is in use, every record of the log and every
-// byte of the snapshots, has the state machine restore each snapshot, and replays the log
-// on the newest that is whole. It takes as much memory as the state does. The error is one
-// of reading the directory; what is damaged is in Verification.Damage.
+// Verify reads the whole store, restores each snapshot, and replays the log on the newest intact one. It needs as much
+// memory as the state. Corruption is reported in Verification.Damage, and not as an error.
 func (o *Offline) Verify() (Verification, error) {
 	all, err := o.readAll()
 	return all.Verification, err
 }
 
-// everything is what a data directory holds, read to its end.
-type everything struct {
+// fullScan is the content of a data directory.
+type fullScan struct {
 	Verification
 	contents logstore.Contents
 	replay   *replay // has the state
-	cluster  string  // the human name, "" if no snapshot says it
+	cluster  string  // the cluster's name, or "" without a snapshot
 }
 
-func (o *Offline) readAll() (everything, error) {
-	v := everything{Verification: Verification{Dir: o.dir}}
+func (o *Offline) readAll() (fullScan, error) {
+	v := fullScan{Verification: Verification{Dir: o.dir}}
 	var found datadir.Report
 	names, _, err := snapfile.List(o.dir)
 	if err != nil {
@@ -68,7 +66,7 @@ func (o *Offline) readAll() (everything, error) {
 		}
 		v.Snapshots++
 		clusters[name] = header.ClusterID
-		if log.base.index == 0 { // the newest that is whole
+		if log.base.index == 0 { // the newest intact one
 			log.base = position{index: replay.index, term: replay.term}
 			log.replay = replay
 			v.cluster = header.Cluster
@@ -93,9 +91,9 @@ func (o *Offline) verifySnapshot(name string, found *datadir.Report) (header sna
 	return header, from, ok
 }
 
-func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]string, found *datadir.Report) error {
+func (o *Offline) verifyStore(v *fullScan, log *logCheck, clusters map[string]string, found *datadir.Report) error {
 	before := len(*found)
-	c, err := logstore.Scan(o.dir, found, log.take)
+	c, err := logstore.Scan(o.dir, found, log.visit)
 	if errors.Is(err, fs.ErrNotExist) {
 		found.Add(datadir.StoreFile, datadir.ErrMissing)
 		return nil
@@ -115,25 +113,24 @@ func (o *Offline) verifyStore(v *everything, log *logCheck, clusters map[string]
 				fmt.Errorf("%w: it belongs to cluster %s, the store to %q", datadir.ErrCorrupt, clusters[name], id.Cluster))
 		}
 	}
-	if len(*found) == before { // what bbolt says of pages that can be read at all
+	if len(*found) == before { // bbolt's own check needs readable pages
 		return logstore.Check(o.dir, found)
 	}
 	return nil
 }
 
-// position is a place in the log.
 type position struct{ index, term uint64 }
 
-// logCheck looks at a log that passes, record by record, and replays it.
+// logCheck checks and replays each record during a scan of the log.
 type logCheck struct {
 	found   *datadir.Report
 	meaning Meaning
-	base    position // of the snapshot that the log goes on from
-	last    position // the record before, as far as it could be read
+	base    position // of the snapshot that the log continues
+	last    position // of the previous record, as far as it was readable
 	replay  *replay
 }
 
-func (l *logCheck) take(r logstore.Record) {
+func (l *logCheck) visit(r logstore.Record) {
 	l.checkContinues(r)
 	l.last.index = r.Index
 	var entry raft.Log
@@ -183,12 +180,12 @@ func (l *logCheck) checkEntry(entry *raft.Log) error {
 	default:
 		return fmt.Errorf("%w: unexpected entry of %s", datadir.ErrCorrupt, entryType(entry.Type))
 	}
-	return l.replay.take(entry)
+	return l.replay.visit(entry)
 }
 
-// finish compares the log with what the store says beside it.
+// finish compares the log with the stored term, vote and identity.
 func (l *logCheck) finish(c logstore.Contents) {
-	if !c.HasTerm() && len(*l.found) > 0 { // it was in a damaged place
+	if !c.HasTerm() && len(*l.found) > 0 { // the term was in a corrupt page
 		return
 	}
 	current, voted := c.Terms(l.found)
@@ -209,7 +206,7 @@ func (l *logCheck) finish(c logstore.Contents) {
 	}
 }
 
-// diagnose says what it means for the cause that the log, replayed now, gives what it does.
+// diagnose infers the cause of a divergence from the digests of the replayed log.
 func diagnose(q identity.Quarantine, replayed *fsm.Checkpoints) string {
 	now, found := replayed.At(q.Local.Index)
 	switch {
@@ -225,7 +222,7 @@ func diagnose(q identity.Quarantine, replayed *fsm.Checkpoints) string {
 	return "replaying the log gives neither the earlier state nor the majority's, " + now.ShortSum() + ": the state machine is not deterministic; please report this bug"
 }
 
-// replay takes a machine through a log in memory, as fsm does while a member runs.
+// replay applies a log to a machine, as fsm.FSM does in a running member.
 type replay struct {
 	machine fsm.Machine
 	index   uint64    // the last entry in the machine
@@ -237,15 +234,14 @@ type replay struct {
 	checkpoints fsm.Checkpoints
 }
 
-// replay begins with an empty state.
 func (m Meaning) replay() *replay {
 	r := &replay{machine: m.Machine(), level: fsm.NewLevel(m.Level)}
 	r.machine.Reach(r.level.Cluster())
 	return r
 }
 
-// take applies the entry if it is the next one.
-func (r *replay) take(entry *raft.Log) error {
+// visit applies the entry if it is the next one.
+func (r *replay) visit(entry *raft.Log) error {
 	if r.stopped || entry.Index <= r.index {
 		return nil
 	}

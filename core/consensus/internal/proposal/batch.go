@@ -18,22 +18,21 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// request is commands of one caller on their way into the log.
+// request holds the commands of one caller.
 type request struct {
 	ctx      context.Context
 	commands [][]byte
 	restores bool         // one of them replaces the state
-	outcome  chan outcome // room for one: whoever has it never waits
+	outcome  chan outcome // buffered, so that the sender never blocks
 	claimed  atomic.Bool  // by the proposer, or by the caller that gives up
 }
 
-// outcome is what became of a proposal.
 type outcome struct {
 	results []core.Result // one for each command
 	err     error
 }
 
-// withdraw takes the proposal back if it has not gone to raft.
+// withdraw cancels the request, unless it was passed to raft.
 func (p *request) withdraw() bool { return p.claimed.CompareAndSwap(false, true) }
 
 // Config configures a Proposer.
@@ -49,16 +48,15 @@ type Config struct {
 	Restores func(core.Command) bool
 }
 
-// Proposer turns proposals that wait together into one log entry: one entry costs an
-// fsync and a round trip, however many commands are in it.
+// Proposer batches concurrent requests into one log entry, which costs one fsync and one round trip.
 type Proposer struct {
 	Config
-	queue    chan *request
-	delay    batchdelay.Delay // counts commands
-	InFlight chan struct{}    // one for each entry in flight
-	Stored   chan struct{}    // signalled after each append to the local log
-	flying   sync.WaitGroup   // entries in flight
-	ended    chan struct{}    // closed when run has returned
+	queue      chan *request
+	delay      batchdelay.Delay // counts commands
+	InFlight   chan struct{}    // a semaphore for the entries in flight
+	Stored     chan struct{}    // signalled after each append to the local log
+	unfinished sync.WaitGroup   // entries in flight
+	ended      chan struct{}    // closed when Run has returned
 
 	mu     sync.RWMutex
 	closed bool // guarded by mu; nothing is queued any more
@@ -75,7 +73,7 @@ func New(cfg Config) *Proposer {
 	}
 }
 
-// enqueue adds a proposal, or reports that there is no room.
+// enqueue adds a request, or reports that the queue is full or closed.
 func (p *Proposer) enqueue(req *request) bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
@@ -91,13 +89,13 @@ func (p *Proposer) enqueue(req *request) bool {
 	}
 }
 
-// Run proposes batches until drain has closed the queue and it is empty.
+// Run proposes batches until Drain has closed the queue and it is empty.
 func (p *Proposer) Run() {
 	defer close(p.ended)
 	for first := range p.queue {
-		if !p.takeSlot() { // before collecting: what comes meanwhile joins this batch
+		if !p.takeSlot() { // first, so that later requests join this batch
 			if first.withdraw() {
-				settle([]*request{first}, p.Server.Gone())
+				failAll([]*request{first}, p.Server.Unavailable())
 			}
 			continue
 		}
@@ -115,12 +113,12 @@ func (p *Proposer) Run() {
 		future, err := p.submit(batch)
 		if err != nil {
 			p.delay.Answered(commands)
-			settle(batch, err)
+			failAll(batch, err)
 			<-p.InFlight
 			continue
 		}
 		finished := make(chan struct{})
-		p.flying.Go(func() {
+		p.unfinished.Go(func() {
 			_ = future.Error() // waits; finish reads it again
 			p.delay.Answered(commands)
 			p.finish(batch, future)
@@ -131,9 +129,8 @@ func (p *Proposer) Run() {
 	}
 }
 
-// awaitStored waits until the local log has the last entry. Raft cannot write another one before that, so a batch
-// that is collected any earlier is only smaller, and costs an fsync all the same. Behind a stalled disk it gives up,
-// so that raft's enqueue timeout refuses the next batch.
+// awaitStored waits until the local log has the last entry. Raft cannot write another before that, so an earlier batch
+// would only be smaller. If the disk stalls, it gives up, so that raft's enqueue timeout refuses the next batch.
 func (p *Proposer) awaitStored(finished <-chan struct{}) {
 	select {
 	case <-time.After(p.EnqueueTimeout / 10):
@@ -144,7 +141,7 @@ func (p *Proposer) awaitStored(finished <-chan struct{}) {
 	}
 }
 
-// takeSlot waits for one of the entries in flight to finish, unless none ever will.
+// takeSlot waits until another entry may be in flight. It returns false if the member ends first.
 func (p *Proposer) takeSlot() bool {
 	select {
 	case p.InFlight <- struct{}{}:
@@ -156,8 +153,7 @@ func (p *Proposer) takeSlot() bool {
 	}
 }
 
-// collect returns the first proposal and those that wait behind it, within the bounds of
-// an entry and without the ones that were withdrawn.
+// collect returns first and the queued requests that fit into the entry, except withdrawn ones.
 func (p *Proposer) collect(first *request) (batch []*request, commands int) {
 	size := 0
 	for next := first; ; {
@@ -185,20 +181,19 @@ func (p *Proposer) collect(first *request) (batch []*request, commands int) {
 	}
 }
 
-// submit stamps the batch and hands it to raft's main loop. An error means that it is
-// not in the log.
+// submit passes a batch to raft's main loop. An error means that it is not in the log.
 func (p *Proposer) submit(batch []*request) (raft.ApplyFuture, error) {
 	entry := &wire.Entry{}
 	for _, req := range batch {
 		entry.Commands = append(entry.Commands, req.commands...)
 		entry.Restores = entry.Restores || req.restores
 	}
-	return p.enter(entry)
+	return p.apply(entry)
 }
 
 // Commit replicates an entry without commands, bypassing the queue, and returns its index.
 func (p *Proposer) Commit(entry *wire.Entry) (uint64, error) {
-	future, err := p.enter(entry)
+	future, err := p.apply(entry)
 	if err != nil {
 		return 0, err
 	}
@@ -208,8 +203,8 @@ func (p *Proposer) Commit(entry *wire.Entry) (uint64, error) {
 	return future.Index(), nil
 }
 
-// enter is submit for an entry that only lacks its time.
-func (p *Proposer) enter(entry *wire.Entry) (raft.ApplyFuture, error) {
+// apply stamps an entry and passes it to raft.
+func (p *Proposer) apply(entry *wire.Entry) (raft.ApplyFuture, error) {
 	r := p.Server.Raft.Load()
 	if err := p.Server.AwaitEstablished(p.Server.Ctx, r); err != nil {
 		return nil, err
@@ -226,10 +221,10 @@ func (p *Proposer) enter(entry *wire.Entry) (raft.ApplyFuture, error) {
 	return r.Apply(data, p.EnqueueTimeout), nil
 }
 
-// finish waits for the entry's result and gives every caller its own.
+// finish distributes the entry's results to the callers.
 func (p *Proposer) finish(batch []*request, future raft.ApplyFuture) {
 	if err := future.Error(); err != nil {
-		settle(batch, p.explain(err))
+		failAll(batch, p.mapError(err))
 		return
 	}
 	switch response := future.Response().(type) {
@@ -240,20 +235,19 @@ func (p *Proposer) finish(batch []*request, future raft.ApplyFuture) {
 			response = response[n:]
 		}
 	case error:
-		settle(batch, unknown(response))
+		failAll(batch, unknown(response))
 	default:
-		settle(batch, unknown(fmt.Errorf("state machine returned %T", response)))
+		failAll(batch, unknown(fmt.Errorf("state machine returned %T", response)))
 	}
 }
 
-// settle gives every caller of a batch the same error.
-func settle(batch []*request, err error) {
+func failAll(batch []*request, err error) {
 	for _, req := range batch {
 		req.outcome <- outcome{err: err}
 	}
 }
 
-// Drain refuses new proposals and waits for those under way, or for ctx.
+// Drain refuses new proposals and waits for the pending ones, or for ctx.
 func (p *Proposer) Drain(ctx context.Context) {
 	p.mu.Lock()
 	if !p.closed {
@@ -262,10 +256,10 @@ func (p *Proposer) Drain(ctx context.Context) {
 	}
 	p.mu.Unlock()
 	done := make(chan struct{})
-	go func() { // outlives drain only if raft owes an answer for good
+	go func() { // outlives Drain only if raft never answers
 		defer close(done)
 		<-p.ended
-		p.flying.Wait()
+		p.unfinished.Wait()
 	}()
 	select {
 	case <-done:

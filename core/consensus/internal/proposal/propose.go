@@ -13,11 +13,11 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// Bounds of the way in.
+// Limits of proposals.
 const (
-	maxQueued       = 8192    // proposals that wait
-	MaxBatch        = 1024    // commands from which on an entry takes no further proposal
-	maxBatchBytes   = 1 << 20 // likewise
+	maxQueued       = 8192    // pending requests
+	MaxBatch        = 1024    // commands that close a batch
+	maxBatchBytes   = 1 << 20 // bytes that close a batch
 	MaxCommandBytes = 16 << 20
 	maxInFlight     = 2 // entries between collecting and their results
 )
@@ -26,9 +26,9 @@ const (
 func (p *Proposer) Propose(ctx context.Context, commands []core.Command) []core.Result {
 	results := make([]core.Result, len(commands))
 	req := &request{ctx: ctx, outcome: make(chan outcome, 1)}
-	sent := make([]int, 0, len(commands)) // places of the commands that can be
+	sent := make([]int, 0, len(commands)) // the indexes of the commands in req
 	for i, command := range commands {
-		data, err := p.pack(ctx, command)
+		data, err := p.prepare(ctx, command)
 		if err != nil {
 			results[i] = err
 			continue
@@ -40,19 +40,19 @@ func (p *Proposer) Propose(ctx context.Context, commands []core.Command) []core.
 	if len(sent) == 0 {
 		return results
 	}
-	became, err := p.replicate(req)
+	applied, err := p.replicate(req)
 	for n, i := range sent {
 		if err != nil {
 			results[i] = err
 		} else {
-			results[i] = became[n]
+			results[i] = applied[n]
 		}
 	}
 	return results
 }
 
-// pack returns a command's bytes, or why it cannot be proposed here.
-func (p *Proposer) pack(ctx context.Context, command core.Command) ([]byte, error) {
+// prepare encodes a command, or returns why this member cannot propose it.
+func (p *Proposer) prepare(ctx context.Context, command core.Command) ([]byte, error) {
 	if err := p.Server.Usable(); err != nil {
 		return nil, err
 	}
@@ -69,9 +69,9 @@ func (p *Proposer) pack(ctx context.Context, command core.Command) ([]byte, erro
 	return data, err
 }
 
-// encode returns the command's bytes as every member of the cluster understands them.
+// encode encodes a command for the cluster's feature level.
 func (p *Proposer) encode(ctx context.Context, command core.Command) ([]byte, error) {
-	if p.Level.Cluster() < p.Level.Known { // a leader that was just elected may not have heard how far the cluster is
+	if p.Level.Cluster() < p.Level.Known { // a new leader may not have applied the latest level yet
 		if err := p.Server.AwaitEstablished(ctx, p.Server.Raft.Load()); err != nil {
 			return nil, err
 		}
@@ -83,7 +83,6 @@ func (p *Proposer) encode(ctx context.Context, command core.Command) ([]byte, er
 	return data, err
 }
 
-// replicate has a proposal applied.
 func (p *Proposer) replicate(req *request) ([]core.Result, error) {
 	if !p.enqueue(req) {
 		if err := p.Server.Usable(); err != nil {
@@ -94,7 +93,7 @@ func (p *Proposer) replicate(req *request) ([]core.Result, error) {
 	return p.await(req)
 }
 
-// await returns the proposal's outcome, or why nobody waits for it any longer.
+// await returns the request's outcome, or an error if its context ends or the member fails.
 func (p *Proposer) await(req *request) ([]core.Result, error) {
 	var cause error
 	select {
@@ -116,8 +115,8 @@ func (p *Proposer) await(req *request) ([]core.Result, error) {
 	}
 }
 
-// explain gives an error of raft the kind that tells a caller what to do.
-func (p *Proposer) explain(err error) error {
+// mapError gives an error of raft the kind that says whether the command may have been applied.
+func (p *Proposer) mapError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader):
 		return p.Server.NotLeader()
@@ -138,11 +137,9 @@ const (
 	probeRetry    = 250 * time.Millisecond // pause between attempts
 )
 
-// ProbeCommits makes an idle leader commit an entry every probeEvery, until ctx is done. A log that stops
-// advancing therefore always indicates a fault; see commitWatchdog.
-//
-// A probe is an entry without commands, which every feature level can apply. It takes the same path as a
-// client's proposal, and is compacted like any other entry.
+// ProbeCommits makes an idle leader commit an entry without commands every ProbeInterval, until ctx is done. It takes
+// the same path as a client's proposal, so a log that stops advancing always indicates a fault; see
+// failstop.CommitWatchdog.
 func (p *Proposer) ProbeCommits(ctx context.Context) {
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, max(probeRetry, ProbeInterval-p.Commits.Idle()))

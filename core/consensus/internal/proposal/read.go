@@ -14,9 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
-// Reader shares confirmations of leadership between callers of Barrier (Raft
-// dissertation, 6.4): one round of heartbeats serves everybody who asked before it
-// began.
+// Reader implements ReadIndex (Raft dissertation, 6.4). One round of heartbeats serves all calls that preceded it.
 type Reader struct {
 	Server    *local.Server
 	Progress  *raftstate.Progress
@@ -25,7 +23,7 @@ type Reader struct {
 	Freshness *raftstate.Freshness
 
 	mu      sync.Mutex
-	next    *round // guarded by mu; gathers callers, nil if nobody asked
+	next    *round // guarded by mu; nil if no caller waits
 	running bool   // guarded by mu; a round is under way
 }
 
@@ -64,12 +62,12 @@ func (r *Reader) join() *round {
 	joined := r.next
 	if !r.running {
 		r.running = true
-		go r.run() // ends when nobody asks; at the latest with raft
+		go r.run() // ends when no caller waits, or with raft
 	}
 	return joined
 }
 
-// run serves rounds until nobody has asked for another.
+// run performs rounds until no caller waits.
 func (r *Reader) run() {
 	for {
 		r.mu.Lock()
@@ -85,10 +83,8 @@ func (r *Reader) run() {
 	}
 }
 
-// confirm returns the commit index as of now if this member still leads.
-//
-// raft v1.8.0 takes the answer to a heartbeat for a confirmation although it was sent before anybody asked for one. Whoever
-// gave it may follow another leader by now: a process that was stopped finds such answers when it goes on.
+// confirm returns the current commit index if this member still leads. raft v1.8.0 also counts replies to heartbeats
+// that were sent before the call, whose senders may follow another leader by now, so it checks the send times itself.
 func (r *Reader) confirm() (commit uint64, err error) {
 	node := r.Server.Raft.Load()
 	if err := r.Server.AwaitEstablished(r.Server.Ctx, node); err != nil {
@@ -97,7 +93,7 @@ func (r *Reader) confirm() (commit uint64, err error) {
 	commit = node.CommitIndex()
 	for began := time.Now(); ; {
 		if err := node.VerifyLeader().Error(); errors.Is(err, raft.ErrRaftShutdown) {
-			return 0, r.Server.Gone()
+			return 0, r.Server.Unavailable()
 		} else if err != nil {
 			return 0, r.Server.NotLeader()
 		}
@@ -107,8 +103,7 @@ func (r *Reader) confirm() (commit uint64, err error) {
 	}
 }
 
-// silent returns those of the voters that have answered nothing that was sent since then. An answer from before may be read later, by a
-// process that was stopped meanwhile.
+// silent returns the voters that have answered no request sent since a time.
 func (r *Reader) silent(voters []string, since time.Time) []string {
 	var silent []string
 	for _, id := range voters {

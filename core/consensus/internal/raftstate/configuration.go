@@ -16,18 +16,16 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
-// Configuration is a configuration of the cluster that is committed. What it says is final for
-// its index; only a roster with a higher index can say otherwise. raft tells nobody the
-// index of its configuration, so the member notes it as entries are applied.
+// Configuration is a Raft configuration. Index is 0 unless it is known to be committed.
 type Configuration struct {
 	Index   uint64
-	Servers []raft.Server // addresses as the log has them, with their marks
+	Servers []raft.Server // their addresses may have the standby mark
 }
 
-// Committed keeps the newest roster. Its zero value has none.
+// Committed holds the newest committed configuration.
 type Committed struct{ current atomic.Pointer[Configuration] }
 
-// Record takes a committed configuration, unless a newer one is known.
+// Record stores a committed configuration, unless a newer one is known.
 func (c *Committed) Record(index uint64, servers raft.Configuration) {
 	next := &Configuration{Index: index, Servers: servers.Clone().Servers}
 	for {
@@ -38,7 +36,7 @@ func (c *Committed) Record(index uint64, servers raft.Configuration) {
 	}
 }
 
-// Get returns the newest roster, the empty one if there is none.
+// Get returns the configuration, which is empty if there is none.
 func (c *Committed) Get() Configuration {
 	if r := c.current.Load(); r != nil {
 		return *r
@@ -47,18 +45,18 @@ func (c *Committed) Get() Configuration {
 }
 
 // Find returns the server with the ID.
-func (r Configuration) Find(id string) (raft.Server, bool) {
-	i := slices.IndexFunc(r.Servers, func(s raft.Server) bool { return string(s.ID) == id })
+func (c Configuration) Find(id string) (raft.Server, bool) {
+	i := slices.IndexFunc(c.Servers, func(s raft.Server) bool { return string(s.ID) == id })
 	if i < 0 {
 		return raft.Server{}, false
 	}
-	return r.Servers[i], true
+	return c.Servers[i], true
 }
 
 // Voters returns the IDs of the servers with a vote.
-func (r Configuration) Voters() []string {
+func (c Configuration) Voters() []string {
 	var ids []string
-	for _, s := range r.Servers {
+	for _, s := range c.Servers {
 		if s.Suffrage == raft.Voter {
 			ids = append(ids, string(s.ID))
 		}
@@ -66,53 +64,51 @@ func (r Configuration) Voters() []string {
 	return ids
 }
 
-// names lists the servers for a sentence.
-func (r Configuration) names() string {
-	names := make([]string, 0, len(r.Servers))
-	for _, s := range r.Servers {
+func (c Configuration) names() string {
+	names := make([]string, 0, len(c.Servers))
+	for _, s := range c.Servers {
 		names = append(names, identity.NameOf(string(s.ID)))
 	}
 	slices.Sort(names)
 	return strings.Join(names, ", ")
 }
 
-// standbyMark ends the address of a server that an operator demoted: a non-voter that is
-// to stay one. The log has no other room for it, and a leader that does not know of it
-// would promote the server again.
+// standbyMark ends the address of a demoted server, so that no leader promotes it again. A Raft configuration has no
+// other field for it.
 const standbyMark = ";standby"
 
-// Plain returns an address of a configuration without its mark.
+// Plain returns an address without the standby mark.
 func Plain(address raft.ServerAddress) raft.ServerAddress {
 	return raft.ServerAddress(strings.TrimSuffix(string(address), standbyMark))
 }
 
-// OnStandby returns the address with the mark.
+// OnStandby returns an address with the standby mark.
 func OnStandby(address raft.ServerAddress) raft.ServerAddress { return Plain(address) + standbyMark }
 
+// IsOnStandby reports whether a server's address has the standby mark.
 func IsOnStandby(s raft.Server) bool { return strings.HasSuffix(string(s.Address), standbyMark) }
 
-// AddressOf returns where the configuration says a server is.
+// AddressOf returns a server's address without the standby mark.
 func AddressOf(s raft.Server) string { return string(Plain(s.Address)) }
 
-// Latest is the newest configuration, which may not be committed: the addresses of
-// both are worth a call.
+// Latest returns the newest configuration in the log, which may not be committed.
 func Latest(r *raft.Raft) Configuration {
 	return Configuration{Servers: r.GetConfiguration().Configuration().Servers}
 }
 
-// IsListed reports whether the newest configuration in this server's log has it.
+// IsListed reports whether the latest configuration has a server.
 func IsListed(r *raft.Raft, id string) bool {
 	_, found := Latest(r).Find(id)
 	return found
 }
 
 // Resolve finds a server by its ID, its name or its Raft address.
-func (r Configuration) Resolve(ref string) (raft.Server, error) {
-	if s, found := r.Find(ref); found {
+func (c Configuration) Resolve(ref string) (raft.Server, error) {
+	if s, found := c.Find(ref); found {
 		return s, nil
 	}
 	var named []raft.Server
-	for _, s := range r.Servers {
+	for _, s := range c.Servers {
 		if identity.NameOf(string(s.ID)) == ref || AddressOf(s) == ref {
 			named = append(named, s)
 		}
@@ -121,29 +117,28 @@ func (r Configuration) Resolve(ref string) (raft.Server, error) {
 	case 1:
 		return named[0], nil
 	case 0:
-		return raft.Server{}, core.Errorf(core.NotFound, "controller %q not found: the members are %s", ref, r.names())
+		return raft.Server{}, core.Errorf(core.NotFound, "controller %q not found: the members are %s", ref, c.names())
 	default:
 		return raft.Server{}, core.Errorf(core.Conflict, "%d controllers have the name %q: use the ID, %s or %s", len(named), ref, named[0].ID, named[1].ID)
 	}
 }
 
-// Server is one server of the configuration. What concerns Raft's answers is known to
-// the leader only.
+// Server describes one server of the configuration. Only the leader knows the fields from LastContact on.
 type Server struct {
 	ID      string
 	Name    string
 	Address string // of its Raft port
 	Voter   bool
-	Standby bool // an operator demoted it: it gets no vote by itself
+	Standby bool // demoted by an operator, and not promoted automatically
 	Leader  bool
 
-	APIAddress string // what the server says of itself; "" until it has
+	APIAddress string // as the server announces it; "" until then
 	Version    string // likewise
 
 	LastContact time.Time // when it last answered the leader; zero for never, or if this member does not lead
 	MatchIndex  uint64    // the last entry that it is known to have on disk
 	Lag         uint64    // entries of the leader's log that it is not known to have
-	Health      string    // one of the Health words
+	Health      string    // one of the Health constants of package consensus
 
 	LowSpace  bool // it reports Config.Short
 	NoHistory bool // it reports Config.HistoryFails

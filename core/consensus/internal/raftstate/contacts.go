@@ -7,13 +7,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Contact is what a leader knows of another server from its answers to Raft.
+// Contact is a leader's record of another server's replies.
 type Contact struct {
 	At    time.Time // of the last answer
-	Asked time.Time // when the newest question was sent that it has answered
+	Asked time.Time // when the newest answered request was sent
 	Since time.Time // since when no answer was late
 	Match uint64    // the last entry that it is known to have on disk
-	term  uint64    // of the leader that Match was told to
+	term  uint64    // in which Match was reported
 
 	Reached        time.Time // of the last reply of any kind, including a refusal with a higher term
 	Sending        int       // replication requests in flight, heartbeats excluded
@@ -22,8 +22,7 @@ type Contact struct {
 	TransferFailed time.Time // when a leadership transfer to it last failed
 }
 
-// Contacts keeps the contact with every server. The transport feeds it: every answer
-// passes there.
+// Contacts holds the Contact of every server.
 type Contacts struct {
 	Gap            time.Duration // silence that ends an unbroken contact
 	ReplicationGap time.Duration // see IsReplicating
@@ -38,7 +37,7 @@ func NewContacts(gap, replicationGap, stableAfter time.Duration) *Contacts {
 	return &Contacts{Gap: gap, ReplicationGap: replicationGap, StableAfter: stableAfter, of: make(map[string]Contact)}
 }
 
-// Answered notes an answer to what the leader of term has sent at asked. match is 0 if it says nothing of the log.
+// Answered records a reply to a request that was sent at asked. match is 0 if the reply says nothing about the log.
 func (c *Contacts) Answered(id string, asked time.Time, term, match uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -72,12 +71,12 @@ func (c *Contacts) Get(id string) Contact {
 	return c.of[id]
 }
 
-// IsAnswering reports whether the server answered lately.
+// IsAnswering reports whether the server has replied within Gap.
 func (c *Contacts) IsAnswering(id string) bool {
 	return time.Since(c.Get(id).At) <= c.Gap
 }
 
-// Keep forgets every server but those in the roster.
+// Keep discards the contacts of the servers that are not in the configuration.
 func (c *Contacts) Keep(r Configuration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,12 +114,12 @@ func IsHeartbeat(request *raft.AppendEntriesRequest) bool {
 	return request.PrevLogEntry == 0 && len(request.Entries) == 0
 }
 
-// IsStable reports whether the server has answered without a gap for long enough.
+// IsStable reports whether the server has replied without a gap for StableAfter.
 func (c *Contacts) IsStable(id string) bool {
 	return c.IsAnswering(id) && time.Since(c.Get(id).Since) >= c.StableAfter
 }
 
-// MaxLag is how many entries a server may lack that is to vote or to lead.
+// MaxLag is how many entries a server may lack to become a voter or the leader.
 const MaxLag = 250
 
 // Lag returns how many entries of the log a server lacks, as far as the leader knows.

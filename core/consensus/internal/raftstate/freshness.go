@@ -18,7 +18,7 @@ const (
 // nothing about the time before the leader was lost.
 type Freshness struct {
 	mu     sync.Mutex // guards all fields
-	synced time.Time  // see Member.SyncedAt
+	synced time.Time  // the last result of Advance
 
 	term        uint64    // of the newest leader that has replicated to this member
 	firstOfTerm uint64    // the lowest index known to be of that term; 0: none
@@ -63,7 +63,8 @@ func (f *Freshness) Record(request *raft.AppendEntriesRequest, now time.Time) {
 	}
 }
 
-// Advance takes in the samples up to an applied index, and the time at which this member last led a quorum.
+// Advance returns a time such that the state machine holds every write that was acknowledged before it. led is when a
+// quorum last confirmed this member as its leader.
 func (f *Freshness) Advance(applied uint64, led time.Time) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()

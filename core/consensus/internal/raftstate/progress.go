@@ -8,16 +8,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Progress knows how far the state machine is. Raft's own AppliedIndex counts entries
-// that were queued for the machine, which is no answer when the machine hangs; and the
-// machine is never shown no-ops and barriers, so its own last index can trail a commit
-// index for ever. progress keeps both: what was delivered, and which indexes never are.
+// Progress tracks the applied index. raft's AppliedIndex also counts queued entries, so it advances while the machine
+// hangs. The machine's own index can trail the commit index forever, because raft skips no-ops and barriers.
 type Progress struct {
 	Changed atomic.Uint64 // the last applied entry that is not a mere checkpoint or probe
 
 	mu        sync.Mutex
 	delivered uint64            // guarded by mu; the last entry the machine has applied
-	silent    map[uint64]uint64 // guarded by mu; index -> term of stored entries above delivered that are not delivered
+	skipped   map[uint64]uint64 // guarded by mu; index -> term of the no-ops and barriers above delivered
 	noopTerm  uint64            // guarded by mu; the term of the last no-op stored
 	noopIndex uint64            // guarded by mu
 	waiters   []waiter          // guarded by mu
@@ -29,18 +27,19 @@ type waiter struct {
 	done  chan struct{}
 }
 
-func NewProgress() *Progress { return &Progress{silent: make(map[uint64]uint64)} }
+// NewProgress returns the progress of an empty state machine.
+func NewProgress() *Progress { return &Progress{skipped: make(map[uint64]uint64)} }
 
-// Stored notes an entry that was written to the log, or read back from it.
+// Stored records an entry that was written to the log, or read from it.
 func (p *Progress) Stored(entry *raft.Log) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch entry.Type {
 	case raft.LogCommand, raft.LogConfiguration:
-		delete(p.silent, entry.Index)
+		delete(p.skipped, entry.Index)
 	default:
 		if entry.Index > p.delivered {
-			p.silent[entry.Index] = entry.Term
+			p.skipped[entry.Index] = entry.Term
 		}
 		if entry.Type == raft.LogNoop && entry.Term >= p.noopTerm {
 			p.noopTerm, p.noopIndex = entry.Term, entry.Index
@@ -48,26 +47,26 @@ func (p *Progress) Stored(entry *raft.Log) {
 	}
 }
 
-// Removed notes that entries left the log.
+// Removed records that entries were deleted from the log.
 func (p *Progress) Removed(lowest, highest uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for index := range p.silent {
+	for index := range p.skipped {
 		if index >= lowest && index <= highest {
-			delete(p.silent, index)
+			delete(p.skipped, index)
 		}
 	}
 }
 
-// Deliver notes that the machine holds everything up to index.
+// Deliver records that the machine has applied everything up to index.
 func (p *Progress) Deliver(index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.delivered = index
-	if len(p.silent) > 0 {
-		for silent := range p.silent {
-			if silent <= index {
-				delete(p.silent, silent)
+	if len(p.skipped) > 0 {
+		for skipped := range p.skipped {
+			if skipped <= index {
+				delete(p.skipped, skipped)
 			}
 		}
 	}
@@ -83,8 +82,7 @@ func (p *Progress) Deliver(index uint64) {
 	p.waiters = waiting
 }
 
-// Applied returns the last index the machine has applied, counting those it is never
-// shown, up to commit.
+// Applied returns the applied index, including skipped entries up to commit.
 func (p *Progress) Applied(commit uint64) uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -94,25 +92,24 @@ func (p *Progress) Applied(commit uint64) uint64 {
 	return p.delivered
 }
 
-// Delivered returns the last index that the machine has been shown and has applied.
+// Delivered returns the applied index without skipped entries.
 func (p *Progress) Delivered() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.delivered
 }
 
-// target is the last index at or below commit that the machine is shown. mu is held.
+// target returns the last index up to commit that is not skipped. The caller holds mu.
 func (p *Progress) target(commit uint64) uint64 {
 	for {
-		if _, silent := p.silent[commit]; !silent {
+		if _, skipped := p.skipped[commit]; !skipped {
 			return commit
 		}
 		commit--
 	}
 }
 
-// Wait returns a channel that closes when the machine has applied everything up to
-// commit. A waiter that gives up is kept until then: the bound is the caller's.
+// Wait returns a channel that closes when everything up to commit is applied. Until then it cannot be released.
 func (p *Progress) Wait(commit uint64) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -126,30 +123,27 @@ func (p *Progress) Wait(commit uint64) <-chan struct{} {
 	return done
 }
 
-// Established reports whether the leader of term has committed an entry of its own, and
-// with it everything its predecessors did (Raft dissertation, 6.4), and the machine has
-// applied all of that.
+// Established reports whether the leader of term has committed and applied its no-op, and with it every earlier entry
+// (Raft dissertation, 6.4).
 func (p *Progress) Established(term, commit uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.isConfirmed(term, commit) && p.target(p.noopIndex) <= p.delivered
 }
 
-// Replaying reports whether the leader of term has committed an entry of its own, and the
-// machine has not come as far.
+// Replaying reports whether that no-op is committed but not yet applied.
 func (p *Progress) Replaying(term, commit uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.isConfirmed(term, commit) && p.target(p.noopIndex) > p.delivered
 }
 
-// isConfirmed reports whether an entry of term's own leader is committed. mu is held.
+// isConfirmed reports whether the no-op of term is committed. The caller holds mu.
 func (p *Progress) isConfirmed(term, commit uint64) bool {
 	return p.noopTerm == term && p.noopIndex <= commit
 }
 
-// ObserveCommit notes the commit index in a leader's message: a follower that lags learns its
-// own commit index only as far as its log goes.
+// ObserveCommit records a leader's commit index. A follower's own goes only as far as its log.
 func (p *Progress) ObserveCommit(commit uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -163,8 +157,7 @@ func (p *Progress) LeaderCommit() uint64 {
 	return p.leader
 }
 
-// PreviousTermEnd returns when an earlier leader last appended a command or probe, by that leader's clock: the
-// start of the outage that the current term ended. It reads the log, and returns zero once that entry is compacted.
+// PreviousTermEnd returns when an earlier leader last appended a command or probe, or zero if that entry is compacted.
 func (p *Progress) PreviousTermEnd(log raft.LogStore) time.Time {
 	p.mu.Lock()
 	index := p.noopIndex // the first entry of the current term
@@ -181,25 +174,26 @@ func (p *Progress) PreviousTermEnd(log raft.LogStore) time.Time {
 	return time.Time{}
 }
 
-// NewestSnapshot knows which snapshot is the newest on disk.
+// NewestSnapshot tracks the newest snapshot on disk.
 type NewestSnapshot struct {
 	mu   sync.Mutex
 	mark SnapshotMark // guarded by mu
 }
 
-// SnapshotMark is where a snapshot stands in the log, and its size.
+// SnapshotMark is the last index and the size of a snapshot.
 type SnapshotMark struct {
 	Index uint64
 	Bytes int64
 }
 
+// Get returns the newest snapshot, or the zero value.
 func (n *NewestSnapshot) Get() SnapshotMark {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.mark
 }
 
-// Record is told of every snapshot that was finished or opened.
+// Record is called for every snapshot that is finished or opened.
 func (n *NewestSnapshot) Record(mark SnapshotMark) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -48,17 +48,16 @@ func New(inner raft.Transport, cfg Config) *Transport {
 	return t
 }
 
-// SetHeartbeatHandler ignores the handler: heartbeats go through the main loop like any
-// other RPC. raft's fast path changes term and state beside a main loop that still acts
-// as leader, and two replicas can then differ for good (hashicorp/raft#695).
+// SetHeartbeatHandler ignores the handler, so that heartbeats go through the main loop. raft's fast path changes the
+// term while the main loop still acts as leader, and replicas can then diverge (hashicorp/raft#695).
 func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
-// AppendEntriesPipeline says that there is none, whatever the transport below can do.
+// AppendEntriesPipeline disables pipelining.
 func (t *Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-// AppendEntries sends entries or a heartbeat and notes the answer.
+// AppendEntries sends entries or a heartbeat, and records the reply.
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if raftstate.IsHeartbeat(args) {
 		return t.send(id, target, args, resp)
@@ -84,7 +83,7 @@ func (t *Transport) send(id raft.ServerID, target raft.ServerAddress, args *raft
 	return err
 }
 
-// InstallSnapshot sends a snapshot and notes the answer.
+// InstallSnapshot sends a snapshot and records the reply.
 func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	asked := time.Now()
 	end := t.Contacts.Replicating(string(id))
@@ -103,7 +102,7 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 	return t.Transport.RequestVote(id, raftstate.Plain(target), args, resp)
 }
 
-// RequestPreVote is part of the interface that raft looks for.
+// RequestPreVote implements raft.WithPreVote.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	inner, ok := t.Transport.(raft.WithPreVote)
 	if !ok {
@@ -120,7 +119,7 @@ func (t *Transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args
 // Consumer returns the RPCs of the other servers.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.rpcs }
 
-// forward hands RPCs to raft; none after a death.
+// forward passes RPCs to raft, and refuses them after a fatal error.
 func (t *Transport) forward() {
 	for {
 		select {
@@ -148,7 +147,7 @@ func (t *Transport) forward() {
 	}
 }
 
-// listen notes what an RPC says of the leader, and returns it as raft shall see it.
+// listen records a leader's request, and returns the RPC after Filter.
 func (t *Transport) listen(rpc raft.RPC) raft.RPC {
 	switch request := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
@@ -164,7 +163,7 @@ func (t *Transport) listen(rpc raft.RPC) raft.RPC {
 	return t.Filter(rpc, t.heard)
 }
 
-// Deliver hands raft an RPC of this server's own; none after a death.
+// Deliver passes raft an RPC from this server itself, unless the member has ended.
 func (t *Transport) Deliver(ctx context.Context, rpc raft.RPC) {
 	select {
 	case t.rpcs <- rpc:
@@ -174,7 +173,7 @@ func (t *Transport) Deliver(ctx context.Context, rpc raft.RPC) {
 	}
 }
 
-// Close ends the transport below as well.
+// Close also closes the inner transport.
 func (t *Transport) Close() error {
 	t.once.Do(func() { close(t.closed) })
 	if inner, ok := t.Transport.(raft.WithClose); ok {

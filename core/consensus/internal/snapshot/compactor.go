@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	idleIntervals   = 10 // without an entry, until a quiet log is compacted
-	looksAnInterval = 30 // at the log's size
+	idleIntervals     = 10 // without an entry, until a quiet log is compacted
+	checksPerInterval = 30 // of the log's size
 
 	// The log holds whole environments, which the state shares, so it can outgrow SnapshotSize in less time than a
 	// snapshot of a long queue takes. After a slow snapshot the next one waits, which keeps snapshots to a twentieth of a
@@ -42,8 +42,8 @@ type Limits struct {
 	TrailingLogs      uint64
 }
 
-// Compactor takes this member's snapshots. raft's own schedule knows entries only: a log
-// of few large ones would grow to gigabytes, and a quiet one be replayed at every start.
+// Compactor schedules snapshots. raft's own schedule counts only entries: a log of few large ones would grow to
+// gigabytes, and a quiet one would be replayed at every start.
 type Compactor struct {
 	Server    *local.Server
 	Progress  *raftstate.Progress
@@ -56,35 +56,35 @@ type Compactor struct {
 	Tick      time.Duration // the least time between two checks
 	IsCorrupt func() bool   // the newest snapshot's file is damaged
 
-	taken    time.Time              // when the last snapshot was begun, or the member started
-	patience time.Duration          // how long ago that must be for the number of entries to matter
-	paused   time.Time              // end of the pause after a slow snapshot
-	grown    time.Time              // when changed last moved
-	changed  uint64                 // the last entry that is not a probe
-	base     raftstate.SnapshotMark // the newest snapshot
-	last     uint64                 // the last entry that is counted in size
-	size     int64                  // bytes of the log after base
-	logged   string                 // the last thing that did not work
+	taken   time.Time              // when the last snapshot was begun, or the member started
+	minAge  time.Duration          // how old taken must be before the number of entries counts
+	paused  time.Time              // end of the pause after a slow snapshot
+	grown   time.Time              // when changed last moved
+	changed uint64                 // the last entry that is not a probe
+	base    raftstate.SnapshotMark // the newest snapshot
+	last    uint64                 // the last entry that is counted in size
+	size    int64                  // bytes of the log after base
+	logged  string                 // the last error
 }
 
-// rest draws how long the number of entries does not matter.
-func (c *Compactor) rest(now time.Time) {
+// resetAge restarts the jittered snapshot interval.
+func (c *Compactor) resetAge(now time.Time) {
 	interval := c.Limits.SnapshotInterval
-	c.taken, c.patience = now, interval+rand.N(interval)
+	c.taken, c.minAge = now, interval+rand.N(interval)
 }
 
-// Run looks at the log again and again until ctx is done.
+// Run compacts the log until ctx is done.
 func (c *Compactor) Run(ctx context.Context) {
-	c.rest(time.Now())
+	c.resetAge(time.Now())
 	c.grown = c.taken
-	every := max(c.Limits.SnapshotInterval/looksAnInterval, c.Tick)
+	every := max(c.Limits.SnapshotInterval/checksPerInterval, c.Tick)
 	for ctx.Err() == nil {
 		retry.Sleep(ctx, every)
 		r := c.Server.Raft.Load()
 		if r == nil || c.Server.Failure.Failed() {
 			continue
 		}
-		err := c.look(r)
+		err := c.check(r)
 		if err == nil {
 			c.logged = ""
 		} else if err.Error() != c.logged && ctx.Err() == nil && !c.Server.Failure.Failed() {
@@ -94,21 +94,21 @@ func (c *Compactor) Run(ctx context.Context) {
 	}
 }
 
-// look takes a snapshot if one is due.
-func (c *Compactor) look(r *raft.Raft) error {
+// check takes a snapshot if one is due.
+func (c *Compactor) check(r *raft.Raft) error {
 	now := time.Now()
 	if err := c.measure(r.LastIndex(), now); err != nil {
 		return fmt.Errorf("measure log: %w", err)
 	}
-	why := c.due(now)
-	if why == "" {
+	reason := c.due(now)
+	if reason == "" {
 		return nil
 	}
-	c.rest(now)
-	if err := c.trail(r); err != nil {
+	c.resetAge(now)
+	if err := c.setTrailingLogs(r); err != nil {
 		return fmt.Errorf("choose the log entries to keep: %w", err)
 	}
-	c.Logger.Info("compacting the log", "reason", why, "entries", c.last-c.base.Index, "bytes", c.size)
+	c.Logger.Info("compacting the log", "reason", reason, "entries", c.last-c.base.Index, "bytes", c.size)
 	err := r.Snapshot().Error()
 	if took := time.Since(now); took >= slowSnapshot {
 		c.paused = time.Now().Add(min(pauseFactor*took, idleIntervals*c.Limits.SnapshotInterval))
@@ -122,10 +122,10 @@ func (c *Compactor) tooLarge(limit int64, now time.Time) bool {
 	return c.size >= limit && !now.Before(c.paused) || c.size/overdueFactor >= limit
 }
 
-// measure adds up what is new in the log.
+// measure adds the size of the new entries.
 func (c *Compactor) measure(last uint64, now time.Time) error {
 	if base := c.Newest.Get(); base.Index != c.base.Index || last < c.last {
-		c.base, c.last, c.size = base, base.Index, 0 // anew
+		c.base, c.last, c.size = base, base.Index, 0
 	}
 	if changed := c.Progress.Changed.Load(); changed != c.changed {
 		c.changed, c.grown = changed, now
@@ -147,7 +147,7 @@ func (c *Compactor) measure(last uint64, now time.Time) error {
 	return nil
 }
 
-// due says why it is time for a snapshot, "" if it is not.
+// due returns the reason to take a snapshot, or "".
 func (c *Compactor) due(now time.Time) string {
 	limits := c.Limits
 	switch {
@@ -159,17 +159,16 @@ func (c *Compactor) due(now time.Time) string {
 		return ""
 	case c.tooLarge(limits.SnapshotSize, now):
 		return "size"
-	case c.last-c.base.Index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.patience && !now.Before(c.paused):
+	case c.last-c.base.Index >= limits.SnapshotThreshold && now.Sub(c.taken) >= c.minAge && !now.Before(c.paused):
 		return "entries"
-	case c.changed > c.base.Index && now.Sub(c.grown) >= idleIntervals*limits.SnapshotInterval && now.Sub(c.taken) >= c.patience:
+	case c.changed > c.base.Index && now.Sub(c.grown) >= idleIntervals*limits.SnapshotInterval && now.Sub(c.taken) >= c.minAge:
 		return "idle"
 	}
 	return ""
 }
 
-// trail tells raft how many entries to keep: as many as are wanted for followers that
-// lag, unless those are too large together.
-func (c *Compactor) trail(r *raft.Raft) error {
+// setTrailingLogs sets how many entries raft keeps for lagging followers, within the size limit.
+func (c *Compactor) setTrailingLogs(r *raft.Raft) error {
 	log, measured := c.Log.(measuredLog)
 	if !measured {
 		return nil
@@ -195,10 +194,9 @@ func (c *Compactor) followerLags(r *raft.Raft, entries uint64) bool {
 	})
 }
 
-// measuredLog is a log store that knows how large its entries are.
+// measuredLog is a log store that reports the sizes of its entries.
 type measuredLog interface {
-	// SizeFrom returns the bytes of the entries from index to the end of the log, and
-	// the index of the last one.
+	// SizeFrom returns the bytes from index to the end of the log, and the last index.
 	SizeFrom(index uint64) (bytes int64, last uint64, err error)
 	// TailCount returns how many of the newest entries, at most most, fit into limit bytes.
 	TailCount(most uint64, limit int64) (uint64, error)

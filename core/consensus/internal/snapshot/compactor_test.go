@@ -66,7 +66,7 @@ func TestLeaderOfALargeStateKeepsMoreLogForAnAbsentFollower(t *testing.T) {
 			if !tc.absent {
 				c.Contacts.Answered("b#1", time.Now(), r.CurrentTerm(), r.LastIndex())
 			}
-			if err := c.trail(r); err != nil || r.ReloadableConfig().TrailingLogs != tc.want {
+			if err := c.setTrailingLogs(r); err != nil || r.ReloadableConfig().TrailingLogs != tc.want {
 				t.Errorf("%+v: it keeps %d entries (%v)", tc, r.ReloadableConfig().TrailingLogs, err)
 			}
 		})

@@ -37,9 +37,9 @@ func Take(ctx context.Context, server *local.Server, store raft.SnapshotStore) (
 	case <-ctx.Done():
 		return nil, 0, core.Errorf(core.Unavailable, "take snapshot: %w", ctx.Err())
 	case <-server.Failure.Done:
-		return nil, 0, server.Gone()
+		return nil, 0, server.Unavailable()
 	case <-server.Ctx.Done():
-		return nil, 0, server.Gone()
+		return nil, 0, server.Unavailable()
 	}
 }
 
@@ -79,7 +79,7 @@ func openRestored(store raft.SnapshotStore) (io.ReadCloser, int64, error) {
 	return snapshot, meta.Size, nil
 }
 
-// CheckContinuity makes sure, before raft starts, that the log continues the newest snapshot.
+// CheckContinuity verifies, before raft starts, that the log continues the newest snapshot.
 func CheckContinuity(dir string, log logstore.Store, snapshots raft.SnapshotStore, logger hclog.Logger) error {
 	id, errID := log.Identity()
 	first, errFirst := log.FirstIndex()
@@ -108,8 +108,8 @@ func CheckContinuity(dir string, log logstore.Store, snapshots raft.SnapshotStor
 	return log.DeleteRange(first, last)
 }
 
-// Record notes a finished snapshot in the store, before raft drops the entries that it covers. Otherwise
-// a store with an empty log would look new after losing the snapshot, and vote as if it had acknowledged nothing.
+// Record persists the index of a finished snapshot before raft drops the entries that it covers. Otherwise a store with
+// an empty log would look new after losing the snapshot, and vote as if it had acknowledged nothing.
 func Record(identity *local.Identity, index uint64) error {
 	identity.Lock()
 	defer identity.Unlock()
