@@ -13,9 +13,10 @@ func (m *Member) newStream() *transport.Stream {
 	cfg := m.cfg
 	return transport.New(transport.Config{
 		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
-		Logger: failstop.RaftLogger{Logger: m.logger.Named("transport"), Failure: m.server.Failure}, Timeout: cfg.Timing.Transport,
+		Logger: failstop.RaftLogger{Logger: cfg.Logger.Named("transport"), Failure: m.server.Failure}, Timeout: cfg.Timing.Transport,
 		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
-		Greet:           m.client.RaftHello, Admit: m.admit, OnReply: m.removal.ObserveReply, OnFailure: m.failed,
+		Greet:           m.client.RaftHello, Admit: m.admit, OnReply: m.removal.ObserveReply,
+		OnFailure: func(err error) { m.server.Failure.Fail(DeathTransport, err, time.Now()) },
 	})
 }
 
@@ -66,9 +67,4 @@ func (m *Member) serve(p transport.Purpose, h transport.Hello) error {
 	default:
 		return fmt.Errorf("unknown connection purpose %d: this controller may be older than its peer", p)
 	}
-}
-
-// failed is told that the listener broke.
-func (m *Member) failed(err error) {
-	m.server.Failure.Fail(DeathTransport, err, time.Now())
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 )
 
 // Propose replicates a command and returns its result. It blocks until a majority has the command on disk and this
@@ -27,15 +28,11 @@ func (m *Member) ProposeEach(ctx context.Context, commands []core.Command) []cor
 
 // Barrier makes the next read linearizable: it returns when the state machine holds everything that was committed
 // before the call. A quorum confirms the leadership, and nothing is written to disk. Errors: NotLeader, Unavailable.
-func (m *Member) Barrier(ctx context.Context) error {
-	return m.reader.Barrier(ctx)
-}
+func (m *Member) Barrier(ctx context.Context) error { return m.reader.Barrier(ctx) }
 
 // SyncedAt returns a time such that the state machine holds every write that was acknowledged before it, by any leader.
 // It is zero until the member has caught up after its start, and stops advancing while the member is cut off.
-func (m *Member) SyncedAt() time.Time {
-	return m.reader.SyncedAt()
-}
+func (m *Member) SyncedAt() time.Time { return m.reader.SyncedAt() }
 
 // TransferLeadership transfers leadership to a voter, or to the most advanced one if ref is "". It returns when this
 // member no longer leads. Conflict: this is the only voter, or the named one is unreachable or lags.
@@ -44,14 +41,10 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 }
 
 // CanMakeRoom reports whether MakeRoom would find a voter. It reads memory only.
-func (m *Member) CanMakeRoom() bool {
-	return m.elections.CanMakeRoom()
-}
+func (m *Member) CanMakeRoom() bool { return m.elections.CanMakeRoom() }
 
 // MakeRoom transfers leadership to a voter with healthier storage; see Config.Short. Conflict: there is none.
-func (m *Member) MakeRoom(ctx context.Context) error {
-	return m.elections.MakeRoom(ctx)
-}
+func (m *Member) MakeRoom(ctx context.Context) error { return m.elections.MakeRoom(ctx) }
 
 // PromoteServer makes a non-voter a voter without waiting for it to be stable. It must accept log entries and lack at
 // most 250. ref is its ID, name or Raft address. Errors: NotFound, Conflict (refused), Unavailable (not done, retry),
@@ -83,6 +76,37 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 
 // Removed returns a channel that closes when this server learns of its removal, from its log or from another member. It
 // stays closed if the server is added again.
-func (m *Member) Removed() <-chan struct{} {
-	return m.removal.Done
-}
+func (m *Member) Removed() <-chan struct{} { return m.removal.Done }
+
+// Death is the fatal error of a member: its Kind, its Cause, and Since when the fault existed. The process must restart.
+type Death = failstop.Death
+
+// The kinds of Death. Package internal/failstop explains how each is detected.
+const (
+	DeathStateMachine        = failstop.DeathStateMachine        // it panicked, refused an entry, or could not be restored
+	DeathLogStore            = failstop.DeathLogStore            // reading or writing the log failed
+	DeathStableStore         = failstop.DeathStableStore         // reading or writing term and vote failed
+	DeathSnapshotStore       = failstop.DeathSnapshotStore       // reading or writing a snapshot failed
+	DeathStoreGone           = failstop.DeathStoreGone           // the store's file was removed or replaced
+	DeathStalledStore        = failstop.DeathStalledStore        // a read or write does not return
+	DeathStalledStateMachine = failstop.DeathStalledStateMachine // applying an entry does not return
+	DeathStalledMainLoop     = failstop.DeathStalledMainLoop     // Raft's main loop does not answer
+	DeathStalledCommit       = failstop.DeathStalledCommit       // this leader commits nothing, and no other voter is the cause
+	DeathRaftStopped         = failstop.DeathRaftStopped         // Raft shut down by itself
+	DeathTransport           = failstop.DeathTransport           // the listener failed
+	DeathStart               = failstop.DeathStart               // Raft could not start after the cluster had formed
+	DeathDiverged            = failstop.DeathDiverged            // the state is not that of most voters; the store is quarantined
+)
+
+// Died delivers the member's fatal error once, to the supervisor, and is then closed. Close is not a fatal error.
+func (m *Member) Died() <-chan Death { return m.server.Failure.Died }
+
+// Death returns the member's fatal error, if there is one.
+func (m *Member) Death() (Death, bool) { return m.server.Failure.Death() }
+
+// The most important operations that Config.Timed reports.
+const (
+	OperationAppend   = failstop.OperationAppend // with its flush to the disk
+	OperationApply    = failstop.OperationApply
+	OperationSnapshot = failstop.OperationSnapshot
+)

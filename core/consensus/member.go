@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/bootstrap"
@@ -27,42 +26,42 @@ import (
 // Member is one server of the cluster. Its methods may be called at any time, also
 // before the cluster has formed and after the member died or was closed.
 type Member struct {
-	cfg          Config
-	server       *local.Server
-	client       *local.Client
-	logger       hclog.Logger
-	parts        *parts
+	cfg   Config
+	parts *parts
+
+	// The state that the components share.
+	server      *local.Server
+	client      *local.Client
+	stream      *transport.Stream // nil with an injected transport
+	ops         *failstop.Operations
+	level       *fsm.Level
+	checkpoints fsm.Checkpoints
+	progress    *raftstate.Progress
+	contacts    *raftstate.Contacts
+	committed   raftstate.Committed
+	freshness   raftstate.Freshness
+	snapshots   raftstate.NewestSnapshot
+
+	// The components, each of which may call the earlier ones.
 	fsm          *fsm.FSM
-	ops          *failstop.Operations
-	progress     *raftstate.Progress
-	stream       *transport.Stream // nil with an injected transport
-	proposer     *proposal.Proposer
-	reader       *proposal.Reader
-	monitor      *health.Monitor
+	removal      *membership.Removal
+	paths        *health.Paths
+	elections    *election.Manager
 	stalls       *failstop.StallWatchdog
 	commits      *failstop.CommitWatchdog
-	committed    *raftstate.Committed
-	contacts     *raftstate.Contacts
-	paths        *health.Paths
+	proposer     *proposal.Proposer
+	compactor    *snapshot.Compactor
+	divergence   *divergence.Checker
+	reader       *proposal.Reader
+	monitor      *health.Monitor
 	reachability *health.Reachability
-	removal      *membership.Removal
+	membership   *membership.Manager
 	discovery    *membership.Discovery
-	level        *fsm.Level
+	bootstrap    *bootstrap.Manager
 
-	freshness raftstate.Freshness
-	bootstrap *bootstrap.Manager
-
-	checkpoints *fsm.Checkpoints
-	divergence  *divergence.Checker
-
-	snapshots     *raftstate.NewestSnapshot
-	elections     *election.Manager
-	compactor     *snapshot.Compactor
-	membership    *membership.Manager
 	raftTransport *replication.Transport // guarded by the lock of server.Identity
-
-	starting atomic.Bool // raft is being built: its panics are the caller's errors
-	cancel   context.CancelFunc
+	starting      atomic.Bool            // raft is being built: its panics are the caller's errors
+	cancel        context.CancelFunc
 }
 
 // Open locks the data directory, opens or creates its store, and restores the machine, which must be empty. Its error
@@ -111,28 +110,31 @@ func refuseOrphanedLog(cfg Config, p *parts) error {
 	return fmt.Errorf("%s: %w: it has a log but belongs to no cluster", cfg.DataDir, ErrCorrupt)
 }
 
+// newMember creates the shared state and the components, and starts nothing.
 func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	ctx, cancel := context.WithCancel(context.Background())
-	m := &Member{
-		cfg: cfg, logger: cfg.Logger, parts: parts, progress: raftstate.NewProgress(),
-		cancel: cancel,
-		level:  fsm.NewLevel(cfg.Level), committed: &raftstate.Committed{}, checkpoints: &fsm.Checkpoints{}, snapshots: &raftstate.NewestSnapshot{},
-	}
+	m := &Member{cfg: cfg, parts: parts, cancel: cancel, progress: raftstate.NewProgress(), level: fsm.NewLevel(cfg.Level)}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
 	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.isolate), m.progress)
 	m.client = &local.Client{
-		Server: m.server, Committed: m.committed, Name: cfg.Name, ClusterName: cfg.Cluster, Advertise: cfg.Advertise,
+		Server: m.server, Committed: &m.committed, Name: cfg.Name, ClusterName: cfg.Cluster, Advertise: cfg.Advertise,
 		APIAddress: cfg.APIAddress, Version: cfg.Version, Level: cfg.Level, Peers: cfg.Peers, BootstrapsAlone: cfg.single(), Short: cfg.Short,
 	}
 	m.ops = failstop.NewOperations(m.server.Failure, cfg.Timed, machine)
-	clock := &fsm.Clock{Now: cfg.Now}
 	machine.Reach(m.level.Cluster())
 	m.fsm = &fsm.FSM{
-		Machine: machine, Ops: m.ops, Progress: m.progress, Committed: m.committed, Checkpoints: m.checkpoints,
-		Level: m.level, Clock: clock, ClusterID: m.server.ClusterID, Header: SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
+		Machine: machine, Ops: m.ops, Progress: m.progress, Committed: &m.committed, Checkpoints: &m.checkpoints,
+		Level: m.level, Clock: &fsm.Clock{Now: cfg.Now}, ClusterID: m.server.ClusterID,
+		Header: SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
 	}
+	m.wire(cfg)
+	return m
+}
+
+// wire creates the components. Each receives the shared state that it uses, and single functions of the others.
+func (m *Member) wire(cfg Config) {
 	m.removal = &membership.Removal{
-		Server: m.server, Committed: m.committed, Logger: m.logger, HeartbeatTimeout: cfg.Timing.Heartbeat, Done: make(chan struct{}),
+		Server: m.server, Committed: &m.committed, Logger: cfg.Logger, HeartbeatTimeout: cfg.Timing.Heartbeat, Done: make(chan struct{}),
 	}
 	if cfg.inject.transport == nil {
 		m.stream = m.newStream()
@@ -140,7 +142,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	}
 	m.paths = &health.Paths{Client: m.client, UnreachableAfter: cfg.Timing.unreachable()}
 	m.elections = &election.Manager{
-		Server: m.server, Client: m.client, Committed: m.committed, Contacts: m.contacts, Logger: m.logger,
+		Server: m.server, Client: m.client, Committed: &m.committed, Contacts: m.contacts, Logger: cfg.Logger,
 		HeartbeatTimeout: cfg.Timing.Heartbeat, ElectionTimeout: cfg.Timing.Election,
 		LeaderLease: cfg.Timing.LeaderLease, UnreachableAfter: cfg.Timing.unreachable(),
 		Dial: cfg.Dial, Matrix: m.paths.Matrix, Storage: m.storage, Transport: m.transport,
@@ -149,61 +151,60 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.server.Stopping.Load,
 	}
 	m.commits = failstop.NewCommitWatchdog(failstop.CommitConfig{
-		ServerID: m.ServerID(), Stalls: m.stalls, Progress: m.progress, Contacts: m.contacts, Logger: m.logger,
+		ServerID: m.ServerID(), Stalls: m.stalls, Progress: m.progress, Contacts: m.contacts, Logger: cfg.Logger,
 		MinTimeout: cfg.Timing.commitTimeout(), Grace: cfg.Timing.commitGrace(),
-		IsRepairing: parts.keeper.IsRepairing, ForceElection: m.elections.ForceElection,
+		IsRepairing: m.parts.keeper.IsRepairing, ForceElection: m.elections.ForceElection,
 		SendsProbes: func(id string) bool { return m.stream == nil || m.stream.Peers.Profile(id).Probes },
 	})
 	m.proposer = proposal.New(proposal.Config{
-		Server: m.server, Clock: clock, Level: m.level, Commits: m.commits,
+		Server: m.server, Clock: m.fsm.Clock, Level: m.level, Commits: m.commits,
 		EnqueueTimeout: cfg.Timing.Enqueue, Encode: cfg.Encode, Restores: cfg.Restores,
 	})
 	m.compactor = &snapshot.Compactor{
-		Server: m.server, Progress: m.progress, Committed: m.committed, Contacts: m.contacts, Newest: m.snapshots, Log: parts.log,
-		Logger: m.logger, Limits: snapshot.Limits(cfg.Log), Tick: cfg.inject.tick, IsCorrupt: parts.keeper.IsTruncated,
+		Server: m.server, Progress: m.progress, Committed: &m.committed, Contacts: m.contacts, Newest: &m.snapshots, Log: m.parts.log,
+		Logger: cfg.Logger, Limits: snapshot.Limits(cfg.Log), Tick: cfg.inject.tick, IsCorrupt: m.parts.keeper.IsTruncated,
 	}
 	m.divergence = &divergence.Checker{
-		Server: m.server, Client: m.client, Committed: m.committed, Checkpoints: m.checkpoints, Logger: m.logger,
+		Server: m.server, Client: m.client, Committed: &m.committed, Checkpoints: &m.checkpoints, Logger: cfg.Logger,
 		DataDir: cfg.DataDir, Now: cfg.Now, Commit: m.proposer.Commit, Call: cfg.inject.ask,
 	}
 	if m.stream != nil {
 		m.divergence.Call = m.stream.Call
 	}
 	m.reader = &proposal.Reader{
-		Server: m.server, Progress: m.progress, Committed: m.committed, Contacts: m.contacts, Freshness: &m.freshness,
+		Server: m.server, Progress: m.progress, Committed: &m.committed, Contacts: m.contacts, Freshness: &m.freshness,
 	}
 	m.monitor = health.NewMonitor(health.Config{
-		Server: m.server, Progress: m.progress, Stalls: m.stalls, Commits: m.commits, Logger: m.logger,
+		Server: m.server, Progress: m.progress, Stalls: m.stalls, Commits: m.commits, Logger: cfg.Logger,
 		HeartbeatTimeout: cfg.Timing.Heartbeat, LeaderGrace: cfg.Timing.LeaderGrace,
 		CheckRemoval: m.removal.Check, IsRemoved: m.removal.IsRemoved, SyncedAt: m.reader.SyncedAt, Transfer: m.elections.Transfer,
 	})
 	m.reachability = &health.Reachability{
-		Server: m.server, Paths: m.paths, Contacts: m.contacts, Logger: m.logger,
+		Server: m.server, Paths: m.paths, Contacts: m.contacts, Logger: cfg.Logger,
 		TransferTimeout: 2*cfg.Timing.Election + cfg.Timing.Transport, Leadership: m.monitor.Leadership, Storage: m.storage,
 		IsRemoved: m.removal.IsRemoved, TransferTo: m.elections.TransferTo, Campaign: m.elections.Campaign,
 	}
 	m.membership = membership.New(membership.Config{
-		Server: m.server, Client: m.client, Committed: m.committed, Contacts: m.contacts, Progress: m.progress, Level: m.level,
-		Logger: m.logger, ElectionTimeout: cfg.Timing.Election, EnqueueTimeout: cfg.Timing.Enqueue, StallTimeout: cfg.Timing.Stall,
+		Server: m.server, Client: m.client, Committed: &m.committed, Contacts: m.contacts, Progress: m.progress, Level: m.level,
+		Logger: cfg.Logger, ElectionTimeout: cfg.Timing.Election, EnqueueTimeout: cfg.Timing.Enqueue, StallTimeout: cfg.Timing.Stall,
 		TransportTimeout: cfg.Timing.Transport, PollInterval: cfg.Timing.Poll, CleanupDeadAfter: cfg.CleanupDeadAfter,
 		ProbeRaft: m.paths.ProbeRaft, RaftFails: m.paths.RaftFails, Transfer: m.elections.Transfer, Commit: m.proposer.Commit,
 	})
 	m.discovery = &membership.Discovery{
-		Server: m.server, Client: m.client, Removal: m.removal, Logger: m.logger, PollInterval: cfg.Timing.Poll, Pause: cfg.Timing.discoveryPause(),
+		Server: m.server, Client: m.client, Removal: m.removal, Logger: cfg.Logger, PollInterval: cfg.Timing.Poll, Pause: cfg.Timing.discoveryPause(),
 	}
 	m.bootstrap = bootstrap.New(bootstrap.Config{
-		Server: m.server, Client: m.client, Committed: m.committed, Logger: m.logger,
+		Server: m.server, Client: m.client, Committed: &m.committed, Logger: cfg.Logger,
 		DataDir: cfg.DataDir, PeersFile: cfg.PeersFile, BootstrapExpect: cfg.BootstrapExpect, JoinOnly: cfg.JoinOnly,
 		FoundingDelay: cfg.FoundingDelay, PollInterval: cfg.Timing.Poll, Tick: cfg.inject.tick, Now: cfg.Now,
 		StartRaft: m.startRaft, IsRemoved: m.removal.IsRemoved, ObserveMembers: m.removal.Observe,
 	})
-	return m
 }
 
 // begin starts the member's goroutines and, if the store has a cluster, raft.
 func (m *Member) begin() error {
 	id := m.server.Identity.Get()
-	m.logger.Info("opened store", "server", id.ServerID(), "cluster_id", id.Cluster)
+	m.cfg.Logger.Info("opened store", "server", id.ServerID(), "cluster_id", id.Cluster)
 	if err := m.bootstrap.RestoreFence(); err != nil {
 		return err
 	}
@@ -241,7 +242,6 @@ func (m *Member) startRaft() (err error) {
 	if err := m.level.CheckLog(m.parts.log); err != nil {
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
-	id := raft.ServerID(m.server.ID)
 	trans, receiving := m.cfg.inject.transport, new(atomic.Bool)
 	if trans == nil {
 		trans, receiving = m.stream.NewRaftTransport(), &m.stream.ReceivingSnapshot
@@ -250,7 +250,7 @@ func (m *Member) startRaft() (err error) {
 		Server: m.server, Progress: m.progress, Contacts: m.contacts, Freshness: &m.freshness,
 		Tick: m.cfg.inject.tick, Filter: m.elections.FilterVotes, Receiving: receiving,
 	})
-	r, err := m.newRaft(id, wrapped)
+	r, err := m.newRaft(wrapped)
 	if err == nil && m.server.Failure.Failed() { // raft passes over a snapshot that cannot be restored
 		_ = r.Shutdown()
 		err = failstop.ErrFailed
@@ -276,7 +276,7 @@ func (m *Member) startRaft() (err error) {
 }
 
 // newRaft calls raft.NewRaft, which panics on a log entry that cannot be read.
-func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, err error) {
+func (m *Member) newRaft(trans raft.Transport) (r *raft.Raft, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%v", p)
@@ -286,13 +286,13 @@ func (m *Member) newRaft(id raft.ServerID, trans raft.Transport) (r *raft.Raft, 
 		}
 	}()
 	started := func() bool { return !m.starting.Load() }
-	conf := m.cfg.raftConfig(id)
-	conf.Logger = failstop.RaftLogger{Logger: m.logger.Named("raft"), Failure: m.server.Failure}
+	conf := m.cfg.raftConfig(raft.ServerID(m.server.ID))
+	conf.Logger = failstop.RaftLogger{Logger: m.cfg.Logger.Named("raft"), Failure: m.server.Failure}
 	return raft.NewRaft(conf, m.fsm,
 		&failstop.LogStore{LogStore: m.parts.log, Ops: m.ops, Progress: m.progress, Started: started, Appended: m.proposer.Stored},
 		&failstop.StableStore{StableStore: m.parts.stable, Ops: m.ops, Started: started},
 		&failstop.SnapshotStore{
-			SnapshotStore: m.parts.snapshots, Ops: m.ops, Committed: m.committed, Newest: m.snapshots,
+			SnapshotStore: m.parts.snapshots, Ops: m.ops, Committed: &m.committed, Newest: &m.snapshots,
 			Started: started, Stopping: m.server.Stopping.Load,
 			Record: func(index uint64) error { return snapshot.Record(m.server.Identity, index) },
 		}, trans)

@@ -178,15 +178,11 @@ const (
 )
 
 // Ready returns the readiness state, and whether this member can serve requests. It never blocks.
-func (m *Member) Ready() (word string, ok bool) {
-	return m.server.Ready()
-}
+func (m *Member) Ready() (word string, ok bool) { return m.server.Ready() }
 
 // Fenced returns why this member has left service as the founder of an accidental second cluster, or nil. A fenced
 // member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
-func (m *Member) Fenced() error {
-	return m.server.Fenced()
-}
+func (m *Member) Fenced() error { return m.server.Fenced() }
 
 // storage returns this member's storage faults.
 func (m *Member) storage() reach.Report {
@@ -199,9 +195,7 @@ type Leadership = health.Leadership
 
 // Leadership returns the current leadership and a channel that closes when it changes. It trails Raft by some
 // milliseconds. A failed or closed member does not lead.
-func (m *Member) Leadership() (Leadership, <-chan struct{}) {
-	return m.monitor.Leadership()
-}
+func (m *Member) Leadership() (Leadership, <-chan struct{}) { return m.monitor.Leadership() }
 
 // ReachabilityConfig connects WatchReachability to the API server. Its fields ProbeAPI, Agents and Publish are required.
 type ReachabilityConfig = health.ReachabilityConfig

@@ -99,10 +99,11 @@ func (m *Manager) RestoreFence() error {
 	return err
 }
 
-func (m *Manager) leaveService(reason string) (first bool) {
+func (m *Manager) leaveService(reason string) bool {
 	err := core.Errorf(core.Unavailable, "split brain: controller %s has left service because %s; stop it, move its data "+
 		"directory away, set raft.peers and start it again (docs/high-availability.md)", m.Client.Name, reason)
-	if first = m.Server.Fence.CompareAndSwap(nil, &err); first {
+	first := m.Server.Fence.CompareAndSwap(nil, &err)
+	if first {
 		m.Logger.Error("split brain: this controller is out of service", "error", err)
 	}
 	return first

@@ -78,8 +78,7 @@ func (c *Checker) due() uint64 {
 		return 0
 	}
 	changes, waited := c.Checkpoints.Changes(), time.Since(c.since) >= checkpointTime
-	switch {
-	case changes >= checkpointSize, waited && (changes > 0 || c.open):
+	if changes >= checkpointSize || waited && (changes > 0 || c.open) {
 		index, err := c.Commit(&wire.Entry{}) // after an error, the next call tries again
 		if err == nil {
 			c.Checkpoints.Compared(changes)

@@ -72,14 +72,14 @@ func (m *Manager) TransferTo(ctx context.Context, ref string) error {
 		done <- err
 	}()
 	select {
-	case err := <-done:
-		if err != nil {
-			return core.Errorf(core.Unavailable, "transfer leadership to %s: %w", identity.NameOf(string(target.ID)), err)
-		}
-		return nil
+	case err = <-done:
 	case <-ctx.Done():
-		return core.Errorf(core.Unavailable, "transfer leadership to %s: %w", identity.NameOf(string(target.ID)), ctx.Err())
+		err = ctx.Err()
 	}
+	if err != nil {
+		return core.Errorf(core.Unavailable, "transfer leadership to %s: %w", identity.NameOf(string(target.ID)), err)
+	}
+	return nil
 }
 
 // awaitReplication waits briefly for proof that replication to a server works, newer than the last failed transfer
@@ -107,7 +107,8 @@ func (m *Manager) successor(r *raft.Raft, ref string) (raft.Server, error) {
 		return m.mostAdvanced(conf)
 	}
 	s, err := conf.Resolve(ref)
-	switch id := string(s.ID); {
+	id := string(s.ID)
+	switch {
 	case err != nil:
 		return s, err
 	case id == m.Server.ID:
@@ -117,9 +118,8 @@ func (m *Manager) successor(r *raft.Raft, ref string) (raft.Server, error) {
 	case !m.Contacts.IsAnswering(id):
 		return s, core.Errorf(core.Conflict, "%s at %s is unreachable", identity.NameOf(id), raftstate.AddressOf(s))
 	}
-	if lag := m.Contacts.Lag(r, string(s.ID)); lag > raftstate.MaxLag {
-		return s, core.Errorf(core.Conflict, "%s is not caught up: it is %d log entries behind",
-			identity.NameOf(string(s.ID)), lag)
+	if lag := m.Contacts.Lag(r, id); lag > raftstate.MaxLag {
+		return s, core.Errorf(core.Conflict, "%s is not caught up: it is %d log entries behind", identity.NameOf(id), lag)
 	}
 	return s, nil
 }

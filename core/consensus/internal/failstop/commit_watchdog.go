@@ -66,8 +66,7 @@ func (w *CommitWatchdog) Idle() time.Duration { return time.Since(*w.advanced.Lo
 // timeout returns the time without a commit that is a stall. It follows commits that are slow twice in a row, because
 // all members would otherwise leave service before each of them. One long gap is an outage, and changes nothing.
 func (w *CommitWatchdog) timeout() time.Duration {
-	least := w.MinTimeout
-	return min(max(least, 2*min(w.gaps[0], w.gaps[1])), maxSlowdown*least)
+	return min(max(w.MinTimeout, 2*min(w.gaps[0], w.gaps[1])), maxSlowdown*w.MinTimeout)
 }
 
 // Stall describes why the member is not ready, or returns "" while entries commit.

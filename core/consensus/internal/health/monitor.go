@@ -36,8 +36,11 @@ type Config struct {
 // machine, so that it notices when one of them hangs.
 type Monitor struct {
 	Config
-	published published
-	Wake      chan raft.Observation // Raft changed state or leader; may overflow, ticks make up for it
+	Wake chan raft.Observation // Raft changed state or leader; may overflow, ticks make up for it
+
+	mu      sync.Mutex
+	current Leadership    // guarded by mu
+	changed chan struct{} // guarded by mu; closed when current is replaced
 
 	target   uint64    // commit index to reach after the start; only Run
 	caughtUp bool      // only Run
@@ -47,7 +50,7 @@ type Monitor struct {
 
 // NewMonitor returns a monitor. The caller starts Run.
 func NewMonitor(cfg Config) *Monitor {
-	return &Monitor{Config: cfg, published: published{changed: make(chan struct{})}, Wake: make(chan raft.Observation, 16)}
+	return &Monitor{Config: cfg, changed: make(chan struct{}), Wake: make(chan raft.Observation, 16)}
 }
 
 // Attach subscribes to raft's changes of state and leader, without ever blocking it.
@@ -71,11 +74,11 @@ func (mon *Monitor) Run() {
 		case <-ticker.C:
 		case <-mon.Wake:
 		case <-mon.Server.Failure.Done:
-			mon.published.publish(Leadership{})
+			mon.publish(Leadership{})
 			mon.Server.Readiness.Store(new(local.ReadyDead))
 			return
 		case <-mon.Server.Ctx.Done():
-			mon.published.publish(Leadership{})
+			mon.publish(Leadership{})
 			return
 		}
 	}
@@ -90,7 +93,7 @@ func (mon *Monitor) check() {
 		mon.SyncedAt() // a leader's contacts count only while it leads
 	}
 	l := mon.leadership(r)
-	if mon.published.publish(l) {
+	if mon.publish(l) {
 		mon.Logger.Info("leadership changed", "leader", l.LeaderName, "addr", l.LeaderAddress, "term", l.Term, "leading", l.Leading)
 	}
 	if state := mon.readiness(r, l); state != *mon.Server.Readiness.Swap(&state) {
@@ -174,14 +177,13 @@ func (mon *Monitor) hasCaughtUp(r *raft.Raft, l Leadership) bool {
 	if mon.caughtUp {
 		return true
 	}
-	p := mon.Progress
 	if mon.target == 0 {
-		mon.target = p.LeaderCommit()
+		mon.target = mon.Progress.LeaderCommit()
 		if l.Leading {
 			mon.target = r.CommitIndex()
 		}
 	}
-	mon.caughtUp = mon.target > 0 && r.CommitIndex() >= mon.target && p.Applied(mon.target) >= mon.target
+	mon.caughtUp = mon.target > 0 && r.CommitIndex() >= mon.target && mon.Progress.Applied(mon.target) >= mon.target
 	return mon.caughtUp
 }
 
@@ -194,30 +196,22 @@ type Leadership struct {
 	Term          uint64
 }
 
-// published holds the current Leadership.
-type published struct {
-	mu      sync.Mutex
-	current Leadership    // guarded by mu
-	changed chan struct{} // guarded by mu; closed when current is replaced
-}
-
 // Leadership returns the current leadership, and a channel that closes when it changes.
 func (mon *Monitor) Leadership() (Leadership, <-chan struct{}) {
-	b := &mon.published
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.current, b.changed
+	mon.mu.Lock()
+	defer mon.mu.Unlock()
+	return mon.current, mon.changed
 }
 
 // publish replaces the current value if it differs.
-func (b *published) publish(l Leadership) (changed bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if l == b.current {
+func (mon *Monitor) publish(l Leadership) (changed bool) {
+	mon.mu.Lock()
+	defer mon.mu.Unlock()
+	if l == mon.current {
 		return false
 	}
-	b.current = l
-	close(b.changed)
-	b.changed = make(chan struct{})
+	mon.current = l
+	close(mon.changed)
+	mon.changed = make(chan struct{})
 	return true
 }

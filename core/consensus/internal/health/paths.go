@@ -68,7 +68,8 @@ func (p *Paths) Tick(ctx context.Context, probes *sync.WaitGroup, servers raftst
 			known = new(peer)
 		}
 		p.peers[id] = known
-		if known.reportAge += pathTick; known.reportAge > p.UnreachableAfter {
+		known.reportAge += pathTick
+		if known.reportAge > p.UnreachableAfter {
 			known.report = nil
 		}
 		p.probe(probes, &known.raft, raftstate.AddressOf(s), func(string) error { return p.ProbeRaft(s) })
@@ -98,7 +99,8 @@ func (p *Paths) probe(probes *sync.WaitGroup, to *path, address string, send fun
 		err := send(address)
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if to.probing, to.err = false, err; err == nil {
+		to.probing, to.err = false, err
+		if err == nil {
 			to.silence, to.took = 0, time.Since(began)
 		}
 	})

@@ -84,7 +84,8 @@ type watcher struct {
 
 // holds advances or resets the duration of a condition.
 func holds(since *time.Duration, condition bool) time.Duration {
-	if *since += pathTick; !condition {
+	*since += pathTick
+	if !condition {
 		*since = 0
 	}
 	return *since

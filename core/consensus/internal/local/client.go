@@ -124,14 +124,6 @@ func (c *Client) announced(id string) uint32 {
 	return max(p.Level, 1) // the first version announced none
 }
 
-// CheckTarget refuses a handshake that is meant for another server or cluster.
-func (c *Client) CheckTarget(h transport.Hello) error {
-	if id := c.Server.Identity.Get(); h.Cluster != id.Cluster || h.TargetID != id.ServerID() {
-		return fmt.Errorf("this is controller %s of cluster %q", id.ServerID(), id.Cluster)
-	}
-	return nil
-}
-
 // RefuseReplaced refuses a server of a cluster that this one replaced by recovery.
 func (c *Client) RefuseReplaced(h transport.Hello) error {
 	id := c.Server.Identity.Get()

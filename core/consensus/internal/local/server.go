@@ -117,12 +117,15 @@ func (s *Server) NotLeader() error {
 	return core.Errorf(core.NotLeader, "this controller is not the leader: the leader is %s at %s", identity.NameOf(string(id)), address)
 }
 
-// RaftState returns raft's state, Follower before there is one.
-func (s *Server) RaftState() raft.RaftState {
-	if r := s.Raft.Load(); r != nil {
-		return r.State()
+// CheckLeader returns an error unless the server is usable and Raft's leader. It need not be established.
+func (s *Server) CheckLeader() error {
+	if err := s.Usable(); err != nil {
+		return err
 	}
-	return raft.Follower
+	if r := s.Raft.Load(); r == nil || r.State() != raft.Leader {
+		return s.NotLeader()
+	}
+	return nil
 }
 
 // Leads reports whether this server is an established leader, which has applied all entries of earlier terms.

@@ -50,7 +50,8 @@ func (m *Manager) Add(ctx context.Context, address string) (raft.Server, error) 
 		return raft.Server{}, err
 	}
 	a, err := m.Client.Identify(address)
-	switch id := m.Server.Identity.Get(); {
+	id := m.Server.Identity.Get()
+	switch {
 	case err != nil:
 		return raft.Server{}, core.Errorf(core.Conflict, "cannot connect to a controller at %s (%w): check that this is its Raft port (raft.listen)", address, err)
 	case a.ServerID == id.ServerID():
@@ -137,15 +138,7 @@ func (m *Manager) removeSameName(ctx context.Context, a transport.Reply) error {
 			identity.NameOf(id), id, raftstate.AddressOf(old), a.ServerID, a.Address)
 	}
 	m.Logger.Warn("replacing a controller that lost its store", "server", id, "by", a.ServerID)
-	err := m.reconfigure(ctx, id, func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
-		if s.Suffrage == raft.Voter {
-			if err := m.checkQuorumWithout(ctx, conf, id); err != nil {
-				return nil, err
-			}
-		}
-		return r.RemoveServer(s.ID, conf.Index, m.EnqueueTimeout), nil
-	})
-	if err != nil {
+	if err := m.remove(ctx, id); err != nil {
 		return fmt.Errorf("%s rejoined with an empty store, but its old membership cannot be removed: %w",
 			identity.NameOf(id), err)
 	}

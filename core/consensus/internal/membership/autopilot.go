@@ -3,7 +3,6 @@ package membership
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -100,16 +99,15 @@ func (a *autopilot) reinvite(conf raftstate.Configuration) {
 
 // promotable returns a non-voter that is stable and caught up.
 func (a *autopilot) promotable(r *raft.Raft, conf raftstate.Configuration) (raft.Server, bool) {
-	i := slices.IndexFunc(conf.Servers, func(s raft.Server) bool {
+	for _, s := range conf.Servers {
 		id := string(s.ID)
 		// A server that is still receiving a snapshot answers heartbeats, and may be only a few large entries behind.
 		caughtUp := a.Contacts.IsReplicating(id) && a.Contacts.Lag(r, id) <= raftstate.MaxLag
-		return s.Suffrage != raft.Voter && !raftstate.IsOnStandby(s) && a.Contacts.IsStable(id) && caughtUp && !a.RaftFails(id)
-	})
-	if i < 0 {
-		return raft.Server{}, false
+		if s.Suffrage != raft.Voter && !raftstate.IsOnStandby(s) && a.Contacts.IsStable(id) && caughtUp && !a.RaftFails(id) {
+			return s, true
+		}
 	}
-	return conf.Servers[i], true
+	return raft.Server{}, false
 }
 
 // minVoters is the fewest voters that automatic removal leaves: two voters tolerate no failure.
@@ -131,16 +129,12 @@ func (a *autopilot) deadServer(conf raftstate.Configuration) (raft.Server, bool)
 			gone++
 		}
 	}
-	i := slices.IndexFunc(conf.Servers, func(s raft.Server) bool {
-		if !silent(s) {
-			return false
+	for _, s := range conf.Servers {
+		if silent(s) && (s.Suffrage != raft.Voter || (gone <= (len(voters)-1)/2 && len(voters) > minVoters)) {
+			return s, true
 		}
-		return s.Suffrage != raft.Voter || (gone <= (len(voters)-1)/2 && len(voters) > minVoters)
-	})
-	if i < 0 {
-		return raft.Server{}, false
 	}
-	return conf.Servers[i], true
+	return raft.Server{}, false
 }
 
 // raiseLevel raises the cluster's level to the highest that all members know.

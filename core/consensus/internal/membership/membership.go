@@ -108,7 +108,16 @@ func (m *Manager) Remove(ctx context.Context, ref string) error {
 	if err != nil || s.ID == "" {
 		return err
 	}
-	err = m.reconfigure(ctx, string(s.ID), func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
+	err = m.remove(ctx, string(s.ID))
+	if err == nil {
+		m.Logger.Info("removed controller", "server", string(s.ID), "addr", raftstate.AddressOf(s))
+		m.notifyRemoved(s)
+	}
+	return err
+}
+
+func (m *Manager) remove(ctx context.Context, id string) error {
+	return m.reconfigure(ctx, id, func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage == raft.Voter {
 			if err := m.checkQuorumWithout(ctx, conf, string(s.ID)); err != nil {
 				return nil, err
@@ -116,11 +125,6 @@ func (m *Manager) Remove(ctx context.Context, ref string) error {
 		}
 		return r.RemoveServer(s.ID, conf.Index, m.EnqueueTimeout), nil
 	})
-	if err == nil {
-		m.Logger.Info("removed controller", "server", string(s.ID), "addr", raftstate.AddressOf(s))
-		m.notifyRemoved(s)
-	}
-	return err
 }
 
 // resolveOrDelegate returns the server. If that is this leader, it transfers leadership, delegates the operation to its
@@ -231,8 +235,8 @@ func (m *Manager) delegate(ctx context.Context, operation string) error {
 
 // HandleDelegated removes or demotes the sender, which is the previous leader.
 func (m *Manager) HandleDelegated(h transport.Hello) error {
-	if err := m.Client.CheckTarget(h); err != nil {
-		return err
+	if id := m.Server.Identity.Get(); h.Cluster != id.Cluster || h.TargetID != id.ServerID() {
+		return fmt.Errorf("this is controller %s of cluster %q", id.ServerID(), id.Cluster)
 	}
 	ctx, cancel := context.WithTimeout(m.Server.Ctx, m.TransportTimeout*4/5)
 	defer cancel()
@@ -252,7 +256,6 @@ func (m *Manager) notifyRemoved(s raft.Server) {
 		return
 	}
 	go func() { // ends with the stream at the latest
-		address := raftstate.AddressOf(s)
-		_, _ = m.Client.Identify(address) // the handshake lists the members
+		_, _ = m.Client.Identify(raftstate.AddressOf(s)) // the handshake lists the members
 	}()
 }

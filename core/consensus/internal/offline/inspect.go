@@ -185,13 +185,8 @@ func (m Meaning) read(r logstore.Record) (Entry, error) {
 	if err := r.Decode(&entry); err != nil {
 		return Entry{}, err
 	}
-	e, err := m.entry(&entry)
-	e.File, e.Bytes, e.Offset = r.File, len(r.Bytes), r.Offset
-	return e, err
-}
-
-func (m Meaning) entry(entry *raft.Log) (Entry, error) {
 	e := Entry{Index: entry.Index, Term: entry.Term, At: entry.AppendedAt, Type: entryType(entry.Type)}
+	e.File, e.Bytes, e.Offset = r.File, len(r.Bytes), r.Offset
 	switch entry.Type {
 	case raft.LogConfiguration:
 		c, err := decodeConfiguration(entry.Data)

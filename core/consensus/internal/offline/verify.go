@@ -57,7 +57,7 @@ func (o *Offline) readAll() (fullScan, error) {
 	if err != nil {
 		return v, err
 	}
-	log := &logCheck{found: &found, meaning: o.meaning, replay: o.meaning.replay()}
+	log := &logCheck{found: &found, replay: o.meaning.replay()}
 	clusters := make(map[string]string)
 	for _, name := range names {
 		header, replay, ok := o.verifySnapshot(name, &found)
@@ -123,11 +123,10 @@ type position struct{ index, term uint64 }
 
 // logCheck checks and replays each record during a scan of the log.
 type logCheck struct {
-	found   *datadir.Report
-	meaning Meaning
-	base    position // of the snapshot that the log continues
-	last    position // of the previous record, as far as it was readable
-	replay  *replay
+	found  *datadir.Report
+	base   position // of the snapshot that the log continues
+	last   position // of the previous record, as far as it was readable
+	replay *replay
 }
 
 func (l *logCheck) visit(r logstore.Record) {
@@ -171,12 +170,11 @@ func (l *logCheck) checkEntry(entry *raft.Log) error {
 		return fmt.Errorf("%w: it has term %d, but the snapshot that ends with it has term %d", datadir.ErrCorrupt, entry.Term, l.base.term)
 	}
 	switch entry.Type {
-	case raft.LogNoop, raft.LogBarrier:
+	case raft.LogNoop, raft.LogBarrier, raft.LogCommand:
 	case raft.LogConfiguration:
 		if _, err := decodeConfiguration(entry.Data); err != nil {
 			return err
 		}
-	case raft.LogCommand:
 	default:
 		return fmt.Errorf("%w: unexpected entry of %s", datadir.ErrCorrupt, entryType(entry.Type))
 	}

@@ -53,11 +53,8 @@ func (p *Proposer) Propose(ctx context.Context, commands []core.Command) []core.
 
 // prepare encodes a command, or returns why this member cannot propose it.
 func (p *Proposer) prepare(ctx context.Context, command core.Command) ([]byte, error) {
-	if err := p.Server.Usable(); err != nil {
+	if err := p.Server.CheckLeader(); err != nil {
 		return nil, err
-	}
-	if p.Server.RaftState() != raft.Leader {
-		return nil, p.Server.NotLeader()
 	}
 	if p.Commits.Refusing.Load() {
 		return nil, core.Errorf(core.Unavailable, "command was not replicated: %s", p.Commits.Stall())

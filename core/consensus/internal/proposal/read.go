@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
@@ -36,11 +35,8 @@ type round struct {
 
 // Barrier returns when the state machine holds everything that was committed before the call.
 func (r *Reader) Barrier(ctx context.Context) error {
-	if err := r.Server.Usable(); err != nil {
+	if err := r.Server.CheckLeader(); err != nil {
 		return err
-	}
-	if r.Server.RaftState() != raft.Leader {
-		return r.Server.NotLeader()
 	}
 	round := r.join()
 	if err := r.Server.Wait(ctx, round.done); err != nil {
@@ -97,21 +93,20 @@ func (r *Reader) confirm() (commit uint64, err error) {
 		} else if err != nil {
 			return 0, r.Server.NotLeader()
 		}
-		if voters := raftstate.Latest(node).Voters(); len(r.silent(voters, began)) < (len(voters)+1)/2 {
+		if voters := raftstate.Latest(node).Voters(); r.silent(voters, began) < (len(voters)+1)/2 {
 			return commit, nil
 		}
 	}
 }
 
-// silent returns the voters that have answered no request sent since a time.
-func (r *Reader) silent(voters []string, since time.Time) []string {
-	var silent []string
+// silent counts the voters that have answered no request sent since a time.
+func (r *Reader) silent(voters []string, since time.Time) (count int) {
 	for _, id := range voters {
 		if id != r.Server.ID && r.Contacts.Get(id).Asked.Before(since) {
-			silent = append(silent, identity.NameOf(id))
+			count++
 		}
 	}
-	return silent
+	return count
 }
 
 // SyncedAt returns a time such that the state machine holds every write that was acknowledged before it.
@@ -130,9 +125,8 @@ func (r *Reader) ledQuorumAt(node *raft.Raft) time.Time {
 		return time.Time{}
 	}
 	var confirmed []time.Time
-	self := r.Server.ID
 	for _, id := range r.Committed.Get().Voters() {
-		if id == self {
+		if id == r.Server.ID {
 			confirmed = append(confirmed, time.Now())
 		} else {
 			confirmed = append(confirmed, r.Contacts.Get(id).Asked)

@@ -1,6 +1,7 @@
 package raftstate
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -73,18 +74,18 @@ func (c *Contacts) Get(id string) Contact {
 
 // IsAnswering reports whether the server has replied within Gap.
 func (c *Contacts) IsAnswering(id string) bool {
-	return time.Since(c.Get(id).At) <= c.Gap
+	now := time.Now()
+	return now.Sub(c.Get(id).At) <= c.Gap
 }
 
 // Keep discards the contacts of the servers that are not in the configuration.
 func (c *Contacts) Keep(r Configuration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for id := range c.of {
-		if _, found := r.Find(id); !found {
-			delete(c.of, id)
-		}
-	}
+	maps.DeleteFunc(c.of, func(id string, _ Contact) bool {
+		_, found := r.Find(id)
+		return !found
+	})
 }
 
 // Replicating records the start of a replication request to a server. The returned function records its end,
@@ -105,7 +106,8 @@ func (c *Contacts) Replicating(id string) (end func(accepted bool)) {
 // IsReplicating reports whether the server accepted a replication request recently. A leader sends one several
 // times a second, with or without entries.
 func (c *Contacts) IsReplicating(id string) bool {
-	return time.Since(c.Get(id).Replicated) <= c.ReplicationGap
+	now := time.Now()
+	return now.Sub(c.Get(id).Replicated) <= c.ReplicationGap
 }
 
 // IsHeartbeat tells raft's heartbeats from its replication requests. They come from separate goroutines, so a

@@ -1,6 +1,7 @@
 package raftstate
 
 import (
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -51,11 +52,7 @@ func (p *Progress) Stored(entry *raft.Log) {
 func (p *Progress) Removed(lowest, highest uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for index := range p.skipped {
-		if index >= lowest && index <= highest {
-			delete(p.skipped, index)
-		}
-	}
+	maps.DeleteFunc(p.skipped, func(index, _ uint64) bool { return index >= lowest && index <= highest })
 }
 
 // Deliver records that the machine has applied everything up to index.
@@ -63,13 +60,7 @@ func (p *Progress) Deliver(index uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.delivered = index
-	if len(p.skipped) > 0 {
-		for skipped := range p.skipped {
-			if skipped <= index {
-				delete(p.skipped, skipped)
-			}
-		}
-	}
+	maps.DeleteFunc(p.skipped, func(skipped, _ uint64) bool { return skipped <= index })
 	waiting := p.waiters[:0]
 	for _, w := range p.waiters {
 		if w.index <= index {
