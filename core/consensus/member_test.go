@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -299,4 +301,26 @@ func TestOpenRefusesBadConfiguration(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A dependency or a timeout that newMember omits would be nil or zero, which the compiler accepts.
+func TestEveryComponentIsFullyConfigured(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config(t, "solo")
+		cfg.Peers, cfg.PeersFile, cfg.APIAddress, cfg.Version = []string{newAddress()}, "unused", "api", "1"
+		cfg.FoundingDelay, cfg.CleanupDeadAfter = time.Second, time.Hour
+		m := open(t, cfg)
+		mayBeZero := []string{"BootstrapsAlone", "JoinOnly", "Agreed", "Dissenters"}
+		for _, component := range []any{
+			m.client, m.contacts, m.fsm, m.removal, m.paths, m.elections, m.stalls, &m.commits.CommitConfig, &m.proposer.Config,
+			m.compactor, m.divergence, m.reader, &m.monitor.Config, m.reachability, &m.membership.Config, m.discovery, &m.bootstrap.Config,
+		} {
+			for field, value := range reflect.ValueOf(component).Elem().Fields() {
+				if field.IsExported() && !slices.Contains(mayBeZero, field.Name) && value.IsZero() {
+					t.Errorf("%T.%s is not set", component, field.Name)
+				}
+			}
+		}
+	})
 }
