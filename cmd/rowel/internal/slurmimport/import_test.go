@@ -170,6 +170,7 @@ func TestConversions(t *testing.T) {
 		{conf: "JobRequeue=0 PreemptExemptTime=1:30" + partition, want: `jobs { requeue = false whole_cores = true min_run_time = "1m30s"`},
 		{conf: "PreemptParameters=youngest_first,reclaim_licenses" + partition, want: "reclaim_licenses = true"},
 		{conf: "MaxBatchRequeue=7" + partition, want: "max_failed_starts = 7"},
+		{conf: "SlurmdParameters=config_overrides" + partition, want: "changed SlurmdParameters: config_overrides is imported"},
 		{conf: "MaxBatchRequeue=1000" + partition, want: "imported as 255"},
 		{conf: "SlurmdParameters=l3cache_as_socket,Config_Overrides" + partition, want: "lost_hardware { drain = false }"},
 		{conf: "SlurmctldParameters=idle_on_node_suspend,node_reg_mem_percent=75" + partition, want: "{ memory_percent = 25 }"},

@@ -49,14 +49,18 @@ func (im *importer) convertJobRules() {
 
 // convertLostHardware converts the options that let a node register with less than slurm.conf gives it.
 func (im *importer) convertLostHardware() {
+	const note = "%s is imported as lost_hardware.%s: Rowel compares a node with its last registration"
 	if slices.Contains(split(lower(im.global["slurmdparameters"])), "config_overrides") {
 		im.spec.LostHardware.Drain = new(false)
+		im.note(Changed, im.take(im.global, "slurmdparameters"), note, "config_overrides", "drain")
 	}
 	s := im.global["slurmctldparameters"]
 	for _, item := range split(lower(s)) {
 		value, found := strings.CutPrefix(item, "node_reg_mem_percent=")
 		if percent, err := strconv.ParseFloat(value, 64); found && err == nil && percent >= 0 && percent <= 100 {
 			im.spec.LostHardware.MemoryPercent = new(uint32(100 - percent))
+			im.take(im.global, "slurmctldparameters")
+			im.note(Changed, s, note, item, "memory_percent")
 		} else if found {
 			im.note(Unsupported, s, "%s is left out: write a percentage from 0 to 100", item)
 		}

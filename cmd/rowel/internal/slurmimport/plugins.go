@@ -70,8 +70,8 @@ func (im *importer) convertPolicy() {
 		im.use(core.PluginUse{Name: "limits", Version: limitsVersion}, im.limits)
 	}
 	im.convertHealthCheck()
-	im.convertLostHardware()
 	im.convertAutomations()
+	im.convertLostHardware()
 	im.rest(im.global, globalRules(), Unsupported)
 }
 
