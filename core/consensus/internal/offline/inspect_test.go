@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -54,14 +55,33 @@ var plainly = consensus.Meaning{
 	Command: func(data []byte) (string, error) { return strings.Fields(string(data))[0], nil },
 }
 
-// stopped returns the configuration of a server that proposed three commands, took a snapshot, proposed two more and stopped.
-func stopped(t *testing.T) consensus.Config {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	storetest.Must(t, err)
+// idleListener accepts no connection. Unlike a socket, it lets the clock of a synctest bubble advance.
+type idleListener chan struct{}
+
+func (l idleListener) Addr() net.Addr { return &net.TCPAddr{} }
+func (l idleListener) Close() error   { close(l); return nil }
+
+func (l idleListener) Accept() (net.Conn, error) {
+	<-l
+	return nil, net.ErrClosed
+}
+
+// stopped returns the configuration of a server that proposed three commands, took a snapshot, proposed two more and
+// stopped. It ran in virtual time, so a busy machine adds no term and no commit probe to its log.
+func stopped(t *testing.T) (cfg consensus.Config) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) { cfg = runServer(t, dir) })
+	return cfg
+}
+
+// whileRunning reports whether a time is in the first minute of a synctest bubble.
+func whileRunning(at time.Time) bool {
+	return at.Truncate(time.Minute).Equal(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC))
+}
+
+func runServer(t *testing.T, dir string) consensus.Config {
 	cfg := consensus.Config{
-		Name: "solo", DataDir: t.TempDir(), Listener: listener, Advertise: listener.Addr().String(),
-		Timing: consensus.Timing{Heartbeat: 20 * time.Millisecond, Stall: time.Minute},
+		Name: "solo", DataDir: dir, Listener: make(idleListener), Advertise: "solo:1",
 		Encode: func(c core.Command, _ uint32) ([]byte, error) { return []byte(c.(core.DrainNode).Name), nil },
 	}
 	m, err := consensus.Open(cfg, &journal{})
@@ -141,7 +161,7 @@ func TestInspectTellsWhoseStoreItIsAndChangesNothing(t *testing.T) {
 	}
 	s := i.Snapshots[0]
 	if s.Index == 0 || s.Index >= i.LastIndex || s.ClusterID != i.ClusterID || !cmp.Equal(members, s.Configuration.Servers) ||
-		time.Since(s.WrittenAt) > time.Minute || time.Since(s.StateAt) > time.Minute {
+		!whileRunning(s.WrittenAt) || !whileRunning(s.StateAt) {
 		t.Errorf("snapshot %+v", s)
 	}
 }
@@ -156,7 +176,7 @@ func TestInspectShowsTheEntriesThatAreAskedFor(t *testing.T) {
 		t.Errorf("second entry %+v", second)
 	}
 	last := all.Entries[len(all.Entries)-1]
-	if last.Index != all.LastIndex || last.Type != "command" || !cmp.Equal(last.Commands, []string{"late"}) || time.Since(last.At) > time.Minute {
+	if last.Index != all.LastIndex || last.Type != "command" || !cmp.Equal(last.Commands, []string{"late"}) || !whileRunning(last.At) {
 		t.Errorf("last entry %+v", last)
 	}
 	raw, err := os.ReadFile(filepath.Join(cfg.DataDir, datadir.StoreFile))
