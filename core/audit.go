@@ -15,12 +15,13 @@ type AuditEvent struct {
 	Number  uint64    // sequence number, set when it is applied; denials are numbered separately
 	At      time.Time // of the last occurrence; zero: the time at which it is applied
 	User    string
-	From    string // the client's address, or "socket"
-	Call    string // "NodeService.Drain"
-	Target  string // a description of the target; empty if Call implies it
-	Refused string // why the request failed; empty if it succeeded
-	Denied  bool   // refused with permission denied
-	Times   uint32 // the number of identical denials merged into this event
+	From    string  // the client's address, or "socket"
+	Call    string  // "NodeService.Drain"
+	Target  string  // a description of the target; empty if Call implies it
+	Refused string  // why the request failed; empty if it succeeded
+	Coded   Message // Refused as a code, from feature level 6
+	Denied  bool    // refused with permission denied
+	Times   uint32  // the number of identical denials merged into this event
 
 	Automatic bool // an automation's action. These are numbered and limited separately, like denials
 }

@@ -29,6 +29,7 @@ type AutomationEvent struct {
 	Node    string
 	Check   string
 	Reason  string
+	Coded   Message // Reason as a code, from feature level 6
 
 	// Of a result or a refusal, which only one automation gets.
 	Slot     string

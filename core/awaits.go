@@ -43,7 +43,12 @@ func (r JobRef) String() string {
 const toldDependencies = 8
 
 // Verdict returns Slurm's reason code and a message for a job with these unmet dependencies.
-func (a *Awaits) Verdict() (Reason, string) {
+func (a *Awaits) Verdict() (Reason, string) { return sentenceOf(a.Why()) }
+
+func sentenceOf(reason Reason, m Message) (Reason, string) { return reason, m.String() }
+
+// Why is Verdict with the message as a code.
+func (a *Awaits) Why() (Reason, Message) {
 	var list []string
 	for _, awaited := range a.List {
 		if len(list) == toldDependencies {
@@ -53,9 +58,9 @@ func (a *Awaits) Verdict() (Reason, string) {
 		list = append(list, awaited.Dependency.String())
 	}
 	if a.Never {
-		return ReasonDependencyNeverSatisfied, "can never be met: " + strings.Join(list, ", ")
+		return ReasonDependencyNeverSatisfied, NewMessage("dependency_never_met", strings.Join(list, ", "))
 	}
-	return ReasonDependency, "depends on " + strings.Join(list, ", ")
+	return ReasonDependency, NewMessage("dependency_pending", strings.Join(list, ", "))
 }
 
 // EarliestRequested is Earliest by the job's begin time and dependencies alone, without its Backoff.
@@ -86,9 +91,9 @@ func (a *Awaits) from(anyOf bool) (from time.Time, known bool) {
 }
 
 // TooEarly returns the pending reason and message for a job that must not start before a time.
-func TooEarly(before time.Time) (Reason, string) {
-	return ReasonBeginTime, "must not start before " + before.UTC().Format(time.RFC3339)
-}
+func TooEarly(before time.Time) (Reason, string) { return ReasonBeginTime, notBefore(before).String() }
+
+func notBefore(t time.Time) Message { return NewMessage("begin_time", t.UTC().Format(time.RFC3339)) }
 
 // LimitAt returns the job's time limit if it starts at the given time. A deadline shortens it to the time
 // remaining.

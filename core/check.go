@@ -51,22 +51,22 @@ func (r Routine) Validate() error {
 	interval := time.Duration(r.Interval)
 	switch {
 	case interval < 0 || interval%time.Second != 0 || interval > MaxCheckInterval:
-		return Errorf(Invalid, "invalid check interval: use whole seconds from 1s to %s, not %s", Duration(MaxCheckInterval), r.Interval)
+		return Refuse(Invalid, "check_interval_invalid", Duration(MaxCheckInterval), r.Interval)
 	case r.When != "" && r.When != CheckIdle:
-		return Errorf(Invalid, "invalid check condition %.40q: omit it, or use %q", r.When, CheckIdle)
+		return Refuse(Invalid, "check_condition_invalid", r.When, CheckIdle)
 	case r.On != "" && r.On != CheckOnLeader:
-		return Errorf(Invalid, "invalid check location %.40q: omit it, or use %q", r.On, CheckOnLeader)
+		return Refuse(Invalid, "check_location_invalid", r.On, CheckOnLeader)
 	case r.When == CheckIdle && r.On == CheckOnLeader:
-		return Errorf(Invalid, "a check that runs on the leader cannot require an idle node")
+		return Refuse(Invalid, "leader_check_needs_idle")
 	case r.MaxUnavailable != 0 && r.When != CheckIdle:
-		return Errorf(Invalid, "max_unavailable requires when = %q", CheckIdle)
+		return Refuse(Invalid, "max_unavailable_needs_idle", CheckIdle)
 	}
 	selector, err := parseConstraintAt(r.Select, 0) // Validate does not know the level
 	if err != nil {
-		return Errorf(Invalid, "invalid label selector: %w", err)
+		return Refuse(Invalid, "selector_invalid", err)
 	}
 	if len(selector.Counted) > 0 || len(selector.Options) > 1 {
-		return Errorf(Invalid, "invalid label selector %.200q: combine labels with & and | only", r.Select)
+		return Refuse(Invalid, "selector_operator_invalid", r.Select)
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package core
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -33,18 +32,20 @@ func (s *ClusterSpec) ValidateAt(level uint32) error {
 	if len(problems) == 0 {
 		return nil
 	}
-	lines := make([]string, len(problems))
-	for i, p := range problems {
-		lines[i] = p.String()
-	}
-	return Errorf(Invalid, "%s", strings.Join(lines, "\n"))
+	return Refuse(Invalid, "in_problems", problems...)
 }
 
 // Check returns all problems of a normalized specification that do not depend on the cluster's jobs, nodes
 // and plugins.
-func (s *ClusterSpec) Check() []SpecProblem { return s.checkAt(levelOfMaintenanceUsers) }
+func (s *ClusterSpec) Check() (problems []SpecProblem) {
+	for _, problem := range s.checkAt(levelOfMaintenanceUsers) {
+		at, causes := problem.(Message).Parts()
+		problems = append(problems, SpecProblem{At: at[0], Text: causes[0].String()})
+	}
+	return problems
+}
 
-func (s *ClusterSpec) checkAt(level uint32) []SpecProblem {
+func (s *ClusterSpec) checkAt(level uint32) []any {
 	c := specChecker{
 		level: level,
 
@@ -86,11 +87,11 @@ type specChecker struct {
 	level uint32 // the cluster's feature level
 
 	partitions, qos, accounts, users map[string]bool
-	problems                         []SpecProblem
+	problems                         []any // each a Message
 }
 
-func (c *specChecker) addf(at, format string, args ...any) {
-	c.problems = append(c.problems, SpecProblem{At: at, Text: fmt.Sprintf(format, args...)})
+func (c *specChecker) add(at string, code Code, operands ...any) {
+	c.problems = append(c.problems, NewMessage("in_specification", at, NewMessage(code, operands...)))
 }
 
 // names notes the names of a list, each of which must be one and the only one.
@@ -100,9 +101,9 @@ func names[T any](c *specChecker, kind string, list []T, known map[string]bool, 
 		at := kind + "." + n
 		switch {
 		case !isWord(n):
-			c.addf(at, "invalid name %.80q: use up to %d letters, digits, '-', '_', '.', '@' and '/'", n, maxGresName)
+			c.add(at, "spec_name_invalid", n, maxGresName)
 		case known[n]:
-			c.addf(at, "duplicate block: merge its keys into one block")
+			c.add(at, "spec_block_duplicate")
 		}
 		known[n] = true
 	}
@@ -112,45 +113,49 @@ func names[T any](c *specChecker, kind string, list []T, known map[string]bool, 
 // kind, any name is.
 func (c *specChecker) known(at, kind string, in map[string]bool, refs ...string) {
 	for _, ref := range refs {
-		if !in[ref] && (len(in) > 0 || kind == "qos" || kind == "account") {
-			c.addf(at, "%s %.80q does not exist", kind, ref)
+		switch {
+		case in[ref]:
+		case kind == "partition" && len(in) > 0:
+			c.add(at, "partition_unknown", ref)
+		case len(in) > 0 || kind == "qos" || kind == "account":
+			c.add(at, "spec_reference_unknown", kind, ref)
 		}
 	}
 }
 
 func (c *specChecker) duration(at string, d Duration) {
 	if d < 0 || time.Duration(d) > MaxTimeLimit || time.Duration(d)%time.Second != 0 {
-		c.addf(at, "invalid duration %v: use whole seconds from one second to ten years", d)
+		c.add(at, "spec_duration_invalid", d)
 	}
 }
 
 func (c *specChecker) between(at string, value *uint32, least, most uint32) {
 	if value != nil && (*value < least || *value > most) {
-		c.addf(at, "must be between %d and %d, not %d", least, most, *value)
+		c.add(at, "spec_value_out_of_range", least, most, *value)
 	}
 }
 
 func (c *specChecker) text(at, value string) {
 	if len(value) > MaxCommentBytes || strings.ContainsFunc(value, unicode.IsControl) {
-		c.addf(at, "must be one line of at most %d bytes", MaxCommentBytes)
+		c.add(at, "spec_comment_invalid", MaxCommentBytes)
 	}
 }
 
 func (c *specChecker) hosts(at, list string) {
 	if err := CheckHosts(list); err != nil {
-		c.addf(at, "%v", err)
+		c.add(at, "in_value", err)
 	}
 }
 
 func (c *specChecker) gres(at string, list Gres) {
 	if err := list.validate(); err != nil {
-		c.addf(at, "%v", err)
+		c.add(at, "in_value", err)
 	}
 }
 
 func (c *specChecker) oneOf(at, value string, valid ...string) {
 	if value != "" && !slices.Contains(valid, value) {
-		c.addf(at, "invalid value %.80q: valid values are %s", value, strings.Join(valid, ", "))
+		c.add(at, "spec_value_invalid", value, strings.Join(valid, ", "))
 	}
 }
 
@@ -160,11 +165,11 @@ func (c *specChecker) checkQOS(q *QOS) {
 	c.duration(at+".min_run_time", q.MinRunTime)
 	c.text(at+".description", q.Description)
 	if q.Limits.Max != (Bounds{}) {
-		c.addf(at+".limits.max", "is only for accounts and users: move it to per_user or per_job")
+		c.add(at+".limits.max", "spec_max_misplaced")
 	}
 	c.known(at+".preempts", "qos", c.qos, q.Preempts...)
 	if slices.Contains(q.Preempts, q.Name) {
-		c.addf(at+".preempts", "a QOS cannot preempt itself: within one QOS, the partition's tier decides")
+		c.add(at+".preempts", "spec_qos_preempts_itself")
 	}
 	c.oneOf(at+".preempt", q.Preempt, PreemptOff, PreemptCancel, PreemptRequeue, PreemptSuspend)
 }
@@ -172,24 +177,24 @@ func (c *specChecker) checkQOS(q *QOS) {
 func (c *specChecker) checkUser(u *User) {
 	at := "user." + u.Name
 	if len(u.Accounts) == 0 {
-		c.addf(at, "has no account: add one, or remove the user")
+		c.add(at, "spec_user_without_account")
 	}
 	seen := map[string]bool{}
 	for i := range u.Accounts {
 		m := &u.Accounts[i]
 		in := at + ".account." + m.Label()
 		if seen[in] {
-			c.addf(in, "duplicate block: merge its keys into one block")
+			c.add(in, "spec_block_duplicate")
 		}
 		seen[in] = true
 		c.known(in, "account", c.accounts, m.Account)
 		c.limits(in+".limits", &m.Limits)
 		c.checkQOSList(in, m.QOSList(), m.DefaultQOS)
 		if m.Partition != "" && !isWord(m.Partition) { // as in Slurm, it need not exist yet
-			c.addf(in+".partition", "invalid partition name %.80q", m.Partition)
+			c.add(in+".partition", "spec_partition_name_invalid", m.Partition)
 		}
 		if m.Limits.PerUser != (Bounds{}) {
-			c.addf(in+".limits.per_user", "is not valid in a user's own limits: move it to group")
+			c.add(in+".limits.per_user", "spec_per_user_misplaced")
 		}
 	}
 }
@@ -202,9 +207,9 @@ func (c *specChecker) checkRights(r *Rights) {
 	}{{"admins", r.Admins}, {"operators", r.Operators}, {"viewers", r.Viewers}} {
 		for _, user := range l.list {
 			if !isWord(user) {
-				c.addf("rights."+l.key, "invalid user name %.80q", user)
+				c.add("rights."+l.key, "spec_user_name_invalid", user)
 			} else if known[user] != "" {
-				c.addf("rights."+l.key, "%s is already listed in %s: a user has one role", user, known[user])
+				c.add("rights."+l.key, "spec_role_duplicate", user, known[user])
 			}
 			known[user] = l.key
 		}
@@ -225,7 +230,7 @@ func (c *specChecker) limits(at string, l *Limits) {
 		return
 	}
 	if (l.PerAccount != Bounds{} || l.MinPerJob != Bounds{}) && !strings.HasPrefix(at, "qos.") {
-		c.addf(at, "per_account and min_per_job are only for a QOS: remove them")
+		c.add(at, "spec_qos_limit_misplaced")
 	}
 	c.gres(at+".max.gres", l.Max.Gres)
 	c.duration(at+".max.wall", l.Max.Wall)
@@ -237,10 +242,10 @@ func (c *specChecker) limits(at string, l *Limits) {
 		c.gres(in+".gres", b.bounds.Gres)
 		c.duration(in+".wall", b.bounds.Wall)
 		if b.key != "per_job" && b.bounds.Wall != 0 {
-			c.addf(in+".wall", "is a per-job limit: move it to per_job")
+			c.add(in+".wall", "spec_wall_misplaced")
 		}
 		if strings.HasSuffix(b.key, "per_job") && (b.bounds.Jobs != nil || b.bounds.Submitted != nil) {
-			c.addf(in, "jobs and submitted are not per-job limits: move them to group or per_user")
+			c.add(in, "spec_job_count_misplaced")
 		}
 	}
 }
@@ -251,7 +256,7 @@ func (c *specChecker) checkNodes(n *NodeSpec) {
 	c.checkCloudNode(at+".cloud", n.Cloud)
 	for _, feature := range n.Features {
 		if !isFeatureAt(feature, c.level) {
-			c.addf(at+".features", "invalid feature %.80q: use a word, or NAME=VALUE", feature)
+			c.add(at+".features", "spec_feature_invalid", feature)
 		}
 	}
 }
@@ -262,17 +267,17 @@ func (c *specChecker) checkPlugins(at string, list []PluginUse) {
 		p := &list[i]
 		in := at + "." + p.Name
 		if seen[p.Name] {
-			c.addf(in, "duplicate plugin: only one version of a plugin can be active")
+			c.add(in, "spec_plugin_duplicate")
 		}
 		seen[p.Name] = true
 		if p.Name == "" || p.Version == "" {
-			c.addf(in, "requires a name and a version: rowel plugin list shows the installed plugins")
+			c.add(in, "spec_plugin_incomplete")
 		}
 		if CheckPluginConfigSize(p.Config) != nil || len(p.Config) > 0 && !json.Valid(p.Config) {
-			c.addf(in+".config", "must be valid JSON of at most %d bytes", MaxPluginConfigBytes)
+			c.add(in+".config", "spec_plugin_config_invalid", MaxPluginConfigBytes)
 		}
 		if err := p.Routine.Validate(); err != nil {
-			c.addf(in+".routine", "%v", err)
+			c.add(in+".routine", "in_value", err)
 		}
 	}
 }

@@ -11,13 +11,13 @@ func (c *specChecker) checkPartitions() {
 		p := &c.Partitions[i]
 		if p.Default {
 			if defaults++; defaults > 1 {
-				c.addf("partition."+p.Name+".default", "another partition is already the default: only one can be")
+				c.add("partition."+p.Name+".default", "spec_default_partition_duplicate")
 			}
 		}
 		c.checkPartition(p, "partition."+p.Name)
 	}
 	if defaults == 0 {
-		c.addf("partition", "no default partition: set default = true in one of them")
+		c.add("partition", "spec_default_partition_missing")
 	}
 }
 
@@ -26,25 +26,25 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 		c.hosts(at+".nodes", p.Nodes)
 	}
 	if constraint, err := parseConstraintAt(p.Select, c.level); err != nil {
-		c.addf(at+".select", "%v", err)
+		c.add(at+".select", "in_value", err)
 	} else if len(constraint.Counted) > 0 || len(constraint.Options) > 1 {
-		c.addf(at+".select", "invalid selector %.200q: node counts and [a|b] are not allowed here", p.Select)
+		c.add(at+".select", "spec_selector_invalid", p.Select)
 	}
 	c.oneOf(at+".state", p.State, PartitionUp, PartitionDown, PartitionDrain, PartitionInactive)
 	c.oneOf(at+".preempt", p.Preempt, PreemptOff, PreemptCancel, PreemptRequeue, PreemptSuspend)
 	if p.PreemptPeers && p.Preempt != PreemptRequeue && p.Preempt != PreemptCancel {
-		c.addf(at+".preempt_peers", "requires preempt = %q or %q", PreemptRequeue, PreemptCancel)
+		c.add(at+".preempt_peers", "spec_peers_need_preempt", PreemptRequeue, PreemptCancel)
 	}
 	c.duration(at+".max_time", p.MaxTime)
 	c.duration(at+".time_limit", p.TimeLimit)
 	if p.MaxTime > 0 && p.TimeLimit > p.MaxTime {
-		c.addf(at+".time_limit", "%v is more than max_time, %v", p.TimeLimit, p.MaxTime)
+		c.add(at+".time_limit", "spec_time_limit_above_max", p.TimeLimit, p.MaxTime)
 	}
 	if p.MaxNodes > 0 && p.MinNodes > p.MaxNodes {
-		c.addf(at+".min_nodes", "%d is more than max_nodes, %d", p.MinNodes, p.MaxNodes)
+		c.add(at+".min_nodes", "spec_min_nodes_above_max", p.MinNodes, p.MaxNodes)
 	}
 	if p.MemPerCPU > MaxMemoryMiB {
-		c.addf(at+".mem_per_cpu_mib", "%d exceeds the maximum for a node", p.MemPerCPU)
+		c.add(at+".mem_per_cpu_mib", "spec_above_node_maximum", p.MemPerCPU)
 	}
 	for _, access := range []struct {
 		key  string
@@ -60,7 +60,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	c.checkJobRulesOf(p, at)
 	c.checkPlugins(at+".plugin", p.Plugins)
 	if len(p.Plugins) > 1 {
-		c.addf(at+".plugin", "%d policies in one partition: keep only one", len(p.Plugins))
+		c.add(at+".plugin", "spec_policies_too_many", len(p.Plugins))
 	}
 }
 
@@ -84,7 +84,7 @@ func (c *specChecker) checkAccounts() {
 			depth++
 		}
 		if depth > maxAccountDepth {
-			c.addf(at+".parent", "the account hierarchy has a cycle or is more than %d levels deep", maxAccountDepth)
+			c.add(at+".parent", "spec_account_cycle", maxAccountDepth)
 		}
 		c.limits(at+".limits", &a.Limits)
 		c.checkQOSList(at, a.QOS, a.DefaultQOS)
@@ -103,12 +103,12 @@ func (c *specChecker) checkQOSList(at string, list []string, byDefault string) {
 		c.known(at+".qos", "qos", c.qos, name)
 	}
 	if signed > 0 && signed < len(list) {
-		c.addf(at+".qos", "has names with and without a sign: write + or - before all of them, or before none")
+		c.add(at+".qos", "spec_qos_signs_mixed")
 	}
 	if byDefault != "" {
 		c.known(at+".default_qos", "qos", c.qos, byDefault)
 		if len(list) > signed && !slices.Contains(list, byDefault) {
-			c.addf(at+".default_qos", "%.80q is not in the account's qos list", byDefault)
+			c.add(at+".default_qos", "spec_default_qos_not_listed", byDefault)
 		}
 	}
 }
@@ -119,7 +119,7 @@ const MaxReservations = 512
 
 func (c *specChecker) checkReservations() {
 	if n := len(c.Reservations); n > MaxReservations {
-		c.addf("reservation", "too many reservations: %d, the limit is %d; remove expired ones", n, MaxReservations)
+		c.add("reservation", "spec_reservations_too_many", n, MaxReservations)
 		return
 	}
 	known := map[string]bool{}
@@ -140,7 +140,7 @@ func (c *specChecker) checkReservations() {
 			other := &c.Reservations[j]
 			if !other.Maintenance && r.Overlaps(other) && (sharing.has(j) || r.Nodes == AllNodes || other.Nodes == AllNodes) {
 				if node := common(r, other, hosts[i], hosts[j]); node != "" {
-					c.addf("reservation."+r.Name, "overlaps on node %s with reservation %s", node, other.Name)
+					c.add("reservation."+r.Name, "spec_reservation_overlap", node, other.Name)
 				}
 			}
 		}
@@ -171,13 +171,13 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 	}
 	switch {
 	case r.Start.IsZero() || r.End.IsZero():
-		c.addf(at, `needs a start and an end, such as "2026-07-01T08:00:00Z"`)
+		c.add(at, "spec_reservation_times_missing")
 	case !r.End.After(r.Start):
-		c.addf(at+".end", "%s is not after the start", r.End.Format(time.RFC3339))
+		c.add(at+".end", "spec_reservation_end_invalid", r.End.Format(time.RFC3339))
 	}
 	if period := time.Duration(r.Repeat); period != 0 &&
 		(period != time.Hour && period != 24*time.Hour && period != 7*24*time.Hour || r.End.Sub(r.Start) > period) {
-		c.addf(at+".repeat", "must be 1h, 24h or 168h, and at least as long as the reservation")
+		c.add(at+".repeat", "spec_reservation_repeat_invalid")
 	}
 	for _, user := range r.Users {
 		if user != "root" || c.level < levelOfMaintenanceUsers { // Slurm's habit for a reservation that nobody uses
@@ -187,9 +187,9 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 	c.known(at+".accounts", "account", c.accounts, r.Accounts...)
 	switch shared := len(r.Users)+len(r.Accounts) > 0; {
 	case r.Maintenance && shared && c.level < levelOfMaintenanceUsers:
-		c.addf(at+".maintenance", "a maintenance reservation admits no jobs: remove users and accounts")
+		c.add(at+".maintenance", "spec_maintenance_has_users")
 	case !r.Maintenance && !shared:
-		c.addf(at, "has no users or accounts: add some, or set maintenance = true")
+		c.add(at, "spec_reservation_without_users")
 	}
 }
 

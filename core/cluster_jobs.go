@@ -123,42 +123,42 @@ func (c *specChecker) checkJobRules(at string, r *JobRules) {
 		c.duration(at+".recovery_grace", *r.RecoveryGrace)
 	}
 	if r.CPUsPerGPU > MaxCPUsPerTask {
-		c.addf(at+".cpus_per_gpu", "%d exceeds the maximum for a node", r.CPUsPerGPU)
+		c.add(at+".cpus_per_gpu", "spec_above_node_maximum", r.CPUsPerGPU)
 	}
 	if o := r.Oversubscribe; o.Jobs > MaxJobsPerCPU || o.Force && o.Jobs == 0 {
-		c.addf(at+".oversubscribe.jobs", "must be between 1 and %d: set how many jobs may share a CPU", MaxJobsPerCPU)
+		c.add(at+".oversubscribe.jobs", "spec_jobs_per_cpu_invalid", MaxJobsPerCPU)
 	}
 	c.checkMemoryRule(at+".default_memory", r.DefaultMemory)
 	c.checkMemoryRule(at+".max_memory", r.MaxMemory)
 	if r.MaxMemory.All {
-		c.addf(at+".max_memory.all", "is only valid in default_memory: remove it")
+		c.add(at+".max_memory.all", "spec_all_memory_misplaced")
 	}
 }
 
 func (c *specChecker) checkMemoryRule(at string, m MemoryRule) {
 	if most := max(m.PerCPU, m.PerNode, m.PerGPU); most > MaxMemoryMiB {
-		c.addf(at, "%d exceeds the maximum for a node", most)
+		c.add(at, "spec_above_node_maximum", most)
 	}
 	if m.PerCPU > 0 && m.PerNode > 0 {
-		c.addf(at, "has both per_cpu_mib and per_node_mib: keep one")
+		c.add(at, "spec_memory_per_cpu_and_node")
 	}
 	if m.All && max(m.PerCPU, m.PerNode) > 0 {
-		c.addf(at, "has both all and an amount per CPU or node: keep one")
+		c.add(at, "spec_memory_all_and_amount")
 	}
 }
 
 func (c *specChecker) checkJobRulesOf(p *Partition, at string) {
 	c.checkJobRules(at+".jobs", &p.Jobs)
 	if own := p.Jobs.DefaultMemory; p.MemPerCPU > 0 && (own.All || max(own.PerCPU, own.PerNode) > 0) {
-		c.addf(at+".mem_per_cpu_mib", "conflicts with jobs.default_memory: keep one")
+		c.add(at+".mem_per_cpu_mib", "spec_default_memory_twice")
 	}
 	rules := c.JobRulesOf(p)
 	standard, most := rules.DefaultMemory, rules.MaxMemory
 	if most.PerNode > 0 && max(standard.PerNode, standard.PerCPU) > most.PerNode ||
 		most.PerGPU > 0 && standard.PerGPU > most.PerGPU {
-		c.addf(at, "its default memory is more than its max_memory: lower the default")
+		c.add(at, "spec_default_memory_above_max")
 	}
 	if p.QOSOverrides && p.QOS == "" {
-		c.addf(at+".qos_overrides", "requires qos")
+		c.add(at+".qos_overrides", "spec_qos_missing")
 	}
 }

@@ -27,7 +27,6 @@ func (s SlurmSettings) Name() string { return cmp.Or(s.ClusterName, DefaultClust
 func (c *specChecker) checkSlurm(s SlurmSettings) {
 	c.oneOf("slurm.mpi_default", s.MPIDefault, MPIAuto, MPINone, MPIPMI2, MPIPMIx)
 	if s.ClusterName != "" && !isWord(s.ClusterName) {
-		c.addf("slurm.cluster_name", "invalid name %.80q: use up to %d letters, digits, '-', '_', '.', '@' and '/'",
-			s.ClusterName, maxGresName)
+		c.add("slurm.cluster_name", "spec_name_invalid", s.ClusterName, maxGresName)
 	}
 }

@@ -58,7 +58,7 @@ func parseConstraintAt(text string, level uint32) (Constraint, error) {
 	}
 	c := p.expression()
 	if p.err == nil && p.rest != "" {
-		p.fail("unexpected %q", p.rest[:1])
+		p.fail("constraint_unexpected", p.rest[:1])
 	}
 	if p.err != nil {
 		return Constraint{}, p.err
@@ -81,9 +81,9 @@ type constraintParser struct {
 	err        error // the first
 }
 
-func (p *constraintParser) fail(format string, args ...any) {
+func (p *constraintParser) fail(code Code, operands ...any) {
 	if p.err == nil {
-		p.err = Errorf(Invalid, "constraint %.200q: "+format+": write features with &, |, [a|b] and *COUNT", append([]any{p.text}, args...)...)
+		p.err = Refuse(Invalid, "constraint_invalid", p.text, NewMessage(code, operands...))
 	}
 }
 
@@ -111,7 +111,7 @@ func (p *constraintParser) expression() Constraint {
 
 func (p *constraintParser) operand() Constraint {
 	if p.depth++; p.depth > maxConstraint {
-		p.fail("it is nested too deeply")
+		p.fail("constraint_too_deep")
 		return Constraint{}
 	}
 	defer func() { p.depth-- }()
@@ -120,7 +120,7 @@ func (p *constraintParser) operand() Constraint {
 	case p.take("(") != 0:
 		c = p.expression()
 		if p.err == nil && p.take(")") == 0 {
-			p.fail("a parenthesis is not closed")
+			p.fail("constraint_parenthesis_open")
 		}
 	case p.take("[") != 0:
 		return p.matching()
@@ -132,7 +132,7 @@ func (p *constraintParser) operand() Constraint {
 		name := p.rest[:end]
 		p.rest = p.rest[end:]
 		if !isFeatureAt(name, p.level) {
-			p.fail("invalid feature %q", name)
+			p.fail("constraint_feature_invalid", name)
 		}
 		c = Constraint{Options: []FeatureTest{{Any: [][]string{{name}}}}}
 	}
@@ -151,7 +151,7 @@ func (p *constraintParser) counted(c Constraint) Constraint {
 	nodes, err := strconv.ParseUint(p.rest[:end], 10, 32)
 	p.rest = p.rest[end:]
 	if err != nil || nodes == 0 || nodes > MaxNodesPerJob || len(c.Options) != 1 {
-		p.fail("a node count must follow the *")
+		p.fail("constraint_count_missing")
 		return c
 	}
 	return Constraint{Counted: []FeatureCount{{c.Options[0], uint32(nodes)}}}
@@ -175,7 +175,7 @@ func (p *constraintParser) matching() Constraint {
 		}
 	}
 	if p.err == nil && p.take("]") == 0 {
-		p.fail("a bracket is not closed")
+		p.fail("constraint_bracket_open")
 	}
 	return all
 }
@@ -184,17 +184,17 @@ func (p *constraintParser) matching() Constraint {
 func (p *constraintParser) join(operator byte, a, b Constraint) Constraint {
 	if len(a.Counted)+len(b.Counted) > 0 {
 		if operator == '|' || len(a.Options)+len(b.Options) > 0 {
-			p.fail("counts can be joined only by &, and only with other counts")
+			p.fail("constraint_counts_joined")
 		}
 		if len(a.Counted)+len(b.Counted) > maxCounts {
-			p.fail("it has more than %d counts", maxCounts)
+			p.fail("constraint_counts_too_many", maxCounts)
 			return a
 		}
 		return Constraint{Counted: append(a.Counted, b.Counted...)}
 	}
 	if operator == '|' {
 		if len(a.Options) != 1 || len(b.Options) != 1 {
-			p.fail("brackets can be joined only by &")
+			p.fail("constraint_brackets_joined")
 			return a
 		}
 		return Constraint{Options: []FeatureTest{{Any: p.bound(append(slices.Clone(a.Options[0].Any), b.Options[0].Any...))}}}
@@ -212,14 +212,14 @@ func (p *constraintParser) join(operator byte, a, b Constraint) Constraint {
 		}
 	}
 	if len(both.Options) > maxConstraint {
-		p.fail("it has more than %d combinations", maxConstraint)
+		p.fail("constraint_combinations_too_many", maxConstraint)
 	}
 	return both
 }
 
 func (p *constraintParser) bound(any [][]string) [][]string {
 	if len(any) > maxConstraint {
-		p.fail("it has more than %d combinations", maxConstraint)
+		p.fail("constraint_combinations_too_many", maxConstraint)
 		return nil
 	}
 	return any

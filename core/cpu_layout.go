@@ -38,7 +38,7 @@ func (l CPULayout) UsedThreads(threads uint32) uint32 {
 func (l CPULayout) validate() error {
 	if l.ThreadsPerCore > MaxThreadsPerCore || max(l.Sockets, l.CoresPerSocket) > MaxCPUsPerTask ||
 		l.TasksPerSocket > MaxTasksPerJob {
-		return Errorf(Invalid, "the job requests more sockets, cores or threads than any node can have")
+		return Refuse(Invalid, "cpu_layout_too_large")
 	}
 	return nil
 }

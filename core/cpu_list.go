@@ -19,7 +19,7 @@ func ParseCPUList(text string) (ids []uint32, err error) {
 		first, badFirst := strconv.ParseUint(from, 10, 16)
 		last, badLast := strconv.ParseUint(to, 10, 16)
 		if badFirst != nil || badLast != nil || last < first || len(ids) > 1<<16 {
-			return nil, Errorf(Invalid, `invalid CPU list %.80q: write it as "0-3,8"`, text)
+			return nil, Refuse(Invalid, "cpu_list_invalid", text)
 		}
 		for id := first; id <= last; id++ {
 			ids = append(ids, uint32(id))

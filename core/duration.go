@@ -27,7 +27,7 @@ func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil
 func (d *Duration) UnmarshalText(text []byte) error {
 	parsed, err := time.ParseDuration(string(text))
 	if err != nil {
-		return Errorf(Invalid, `invalid duration %.80q: use a value such as "90s", "30m" or "24h"`, text)
+		return Refuse(Invalid, "duration_invalid", string(text))
 	}
 	*d = Duration(parsed)
 	return nil

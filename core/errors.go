@@ -3,6 +3,8 @@ package core
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 )
 
 // Kind classifies an error by how the caller can respond. The API maps each kind to one status code, and the
@@ -35,24 +37,67 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind(%d)", k)
 }
 
-// Errorf returns an error of a kind. The message is for the user, and should give the problem, its location
-// and the remedy. A %w verb wraps a cause, as in fmt.Errorf.
-func Errorf(kind Kind, format string, args ...any) error {
-	return &kindError{kind: kind, error: fmt.Errorf(format, args...), format: format, args: args}
+// ParseKind is the inverse of Kind.String. An unknown name gives Internal and false.
+func ParseKind(name string) (Kind, bool) {
+	i := slices.Index(kindNames[:], name)
+	return Kind(max(i, 0)), i >= 0
 }
 
-// kindError keeps the text and the chain of a fmt.Errorf error and adds a kind.
+// Errorf returns an error of a kind. The message is for the user, and should give the problem, its location
+// and the remedy. A %w verb wraps a cause, as in fmt.Errorf. The refusal of a request uses Refuse instead.
+func Errorf(kind Kind, format string, args ...any) error {
+	err := fmt.Errorf(format, args...)
+	return &kindError{kind: kind, error: err, cause: errors.Unwrap(err)}
+}
+
+// Refuse returns an error of a kind whose text is the sentence of a code. An error among the operands is wrapped.
+func Refuse(kind Kind, code Code, operands ...any) error {
+	message := NewMessage(code, operands...)
+	refusal := &kindError{kind: kind, error: errors.New(message.String()), message: message}
+	for _, operand := range operands {
+		if cause, ok := operand.(error); ok {
+			refusal.cause = cause
+		}
+	}
+	return refusal
+}
+
+// Relay returns an error that another process has sent. Its message is zero if that process knows no codes.
+func Relay(kind Kind, text string, message Message) error {
+	return &kindError{kind: kind, error: errors.New(text), message: message}
+}
+
+// kindError keeps the text and the chain of an error, and adds a kind and perhaps a code.
 type kindError struct {
 	error
-	kind   Kind
-	format string
-	args   []any
+	kind    Kind
+	message Message
+	cause   error
 }
 
-// Template returns the arguments of Errorf, from which the state machine derives the wording of older releases.
-func (e *kindError) Template() (format string, args []any) { return e.format, e.args }
+func (e *kindError) Unwrap() error { return e.cause }
 
-func (e *kindError) Unwrap() error { return errors.Unwrap(e.error) }
+// MessageOf returns an error as a message, with all its context.
+func MessageOf(err error) Message {
+	if err == nil {
+		return Message{}
+	}
+	coded, ok := errors.AsType[*kindError](err)
+	for ok && coded.message == (Message{}) {
+		coded, ok = errors.AsType[*kindError](coded.Unwrap())
+	}
+	if !ok || !strings.Contains(err.Error(), coded.Error()) {
+		return Text(err.Error())
+	}
+	before, after, _ := strings.Cut(err.Error(), coded.Error())
+	if before == "" && after == "" {
+		return coded.message
+	}
+	return NewMessage("in_text", before, after, coded.message)
+}
+
+// CodeOf returns the code of a refusal: CodeOther for any other error, and "" for nil.
+func CodeOf(err error) Code { return MessageOf(err).Specific().Code() }
 
 // KindOf returns the kind of the first classified error in err's chain, Internal if
 // there is none.

@@ -7,6 +7,7 @@ type Explanation struct {
 	Job     *Job
 	Reason  Reason // current; the job's record may lag by half a second
 	Message string
+	Coded   Message // Message as a code; zero from an older controller
 
 	Nodes uint32    // node count
 	Need  Resources // per node

@@ -47,7 +47,7 @@ func ParseGres(text string) (Gres, error) {
 	}
 	list := joinGres(items)
 	if n := len(list.Items()); n > maxGresItems {
-		return "", Errorf(Invalid, "too many generic resources: %d, the limit is %d", n, maxGresItems)
+		return "", Refuse(Invalid, "gres_too_many", n, maxGresItems)
 	}
 	return list, nil
 }
@@ -62,7 +62,7 @@ func parseGresItem(text string) (GresItem, error) {
 			count <<= 10
 		}
 		if err != nil || count > maxGresCount {
-			return item, Errorf(Invalid, "generic resource %q: invalid count %q, use 0 to %d", text, last, maxGresCount)
+			return item, Refuse(Invalid, "gres_count_invalid", text, last, maxGresCount)
 		}
 		item.Count, parts = uint32(count), parts[:len(parts)-1]
 	}
@@ -71,7 +71,7 @@ func parseGresItem(text string) (GresItem, error) {
 		item.Type = parts[1]
 	}
 	if len(parts) > 2 || !isWord(item.Name) || (len(parts) == 2 && !isWord(item.Type)) {
-		return item, Errorf(Invalid, "invalid generic resource %q: use NAME, NAME:COUNT or NAME:TYPE:COUNT, such as gpu:a100:2", text)
+		return item, Refuse(Invalid, "gres_invalid", text)
 	}
 	return item, nil
 }
@@ -88,7 +88,7 @@ func (g Gres) validate() error {
 		return nil
 	}
 	if parsed, err := ParseGres(string(g)); err != nil || parsed != g {
-		return Errorf(Invalid, "generic resources %.200q are not in their canonical form, %q", string(g), string(parsed))
+		return Refuse(Invalid, "gres_not_canonical", string(g), string(parsed))
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func (h Hints) With(key, value string) Hints {
 // Validate returns an Invalid error for the first malformed hint, or if there are too many.
 func (h Hints) Validate() error {
 	if len(h) > maxHints {
-		return Errorf(Invalid, "too many policy hints: %d, the limit is %d", len(h), maxHints)
+		return Refuse(Invalid, "hints_too_many", len(h), maxHints)
 	}
 	for i, hint := range h {
 		key, value, _ := strings.Cut(hint, "=")
@@ -41,7 +41,7 @@ func (h Hints) Validate() error {
 			return err
 		}
 		if slices.ContainsFunc(h[:i], func(other string) bool { return strings.HasPrefix(other, key+"=") }) {
-			return Errorf(Invalid, "duplicate policy hint %s", key)
+			return Refuse(Invalid, "hint_duplicate", key)
 		}
 	}
 	return nil
@@ -50,17 +50,17 @@ func (h Hints) Validate() error {
 func validateHint(key, value string) error {
 	const keyCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./"
 	if key == "" || len(key) > maxHintKeyBytes || strings.Trim(key, keyCharacters) != "" {
-		return Errorf(Invalid, "invalid policy hint key %.80q: use 1 to %d letters, digits and -_./", key, maxHintKeyBytes)
+		return Refuse(Invalid, "hint_key_invalid", key, maxHintKeyBytes)
 	}
 	if value == "" {
-		return Errorf(Invalid, "policy hint %s has no value: write KEY=VALUE", key)
+		return Refuse(Invalid, "hint_value_missing", key)
 	}
 	n, err := strconv.ParseUint(value, 10, 32)
 	switch {
 	case key == HintSwitchesWait && err != nil:
-		return Errorf(Invalid, "invalid %s %.80q: give a number of seconds", key, value)
+		return Refuse(Invalid, "hint_seconds_invalid", key, value)
 	case (key == HintSwitches || key == HintSegment) && (err != nil || n == 0 || n > MaxNodesPerJob):
-		return Errorf(Invalid, "invalid %s %.80q: give a number from 1 to %d", key, value, MaxNodesPerJob)
+		return Refuse(Invalid, "hint_count_invalid", key, value, MaxNodesPerJob)
 	}
 	return validateText("policy hint "+key, value, maxHintValueBytes)
 }

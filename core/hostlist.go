@@ -21,7 +21,7 @@ func ExpandHosts(text string) ([]string, error) {
 	for _, pattern := range splitHosts(text) {
 		expanded, err := expandHost(pattern)
 		if err != nil {
-			return nil, Errorf(Invalid, "node list %.200q: %w", text, err)
+			return nil, Refuse(Invalid, "node_list_invalid", text, err)
 		}
 		for _, name := range expanded {
 			if _, twice := seen[name]; !twice {
@@ -30,7 +30,7 @@ func ExpandHosts(text string) ([]string, error) {
 			}
 		}
 		if len(names) > MaxHosts {
-			return nil, Errorf(Invalid, "node list %.200q names more than %d nodes", text, MaxHosts)
+			return nil, Refuse(Invalid, "node_list_too_long", text, MaxHosts)
 		}
 	}
 	return names, nil
@@ -64,7 +64,7 @@ func expandHost(pattern string) ([]string, error) {
 	}
 	ranges, rest, closed := strings.Cut(rest, "]")
 	if !closed || strings.Contains(ranges, "[") {
-		return nil, Errorf(Invalid, "a bracket of %.80q is not closed", pattern)
+		return nil, Refuse(Invalid, "node_list_bracket_open", pattern)
 	}
 	var names []string
 	for _, r := range strings.Split(ranges, ",") {
@@ -73,7 +73,7 @@ func expandHost(pattern string) ([]string, error) {
 			return nil, err
 		}
 		if last-first >= MaxHosts {
-			return nil, Errorf(Invalid, "%q is more than %d nodes", r, MaxHosts)
+			return nil, Refuse(Invalid, "node_range_too_long", r, MaxHosts)
 		}
 		for number := first; number <= last; number++ {
 			tails, err := expandHost(fmt.Sprintf("%s%0*d%s", prefix, width, number, rest))
@@ -81,7 +81,7 @@ func expandHost(pattern string) ([]string, error) {
 				return nil, err
 			}
 			if names = append(names, tails...); len(names) > MaxHosts {
-				return nil, Errorf(Invalid, "%.80q is more than %d nodes", pattern, MaxHosts)
+				return nil, Refuse(Invalid, "node_pattern_too_long", pattern, MaxHosts)
 			}
 		}
 	}
@@ -99,7 +99,7 @@ func hostRange(text string) (first, last uint64, width int, err error) {
 	first, errFirst := strconv.ParseUint(from, 10, 32)
 	last, errLast := strconv.ParseUint(to, 10, 32)
 	if errFirst != nil || errLast != nil || last < first || width > 10 {
-		return 0, 0, 0, Errorf(Invalid, "invalid range %.40q: use a number or a range such as 1-16", text)
+		return 0, 0, 0, Refuse(Invalid, "node_range_invalid", text)
 	}
 	return first, last, width, nil
 }

@@ -29,10 +29,10 @@ func (r IndexRange) len() uint32 { return (r.Last-r.First)/r.Step + 1 }
 func NewIndexSet(ranges []IndexRange) (IndexSet, error) {
 	for i, r := range ranges {
 		if r.Step == 0 || r.Last > maxArrayIndex || r.Last < r.First || (r.Last-r.First)%r.Step != 0 {
-			return IndexSet{}, Errorf(Invalid, "index range %d-%d:%d is malformed", r.First, r.Last, r.Step)
+			return IndexSet{}, Refuse(Invalid, "index_range_invalid", r.First, r.Last, r.Step)
 		}
 		if i > 0 && r.First <= ranges[i-1].Last {
-			return IndexSet{}, Errorf(Invalid, "index ranges are out of order at %d", r.First)
+			return IndexSet{}, Refuse(Invalid, "index_ranges_unordered", r.First)
 		}
 	}
 	return indexSetOf(ranges), nil
@@ -148,7 +148,7 @@ const (
 // ParseArray reads the value of sbatch --array: "0-15", "1,3,5-7", "0-15:4", "0-99%10", "[0-4]".
 func ParseArray(text string) (*ArraySpec, error) {
 	bad := func(what string) error {
-		return Errorf(Invalid, "array %.80q: %s; write it as 0-15, 1,3,5-7, 0-15:4 or 0-99%%10", text, what)
+		return Refuse(Invalid, "array_invalid", text, what)
 	}
 	list, limit, limited := strings.Cut(text, "%")
 	spec := &ArraySpec{Description: text}

@@ -156,7 +156,8 @@ type Job struct {
 	ArrayFailed  bool     // a forgotten element of its array has failed
 
 	Reason   Reason
-	Message  string // explains Reason, with names and values; may be empty
+	Message  string  // explains Reason, with names and values; may be empty
+	Coded    Message // Message as a code, from feature level 6; read it with CodedMessage
 	Priority uint32
 	Attempt  uint32 // 0 until first started; grows with each start
 
@@ -186,6 +187,14 @@ type Job struct {
 	RequeuedBy  string // set from an accepted requeue until its processes exit, and in that attempt's record
 
 	ModifyIndex uint64 // Raft index of the last change
+}
+
+// CodedMessage returns Message as a code with arguments.
+func (j *Job) CodedMessage() Message {
+	if j.Coded == (Message{}) {
+		return Text(j.Message)
+	}
+	return j.Coded
 }
 
 // Placer identifies the policy and the cycle that placed a job.
@@ -340,7 +349,7 @@ func (j *Job) ShareOf(node string) Resources {
 // Transition moves the job to the next state, or returns a Conflict error if that transition is not allowed.
 func (j *Job) Transition(next JobState) error {
 	if !j.State.CanBecome(next) {
-		return Errorf(Conflict, "job %s is %s and cannot become %s", j.DisplayID(), j.State, next)
+		return Refuse(Conflict, "job_transition_invalid", j.DisplayID(), j.State, next)
 	}
 	j.State = next
 	return nil

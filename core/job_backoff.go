@@ -1,7 +1,6 @@
 package core
 
 import (
-	"fmt"
 	"time"
 )
 
@@ -40,11 +39,10 @@ func (j *Job) Earliest() (time.Time, bool) {
 }
 
 // TooEarly returns the pending reason and message of a job whose Earliest has not come.
-func (j *Job) TooEarly() (Reason, string) {
+func (j *Job) TooEarly() (Reason, Message) {
 	from, _ := j.Earliest()
-	reason, message := TooEarly(from)
 	if backoff := j.Paused().Backoff; backoff.Requeues > 0 && backoff.Until.Equal(from) {
-		message = fmt.Sprintf("requeued %d times in quick succession: %s", backoff.Requeues, message)
+		return ReasonBeginTime, NewMessage("requeue_delay", backoff.Requeues, notBefore(from))
 	}
-	return reason, message
+	return ReasonBeginTime, notBefore(from)
 }

@@ -108,7 +108,7 @@ func ParseJobState(text string) (JobState, error) {
 			return s, nil
 		}
 	}
-	return 0, Errorf(Invalid, "unknown job state %q: states are Slurm's, such as PENDING (PD), RUNNING (R), COMPLETED (CD)", text)
+	return 0, Refuse(Invalid, "job_state_unknown", text)
 }
 
 // MarshalText writes the state's name.

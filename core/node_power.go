@@ -82,13 +82,13 @@ func (c *specChecker) checkCloudNode(at string, n CloudNode) {
 		return
 	}
 	if n.CPUs == 0 || n.CPUs > MaxTasksPerJob || n.CPUs%max(n.Threads, 1) != 0 || n.Threads > MaxThreadsPerCore {
-		c.addf(at+".cpus", "must be between 1 and %d, and a multiple of threads_per_core", MaxTasksPerJob)
+		c.add(at+".cpus", "spec_cloud_cpus_invalid", MaxTasksPerJob)
 	}
 	if n.MemoryMiB == 0 || n.MemoryMiB > MaxMemoryMiB {
-		c.addf(at+".memory_mib", "must be the memory that the node's agent will report")
+		c.add(at+".memory_mib", "spec_cloud_memory_missing")
 	}
 	if _, err := ParseGres(n.Gres); err != nil {
-		c.addf(at+".gres", "%v", err)
+		c.add(at+".gres", "in_value", err)
 	}
 }
 

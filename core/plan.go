@@ -48,6 +48,7 @@ type Wait struct {
 	Job     JobID
 	Reason  Reason
 	Message string
+	Coded   Message // Message as a code, from feature level 6
 }
 
 // Promise is a backfill reservation: the latest start time and the nodes of a pending job. It is replicated

@@ -71,29 +71,29 @@ func (c *ActivatePlugin) Fits(p *Plugin) error {
 	shadow, modes := c.Partition == ShadowSlot, p.Kind.FailureModes()
 	switch {
 	case c.OnFailure != "" && modes == nil:
-		return Errorf(Invalid, "plugin %s is of kind %s, whose failed calls have no effect: omit on_failure", p.Ref(), p.Kind)
+		return Refuse(Invalid, "on_failure_unused", p.Ref(), p.Kind)
 	case c.OnFailure != "" && !slices.Contains(modes, c.OnFailure):
-		return Errorf(Invalid, "invalid on_failure %.40q for plugin %s: use %s", c.OnFailure, p.Ref(), strings.Join(modes, " or "))
+		return Refuse(Invalid, "on_failure_invalid", c.OnFailure, p.Ref(), strings.Join(modes, " or "))
 	case p.Kind != PluginPolicy && shadow && c.Position != 0:
-		return Errorf(Invalid, "plugin %s has no position in shadow mode: omit it", p.Ref())
+		return Refuse(Invalid, "shadow_has_no_position", p.Ref())
 	case p.Kind == PluginCheck && shadow && c.Routine.When == CheckIdle:
-		return Errorf(Invalid, "plugin %s cannot reserve idle nodes in shadow mode: activate it on a few nodes instead", p.Ref())
+		return Refuse(Invalid, "shadow_needs_idle", p.Ref())
 	case p.Kind == PluginCheck && c.Partition != "" && !shadow:
-		return Errorf(Invalid, "plugin %s is a health check: declare it outside the partition, with routine { partitions = %q }", p.Ref(), c.Partition)
+		return Refuse(Invalid, "check_in_partition", p.Ref(), c.Partition)
 	case p.Kind != PluginPolicy && c.Partition != "" && !shadow:
-		return Errorf(Invalid, "plugin %s is of kind %s: a partition applies only to policies", p.Ref(), p.Kind)
+		return Refuse(Invalid, "partition_needs_policy", p.Ref(), p.Kind)
 	case p.Kind == PluginPolicy && c.Position != 0:
-		return Errorf(Invalid, "plugin %s is a policy: a position applies only to admission rules and health checks", p.Ref())
+		return Refuse(Invalid, "position_for_policy", p.Ref())
 	case p.Kind != PluginCheck && c.Routine != (Routine{}):
-		return Errorf(Invalid, "plugin %s is of kind %s: schedule and verdict settings apply only to health checks", p.Ref(), p.Kind)
+		return Refuse(Invalid, "schedule_needs_check", p.Ref(), p.Kind)
 	case c.Routine.On == CheckOnLeader && !p.onlyStateGrants(p.Grants):
-		return Errorf(Invalid, "plugin %s requests grants, which a check on the leader cannot use: run it on the nodes", p.Ref())
+		return Refuse(Invalid, "leader_check_requests_grants", p.Ref())
 	case c.Routine.On == CheckOnLeader && !p.onlyStateGrants(c.Grants):
-		return Errorf(Invalid, "plugin %s cannot use grants on the leader: run it on the nodes", p.Ref())
+		return Refuse(Invalid, "leader_check_given_grants", p.Ref())
 	}
 	for _, grant := range c.Grants {
 		if p.Kind != PluginCheck && p.Kind != PluginAutomation && !slices.Contains(p.Grants, grant) {
-			return Errorf(Invalid, "plugin %s does not request the grant %.80q", p.Ref(), grant)
+			return Refuse(Invalid, "grant_not_requested", p.Ref(), grant)
 		}
 	}
 	return nil

@@ -14,11 +14,10 @@ func CheckPluginConfigSize(config []byte) error {
 	var members map[string]json.RawMessage
 	_ = json.Unmarshal(config, &members) // anything but an object has no files
 	if size := len(config) - len(members["files"]); size > MaxPluginConfigBytes {
-		return Errorf(Exhausted, "the configuration has %d bytes, the limit is %d", size, MaxPluginConfigBytes)
+		return Refuse(Exhausted, "plugin_config_too_large", size, MaxPluginConfigBytes)
 	}
 	if len(config) > maxPluginFilesBytes {
-		return Errorf(Exhausted, "the configuration and its files have %d bytes as JSON, the limit is %d: pass fewer files",
-			len(config), maxPluginFilesBytes)
+		return Refuse(Exhausted, "plugin_files_too_large", len(config), maxPluginFilesBytes)
 	}
 	return nil
 }

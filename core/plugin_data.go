@@ -38,7 +38,7 @@ var feedName = sync.OnceValue(func() *regexp.Regexp {
 // ValidateFeedName returns an Invalid error unless a feed can have the name.
 func ValidateFeedName(name string) error {
 	if !feedName().MatchString(name) {
-		return Errorf(Invalid, "invalid feed name %.80q: use 1 to 63 of a-z, 0-9, '.', '_' and '-', starting with a letter or digit", name)
+		return Refuse(Invalid, "feed_name_invalid", name)
 	}
 	return nil
 }
@@ -55,16 +55,16 @@ func (c *specChecker) checkFeedWriters(writers []FeedWriter) {
 		at := "rights.feed_writer." + writer.User
 		switch {
 		case !isWord(writer.User):
-			c.addf(at, "invalid user name %.80q", writer.User)
+			c.add(at, "spec_user_name_invalid", writer.User)
 		case seen[writer.User]:
-			c.addf(at, "duplicate block: list all feeds of a user in one")
+			c.add(at, "spec_feed_writer_duplicate")
 		case len(writer.Feeds) == 0:
-			c.addf(at, `no feeds: list them, as in feeds = ["carbon", "licenses-*"]`)
+			c.add(at, "spec_feeds_missing")
 		}
 		seen[writer.User] = true
 		for _, pattern := range writer.Feeds {
 			if err := ValidateFeedName(strings.TrimSuffix(pattern, "*")); err != nil && pattern != "*" {
-				c.addf(at+".feeds", "%v; a final * makes it a prefix", err)
+				c.add(at+".feeds", "spec_feed_invalid", err)
 			}
 		}
 	}

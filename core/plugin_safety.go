@@ -49,7 +49,7 @@ func (l DrainLimit) Of(nodes int) int {
 
 func (c *specChecker) checkDrainLimit(l DrainLimit) {
 	if l.Percent != nil && *l.Percent > 100 {
-		c.addf("drain_limit.percent", "must be between 0 and 100, not %d", *l.Percent)
+		c.add("drain_limit.percent", "spec_percent_invalid", *l.Percent)
 	}
 }
 

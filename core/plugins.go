@@ -73,7 +73,7 @@ func (r PluginRef) String() string { return r.Name + "@" + r.Version }
 func ParsePluginRef(text string) (PluginRef, error) {
 	name, version, ok := strings.Cut(text, "@")
 	if !ok || name == "" || version == "" {
-		return PluginRef{}, Errorf(Invalid, "invalid plugin reference %.80q: use NAME@VERSION, as rowel plugin list prints it", text)
+		return PluginRef{}, Refuse(Invalid, "plugin_reference_invalid", text)
 	}
 	return PluginRef{name, version}, nil
 }
@@ -81,23 +81,23 @@ func ParsePluginRef(text string) (PluginRef, error) {
 // Validate checks the plugin's metadata.
 func (p *Plugin) Validate() error {
 	if !p.Kind.Known() {
-		return Errorf(Invalid, "plugin %s is of kind %.40q, which this version does not know", p.Ref(), p.Kind)
+		return Refuse(Invalid, "plugin_kind_unknown", p.Ref(), p.Kind)
 	}
 	if p.Name == "" || p.Version == "" || len(p.Name)+len(p.Version) > MaxNameBytes || strings.ContainsAny(p.Name+p.Version, "@/\x00") {
-		return Errorf(Invalid, "a plugin has a name and a version, at most %d bytes together and without '@' and '/'", MaxNameBytes)
+		return Refuse(Invalid, "plugin_name_invalid", MaxNameBytes)
 	}
 	if len(p.SHA256) != 64 || strings.Trim(p.SHA256, "0123456789abcdef") != "" {
-		return Errorf(Invalid, "plugin %s has an invalid SHA-256 %.80q", p.Ref(), p.SHA256)
+		return Refuse(Invalid, "plugin_checksum_invalid", p.Ref(), p.SHA256)
 	}
 	if p.Size == 0 || p.Size > MaxPluginBytes {
-		return Errorf(Exhausted, "plugin %s has %d bytes, the limit is %d", p.Ref(), p.Size, MaxPluginBytes)
+		return Refuse(Exhausted, "plugin_too_large", p.Ref(), p.Size, MaxPluginBytes)
 	}
 	size := len(p.Description) + len(p.ConfigSchema) + len(p.OnFailure) + len(p.Signature)
 	for _, grant := range p.Grants {
 		size += len(grant)
 	}
 	if size > MaxPluginTextBytes {
-		return Errorf(Exhausted, "plugin %s has %d bytes of metadata, the limit is %d", p.Ref(), size, MaxPluginTextBytes)
+		return Refuse(Exhausted, "plugin_metadata_too_large", p.Ref(), size, MaxPluginTextBytes)
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func validateConfig(config string) error {
 		return err
 	}
 	if !utf8.ValidString(config) {
-		return Errorf(Invalid, "the configuration is not valid UTF-8")
+		return Refuse(Invalid, "plugin_config_not_utf8")
 	}
 	return nil
 }

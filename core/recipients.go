@@ -24,11 +24,11 @@ func (s *JobSpec) Recipients() ([]string, error) {
 	}
 	list := strings.Split(to, ",")
 	if len(list) > maxRecipients {
-		return nil, Errorf(Invalid, "too many mail addresses: the limit is %d, got %d", maxRecipients, len(list))
+		return nil, Refuse(Invalid, "mail_addresses_too_many", maxRecipients, len(list))
 	}
 	for _, address := range list {
 		if !recipient().MatchString(address) {
-			return nil, Errorf(Invalid, "invalid mail address %.80q: use a form such as ann@example.org", address)
+			return nil, Refuse(Invalid, "mail_address_invalid", address)
 		}
 	}
 	return list, nil

@@ -32,7 +32,7 @@ func ParseRole(name string) (Role, error) {
 	if i := slices.Index(roleNames, name); i > int(RoleNone) {
 		return Role(i), nil
 	}
-	return RoleNone, Errorf(Invalid, "invalid role %.80q: valid roles are %s", name, strings.Join(roleNames[RoleViewer:], ", "))
+	return RoleNone, Refuse(Invalid, "role_name_invalid", name, strings.Join(roleNames[RoleViewer:], ", "))
 }
 
 // MarshalText returns the role's name.
@@ -42,7 +42,7 @@ func (r Role) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 func (r *Role) UnmarshalText(text []byte) error {
 	i := slices.Index(roleNames, string(text))
 	if i < 0 {
-		return Errorf(Invalid, "invalid role %.80q", text)
+		return Refuse(Invalid, "role_invalid", string(text))
 	}
 	*r = Role(i)
 	return nil

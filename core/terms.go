@@ -128,7 +128,7 @@ func (t *Terms) validateAt(level uint32) error {
 			continue
 		}
 		if err := CheckHosts(list.text); err != nil {
-			return Errorf(Invalid, "%s: %w", list.option, err)
+			return Refuse(Invalid, "in_option", list.option, err)
 		}
 	}
 	for _, text := range []struct {
@@ -176,17 +176,17 @@ func (t *Terms) validateTimes() error {
 		value time.Duration
 	}{{"shortest time limit", t.MinTime}, {"notice before the time limit", t.Notice}} {
 		if d.value < 0 || d.value > MaxTimeLimit || d.value%time.Second != 0 {
-			return Errorf(Invalid, "%s %v is not between one second and ten years", d.field, d.value)
+			return Refuse(Invalid, "job_duration_invalid", d.field, d.value)
 		}
 	}
 	if t.Signal < 0 || t.Signal > 64 {
-		return Errorf(Invalid, "invalid signal %d", t.Signal)
+		return Refuse(Invalid, "job_signal_invalid", t.Signal)
 	}
 	if t.CPUsPerGPU > MaxCPUsPerTask || t.CPUsPerNode > MaxCPUsPerTask || t.MemPerGPU > MaxMemoryMiB || t.TasksPerNode > MaxTasksPerJob {
-		return Errorf(Invalid, "the job requests more CPUs, memory or tasks than any node can have")
+		return Refuse(Invalid, "job_too_large")
 	}
 	if len(t.Dependencies) > maxDependencies {
-		return Errorf(Invalid, "the job depends on %d others, the limit is %d", len(t.Dependencies), maxDependencies)
+		return Refuse(Invalid, "dependencies_too_many", len(t.Dependencies), maxDependencies)
 	}
 	for _, d := range t.Dependencies {
 		if err := d.validate(); err != nil {
@@ -202,14 +202,14 @@ func (d Dependency) validate() error {
 		return nil
 	case After, AfterAny, AfterOK, AfterNotOK, AfterCorr:
 		if d.On.ID == 0 {
-			return Errorf(Invalid, "dependency %s names no job", d.Kind)
+			return Refuse(Invalid, "dependency_job_missing", d.Kind)
 		}
 		if d.Delay < 0 || d.Delay > MaxTimeLimit || d.Delay%time.Minute != 0 || (d.Delay > 0 && d.Kind != After) {
-			return Errorf(Invalid, "invalid dependency %s: only type after takes a delay, in whole minutes", d.Kind)
+			return Refuse(Invalid, "dependency_delay_invalid", d.Kind)
 		}
 		return nil
 	}
-	return Errorf(Invalid, "unknown dependency type %q: valid types are %s", d.Kind,
+	return Refuse(Invalid, "dependency_type_unknown", d.Kind,
 		strings.Join([]string{After, AfterAny, AfterOK, AfterNotOK, AfterCorr, Singleton}, ", "))
 }
 

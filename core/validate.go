@@ -54,16 +54,16 @@ func (s *JobSpec) ValidateAt(level uint32) error {
 		}
 	}
 	if s.Name == "" {
-		return Errorf(Invalid, "the job has no name")
+		return Refuse(Invalid, "job_name_missing")
 	}
 	if s.WorkDir != "" && !path.IsAbs(s.WorkDir) {
-		return Errorf(Invalid, "working directory %q is not an absolute path", s.WorkDir)
+		return Refuse(Invalid, "work_dir_relative", s.WorkDir)
 	}
 	if s.TimeLimit < 0 || s.TimeLimit > MaxTimeLimit || s.TimeLimit%time.Second != 0 {
-		return Errorf(Invalid, "time limit %v is not between one second and ten years", s.TimeLimit)
+		return Refuse(Invalid, "time_limit_invalid", s.TimeLimit)
 	}
 	if s.Requeue && s.NoRequeue {
-		return Errorf(Invalid, "--requeue and --no-requeue are mutually exclusive")
+		return Refuse(Invalid, "requeue_contradiction")
 	}
 	if s.Array != nil {
 		if err := s.Array.validate(); err != nil {
@@ -84,10 +84,10 @@ func (s *JobSpec) ValidateAt(level uint32) error {
 
 func (a *ArraySpec) validate() error {
 	if n := a.Indices.Len(); n == 0 || n > MaxArrayElements {
-		return Errorf(Invalid, "an array has 1 to %d elements, not %d", MaxArrayElements, n)
+		return Refuse(Invalid, "array_size_invalid", MaxArrayElements, n)
 	}
 	if n := len(a.Indices.Ranges()); n > MaxArrayRanges {
-		return Errorf(Invalid, "an array has at most %d ranges of indices, not %d", MaxArrayRanges, n)
+		return Refuse(Invalid, "array_ranges_too_many", MaxArrayRanges, n)
 	}
 	return validateText("array", a.Description, MaxPathBytes)
 }
@@ -107,30 +107,30 @@ func (s *JobSpec) validateCounts() error {
 	}
 	for _, c := range counts {
 		if c.value < c.least || c.value > c.most {
-			return Errorf(Invalid, "%s must be from %d to %d, not %d", c.field, c.least, c.most, c.value)
+			return Refuse(Invalid, "value_out_of_range", c.field, c.least, c.most, c.value)
 		}
 	}
 	if s.MaxNodes != 0 && (s.MaxNodes < s.Nodes || s.MaxNodes > MaxNodesPerJob) {
-		return Errorf(Invalid, "invalid maximum node count %d: it must be from the minimum, %d, to %d", s.MaxNodes, s.Nodes, MaxNodesPerJob)
+		return Refuse(Invalid, "max_nodes_invalid", s.MaxNodes, s.Nodes, MaxNodesPerJob)
 	}
 	if s.Tasks < s.Nodes {
-		return Errorf(Invalid, "%d tasks are too few for %d nodes: request at least one task per node", s.Tasks, s.Nodes)
+		return Refuse(Invalid, "tasks_too_few", s.Tasks, s.Nodes)
 	}
 	if cpus := uint64(s.Tasks) * uint64(s.CPUsPerTask); cpus > MaxTasksPerJob {
-		return Errorf(Invalid, "too many CPUs requested: %d, the limit is %d", cpus, MaxTasksPerJob)
+		return Refuse(Invalid, "cpus_too_many", cpus, MaxTasksPerJob)
 	}
 	return nil
 }
 
 func validateText(field, value string, limit int) error {
 	if len(value) > limit {
-		return Errorf(Invalid, "%s is %d bytes long, the limit is %d", field, len(value), limit)
+		return Refuse(Invalid, "text_too_long", field, len(value), limit)
 	}
 	if !utf8.ValidString(value) {
-		return Errorf(Invalid, "%s is not valid UTF-8", field)
+		return Refuse(Invalid, "text_not_utf8", field)
 	}
 	if at := strings.IndexFunc(value, unicode.IsControl); at >= 0 {
-		return Errorf(Invalid, "%s has a control character at byte %d", field, at+1)
+		return Refuse(Invalid, "text_control_character", field, at+1)
 	}
 	return nil
 }
@@ -139,35 +139,35 @@ func validateText(field, value string, limit int) error {
 // on.
 func (p *Payload) Validate() error {
 	if size := p.Size(); size > MaxPayloadBytes {
-		return Errorf(Invalid, "script, arguments and environment have %d bytes together, the limit is %d", size, MaxPayloadBytes)
+		return Refuse(Invalid, "payload_too_large", size, MaxPayloadBytes)
 	}
 	switch {
 	case len(p.Script) == 0 && len(p.Argv) == 0:
-		return Errorf(Invalid, "the job has nothing to run: give a script or a command")
+		return Refuse(Invalid, "payload_missing")
 	case len(p.Script) == 0 && p.Argv[0] == "":
-		return Errorf(Invalid, "the command is empty")
+		return Refuse(Invalid, "command_empty")
 	}
 	if at := bytes.IndexByte(p.Script, 0); at >= 0 {
-		return Errorf(Invalid, "the script has a NUL byte at offset %d: it is not a text file", at)
+		return Refuse(Invalid, "script_has_nul", at)
 	}
 	if len(p.Script) > 0 && !bytes.HasPrefix(p.Script, []byte("#!")) {
-		return Errorf(Invalid, "the script does not start with #!: add an interpreter line such as #!/bin/sh")
+		return Refuse(Invalid, "script_lacks_interpreter")
 	}
 	for i, arg := range p.Argv {
 		if strings.IndexByte(arg, 0) >= 0 {
-			return Errorf(Invalid, "argument %d has a NUL byte", i)
+			return Refuse(Invalid, "argument_has_nul", i)
 		}
 		if !utf8.ValidString(arg) {
-			return Errorf(Invalid, "argument %d is not valid UTF-8", i)
+			return Refuse(Invalid, "argument_not_utf8", i)
 		}
 	}
 	for _, variable := range p.Environment {
 		name, _, ok := strings.Cut(variable, "=")
 		if !ok || name == "" || strings.IndexByte(variable, 0) >= 0 {
-			return Errorf(Invalid, "environment entry %.40q is not NAME=value", variable)
+			return Refuse(Invalid, "environment_entry_invalid", variable)
 		}
 		if !utf8.ValidString(variable) {
-			return Errorf(Invalid, "environment variable %.40q is not valid UTF-8", name)
+			return Refuse(Invalid, "environment_not_utf8", name)
 		}
 	}
 	return nil
@@ -178,11 +178,11 @@ const maxNodeNameBytes = 63
 // ValidateNodeName checks the name under which an agent registers.
 func ValidateNodeName(name string) error {
 	if name == "" || len(name) > maxNodeNameBytes {
-		return Errorf(Invalid, "node name %.80q must have 1 to 63 characters", name)
+		return Refuse(Invalid, "node_name_length", name)
 	}
 	for _, r := range name {
 		if !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.", r) {
-			return Errorf(Invalid, "node name %q may have letters, digits, '-', '_' and '.', not %s", name, fmt.Sprintf("%q", r))
+			return Refuse(Invalid, "node_name_character", name, fmt.Sprintf("%q", r))
 		}
 	}
 	return nil

@@ -109,25 +109,25 @@ func (w *Where) Refuses(sites []Site) error {
 	for _, site := range sites {
 		given[site.Name] = struct{}{}
 		if w.Excludes(site.Name) {
-			return Errorf(Conflict, "node %s is excluded", site.Name)
+			return Refuse(Conflict, "node_excluded", site.Name)
 		}
 		if !w.layout.fits(site.Features) {
-			return Errorf(Conflict, "node %s does not have %s", site.Name, w.layout.Minimum())
+			return Refuse(Conflict, "node_layout_too_small", site.Name, w.layout.Minimum())
 		}
 		if w.Lacks(site.Features) {
-			return Errorf(Conflict, "node %s has less than %d MiB for temporary files", site.Name, w.tmpMiB)
+			return Refuse(Conflict, "node_tmp_too_small", site.Name, w.tmpMiB)
 		}
 	}
 	if w.contiguous && !Neighbours(slices.Sorted(maps.Keys(given))) {
-		return Errorf(Conflict, "the nodes are not contiguous")
+		return Refuse(Conflict, "nodes_not_contiguous")
 	}
 	for _, name := range w.listed {
 		if _, ok := given[name]; !ok {
-			return Errorf(Conflict, "required node %s is missing", name)
+			return Refuse(Conflict, "required_node_missing", name)
 		}
 	}
 	if !w.matches(sites) {
-		return Errorf(Conflict, "the nodes do not satisfy the job's constraint")
+		return Refuse(Conflict, "constraint_unsatisfied")
 	}
 	return nil
 }
@@ -148,18 +148,18 @@ func (w *Where) matches(sites []Site) bool {
 func (s *JobSpec) validateWhere() error {
 	w := s.On().Where()
 	if listed := len(w.Listed()); listed > int(s.Nodes) {
-		return Errorf(Invalid, "the node list has %d nodes but the job requests %d: request at least %[1]d", listed, s.Nodes)
+		return Refuse(Invalid, "node_list_exceeds_count", listed, s.Nodes)
 	}
 	counted := uint64(0)
 	for _, c := range w.Counts() {
 		counted += uint64(c.Nodes)
 	}
 	if counted > uint64(s.Nodes) {
-		return Errorf(Invalid, "the constraint needs %d nodes but the job requests %d: request at least %[1]d", counted, s.Nodes)
+		return Refuse(Invalid, "constraint_exceeds_count", counted, s.Nodes)
 	}
 	for _, name := range w.Listed() {
 		if w.Excludes(name) {
-			return Errorf(Invalid, "node %s is both required and excluded", name)
+			return Refuse(Invalid, "node_required_and_excluded", name)
 		}
 	}
 	return nil

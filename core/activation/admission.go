@@ -97,17 +97,16 @@ func (r *Room) takeRules() ([]rule, *state.View, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if name := r.loadingOf(core.PluginAdmission); name != "" {
-		return nil, nil, core.Errorf(core.Unavailable, "admission rules are not ready: %s is %w; try again shortly", name, ErrLoading)
+		return nil, nil, core.Refuse(core.Unavailable, "admission_loading", name, ErrLoading)
 	}
 	var seats []*seat
 	for _, slot := range r.ruleSlots {
 		s := r.seats[place{slot.Kind, slot.Name}]
 		if s == nil {
-			return nil, nil, core.Errorf(core.Unavailable, "this controller is stopping")
+			return nil, nil, core.Refuse(core.Unavailable, "admission_stopping")
 		}
 		if s.guest == nil {
-			return nil, nil, core.Errorf(core.Unavailable,
-				"admission rule %s failed to start: %v; ask an administrator to roll it back or deactivate it", slot.Active.PluginRef, s.failed.err)
+			return nil, nil, core.Refuse(core.Unavailable, "admission_failed_to_start", slot.Active.PluginRef, s.failed.err)
 		}
 		seats = append(seats, s)
 	}
@@ -166,7 +165,7 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 func (r *Room) call(ctx context.Context, asked rule, request *abi.AdmissionRequest) (plugin.Ruling, error) {
 	ruling, err := asked.guest.plugin.Admit(ctx, request)
 	if err != nil {
-		return ruling, core.Errorf(core.Unavailable, "call admission rule %s: %w", asked.activation.Name, err)
+		return ruling, core.Refuse(core.Unavailable, "admission_call_failed", asked.activation.Name, err)
 	}
 	return ruling, nil
 }

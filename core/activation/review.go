@@ -45,7 +45,7 @@ func (r *review) run(job core.Submission) (core.Submission, error) {
 	}
 	if r.amended = set != nil && *set != (abi.Amendment{}); r.amended {
 		if job, err = plugin.AmendSubmission(job, set); err != nil {
-			return job, core.Errorf(core.Denied, "admission rule %s amended the job into an invalid one: %w", r.rule, err)
+			return job, core.Refuse(core.Denied, "admission_amendment_invalid", r.rule, err)
 		}
 		r.payload, r.given = job.Payload, union(r.given, plugin.AmendedFields(*set))
 	}
@@ -162,7 +162,7 @@ func (r *review) refusal(e *effective, message string) error {
 	if e.cause != "" {
 		message += " (" + e.cause + ")"
 	}
-	return core.Errorf(core.Denied, "admission rule %s rejected the job: %s", r.rule, message)
+	return core.Refuse(core.Denied, "admission_rejected", r.rule, message)
 }
 
 // confirm returns a Denied error unless the rule accepts the amended job as it is at each node count. An

@@ -70,25 +70,25 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 // mayCreate returns why somebody may not have such a token made, or nil.
 func (s accessService) mayCreate(id identity, token *core.Token) error {
 	if s.server.config.Credentials == nil && token.Role != core.TokenUser {
-		return core.Errorf(core.Conflict, "join tokens require TLS, and controller %s has no certificate: see docs/security.md", s.server.config.Name)
+		return core.Refuse(core.Conflict, "join_needs_tls", s.server.config.Name)
 	}
 	if id.User == stranger.User && id.Role < core.RoleAdmin {
-		return core.Errorf(core.Denied, "not authenticated: cannot create a token; use a controller's Unix socket")
+		return core.Refuse(core.Denied, "token_needs_authentication")
 	}
 	if token.Role != core.TokenUser {
 		if id.Role < core.RoleAdmin {
-			return core.Errorf(core.Denied, "permission denied: user %s cannot create join tokens without the admin role (current role: %s)", id.User, id.Role)
+			return core.Refuse(core.Denied, "join_token_needs_admin", id.User, id.Role)
 		}
 		return s.server.prepareJoinToken(token)
 	}
 	if token.Name != id.User && id.Role < core.RoleAdmin {
-		return core.Errorf(core.Denied, "permission denied: user %s cannot create tokens for other users without the admin role (current role: %s)", id.User, id.Role)
+		return core.Refuse(core.Denied, "token_for_other_needs_admin", id.User, id.Role)
 	}
 	if id.ByToken {
-		return core.Errorf(core.Denied, "permission denied: a token cannot create another token; use a client certificate or a controller's Unix socket")
+		return core.Refuse(core.Denied, "token_from_token")
 	}
 	if id.Role < core.RoleAdmin && s.server.tokensOf(id.User) >= maxOwnTokens {
-		return core.Errorf(core.Exhausted, "token limit reached: user %s has %d tokens; revoke some", id.User, maxOwnTokens)
+		return core.Refuse(core.Exhausted, "user_tokens_too_many", id.User, maxOwnTokens)
 	}
 	if token.Most == "" {
 		return nil
@@ -100,8 +100,7 @@ func (s accessService) mayCreate(id identity, token *core.Token) error {
 // limitLoginToken keeps a token within the role that a login node confers, and the lifetime that the site allows.
 func (s *Server) limitLoginToken(id identity, token *core.Token, life time.Duration) error {
 	if life > s.config.LoginTokenLife {
-		return core.Errorf(core.Denied, "permission denied: a token from login node %s can last at most %s (api.login_token_life); "+
-			"request a shorter one", id.Node, s.config.LoginTokenLife)
+		return core.Refuse(core.Denied, "login_token_too_long", id.Node, s.config.LoginTokenLife)
 	}
 	if most, err := core.ParseRole(token.Most); err != nil || most > id.Role {
 		token.Most = id.Role.String()
@@ -122,7 +121,7 @@ func (s *Server) tokensOf(user string) (n int) {
 // authority returns who signs certificates here.
 func (s *Server) authority() (*pki.Authority, error) {
 	if s.config.Authority == nil {
-		return nil, core.Errorf(core.Conflict, "controller %s has no CA key to sign certificates: set tls.ca_key on all controllers", s.config.Name)
+		return nil, core.Refuse(core.Conflict, "ca_key_missing", s.config.Name)
 	}
 	return s.config.Authority()
 }
@@ -191,7 +190,7 @@ func (s accessService) RecordEvents(ctx context.Context, request *connect.Reques
 		return nil, err
 	}
 	if len(events) > maxWaitingEvents+1 {
-		return nil, core.Errorf(core.Invalid, "too many events in one request: %d, the limit is %d", len(events), maxWaitingEvents+1)
+		return nil, core.Refuse(core.Invalid, "audit_events_too_many", len(events), maxWaitingEvents+1)
 	}
 	_, err = s.server.config.Replica.Propose(ctx, core.RecordEvents{Events: events})
 	return connect.NewResponse(&wire.RecordEventsResponse{}), err

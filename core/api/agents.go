@@ -58,7 +58,7 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 				return s.serve(ctx, conn.address, stream, stream.Abort)
 			})))
 		}) {
-			stream.End(core.Errorf(core.Unavailable, "controller %s is stopping", s.server.config.Name))
+			stream.End(core.Refuse(core.Unavailable, "controller_stopping", s.server.config.Name))
 		}
 	})
 }
@@ -84,7 +84,7 @@ func (s agentService) redirect(ctx context.Context) error {
 	if leader.Self {
 		return nil
 	}
-	refusal := connect.NewError(connect.CodeFailedPrecondition, core.Errorf(core.NotLeader, "controller %s is not the leader", s.server.config.Name))
+	refusal := connect.NewError(connect.CodeFailedPrecondition, core.Refuse(core.NotLeader, "not_leader", s.server.config.Name))
 	refusal.Meta().Set(rpc.KindHeader, core.NotLeader.String())
 	if leader.APIAddress != "" {
 		refusal.Meta().Set(rpc.LeaderHeader, leader.APIAddress)
@@ -134,7 +134,7 @@ func (s serverStream) Receive() (*wire.AgentMessage, error) {
 		s.arrived()
 	}
 	if name := message.GetHello().GetNode().GetName(); err == nil && s.node != "" && name != "" && name != s.node {
-		return nil, core.Errorf(core.Denied, "permission denied: the agent registers as node %.80q, but its certificate is for node %s", name, s.node)
+		return nil, core.Refuse(core.Denied, "agent_certificate_mismatch", name, s.node)
 	}
 	return message, err
 }

@@ -36,7 +36,7 @@ func (s attachedJobService) Attend(
 	case job == nil || s.server.config.Attend == nil:
 		return nil
 	case !s.server.sightOf(ctx).owns(job):
-		return core.Errorf(core.Denied, "permission denied: job %s belongs to another user", job.DisplayID())
+		return core.Refuse(core.Denied, "attend_denied", job.DisplayID())
 	}
 	return s.server.config.Attend(ctx, job.ID, func(notice string) error { return stream.Send(&wire.AttendResponse{Notice: notice}) })
 }

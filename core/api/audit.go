@@ -178,7 +178,7 @@ func (s *Server) denied(id identity, err error) {
 		return
 	}
 	event := id.attempt.event(id)
-	event.Refused, event.Denied = err.Error(), true
+	event.Refused, event.Coded, event.Denied = err.Error(), core.MessageOf(err), true
 	s.trail.add(event)
 }
 

@@ -37,8 +37,7 @@ func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 		}
 	}
 	if judged.err != nil && time.Now().After(judged.until) && !trust.Signed(judged.chain) { // renewal is no remedy
-		err = core.Errorf(core.Denied, "untrusted certificate: the CA of %q is not in tls.ca; reconnect with a current one",
-			judged.cert.Name)
+		err = core.Refuse(core.Denied, "certificate_untrusted", judged.cert.Name)
 	}
 	if core.KindOf(err) != core.Denied {
 		return holder, err

@@ -35,7 +35,7 @@ func (s certificateService) Renew(
 		return nil, err
 	}
 	if len(request.Msg.GetForwarded()) > 0 && !s.server.config.Leader().Self {
-		return nil, core.Errorf(core.NotLeader, "controller %s is not the leader", s.server.config.Name)
+		return nil, core.Refuse(core.NotLeader, "not_leader", s.server.config.Name)
 	}
 	leader, err := leaderConn(s.server, request.Header())
 	if err != nil {
@@ -64,13 +64,13 @@ func (s *Server) chainToRenew(ctx context.Context, forwarded [][]byte) ([]*x509.
 	chain := conn.chain()
 	if len(chain) > 0 && len(forwarded) > 0 {
 		if !conn.ofController() || !callerOf(ctx).controller {
-			return nil, core.Errorf(core.Denied, "permission denied: only a controller can forward a renewal")
+			return nil, core.Refuse(core.Denied, "renewal_forward_denied")
 		}
 		chain = nil
 		for _, der := range forwarded {
 			cert, err := x509.ParseCertificate(der)
 			if err != nil {
-				return nil, core.Errorf(core.Invalid, "invalid certificate: %w", err)
+				return nil, core.Refuse(core.Invalid, "certificate_invalid", err)
 			}
 			chain = append(chain, cert)
 		}
@@ -78,14 +78,14 @@ func (s *Server) chainToRenew(ctx context.Context, forwarded [][]byte) ([]*x509.
 		chain = nil // a request that a machine forwards for a user
 	}
 	if len(chain) == 0 {
-		return nil, core.Errorf(core.Invalid, `no machine certificate to renew: users renew theirs with "rowel tls renew"`)
+		return nil, core.Refuse(core.Invalid, "renewal_needs_machine")
 	}
 	holder, err := s.config.Credentials.Verify(chain)
 	if err != nil {
 		return nil, err
 	}
 	if holder.Role == pki.User {
-		return nil, core.Errorf(core.Invalid, `a user's certificate is renewed with "rowel tls renew"`)
+		return nil, core.Refuse(core.Invalid, "renewal_of_user")
 	}
 	return chain, s.config.View().CheckCertificate(pki.Describe(chain[0]))
 }
@@ -127,7 +127,7 @@ func (s *Server) renew(ctx context.Context, leaf *x509.Certificate, reportOnly b
 // planRenewal makes an agent's certificate from another CA due at once, which moves the fleet during a CA rotation.
 func (s *Server) planRenewal(cert core.Certificate) (*pki.Authority, pki.Renewal, error) {
 	if s.config.Fleet.ManualRenewal {
-		return nil, pki.Renewal{}, core.Errorf(core.Conflict, "controller %s has tls.manual_renewal", s.config.Name)
+		return nil, pki.Renewal{}, core.Refuse(core.Conflict, "renewal_manual", s.config.Name)
 	}
 	authority, err := s.authority()
 	if err != nil {

@@ -31,10 +31,10 @@ func (s certificateService) revoke(
 	ctx context.Context, id identity, q *wire.RevokeCertificatesRequest,
 ) (*wire.RevokeCertificatesResponse, error) {
 	if s.server.config.Credentials == nil {
-		return nil, core.Errorf(core.Conflict, "no certificates to revoke: controller %s does not use TLS", s.server.config.Name)
+		return nil, core.Refuse(core.Conflict, "revocation_needs_tls", s.server.config.Name)
 	}
 	if n := len(q.GetCertificates()) + len(q.GetSerials()) + len(q.GetNames()); n == 0 || n > maxRevocationsAtOnce {
-		return nil, core.Errorf(core.Invalid, "invalid request: name 1 to %d certificates, not %d", maxRevocationsAtOnce, n)
+		return nil, core.Refuse(core.Invalid, "revocation_count_invalid", maxRevocationsAtOnce, n)
 	}
 	revocations, err := s.server.revocationsOf(q)
 	if err != nil {
@@ -44,8 +44,7 @@ func (s certificateService) revoke(
 	for i := range revocations {
 		r := &revocations[i]
 		if r.Key == own.Key || r.Serial == own.Serial || r.All && r.Role == own.Role && r.Name == own.Name {
-			return nil, core.Errorf(core.Conflict,
-				`cannot revoke the certificate of the leader, %s: run "rowel member transfer" first`, own.Name)
+			return nil, core.Refuse(core.Conflict, "revocation_of_leader", own.Name)
 		}
 		// Renewals made with "rowel tls renew" are unknown here, and only the CA's expiry bounds theirs.
 		r.Reason, r.By, r.ExpiresAt = q.GetReason(), id.User, s.server.config.Credentials.Trust().LastExpiry()
@@ -76,11 +75,10 @@ func (s *Server) revocationsOf(q *wire.RevokeCertificatesRequest) (revocations [
 	for _, der := range q.GetCertificates() {
 		cert, err := x509.ParseCertificate(der)
 		if err != nil {
-			return nil, core.Errorf(core.Invalid, "invalid certificate: %w", err)
+			return nil, core.Refuse(core.Invalid, "certificate_invalid", err)
 		}
 		if holder, err := pki.HolderOf(cert); err != nil || holder.Cluster != cluster {
-			return nil, core.Errorf(core.Invalid, "invalid certificate: %.80q is not an agent, controller or user of cluster %s",
-				cert.Subject.CommonName, cluster)
+			return nil, core.Refuse(core.Invalid, "certificate_foreign", cert.Subject.CommonName, cluster)
 		}
 		c := pki.Describe(cert)
 		revocations = append(revocations, core.Revocation{Role: c.Role, Name: c.Name, Serial: c.Serial, Key: c.Key})

@@ -116,7 +116,7 @@ func (c *connection) certified(trust *pki.Trust) (pki.Holder, error) {
 		c.judged.Store(judged)
 	}
 	if c.expired() {
-		return pki.Holder{}, core.Errorf(core.Unavailable, "the certificate of %s expired during the connection: reconnect with a renewed one", judged.holder)
+		return pki.Holder{}, core.Refuse(core.Unavailable, "certificate_expired", judged.holder)
 	}
 	return judged.holder, judged.err
 }

@@ -49,7 +49,7 @@ func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.
 	}
 	calls, ok := s.server.config.Cycles.(automationCalls)
 	if !ok {
-		return core.Errorf(core.Conflict, "this controller cannot record automations")
+		return core.Refuse(core.Conflict, "recording_unsupported")
 	}
 	s.server.log.Info("recording an automation", "plugin", fmt.Sprintf("%.63s", name), "user", callerOf(ctx).User)
 	return calls.FollowAutomation(ctx, name, send)

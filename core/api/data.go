@@ -48,7 +48,7 @@ func (s *Server) authorizeFeed(id identity, name string) error {
 	if slices.ContainsFunc(s.feedPatterns(id), func(pattern string) bool { return abi.MatchFeed(pattern, name) }) {
 		return nil
 	}
-	return core.Errorf(core.Denied, "permission denied: user %s has no access to feed %s; add it to their feed_writer block in the specification", id.User, name)
+	return core.Refuse(core.Denied, "feed_denied", id.User, name)
 }
 
 // acquire takes a token of a semaphore, or returns an Unavailable error when ctx ends.
@@ -57,7 +57,7 @@ func acquire(ctx context.Context, semaphore chan struct{}, waitsFor string) (rel
 	case semaphore <- struct{}{}:
 		return func() { <-semaphore }, nil
 	case <-ctx.Done():
-		return nil, core.Errorf(core.Unavailable, "wait for %s: %w", waitsFor, ctx.Err())
+		return nil, core.Refuse(core.Unavailable, "wait_interrupted", waitsFor, ctx.Err())
 	}
 }
 
@@ -77,7 +77,7 @@ func (s dataService) PutFeed(ctx context.Context, stream *connect.ClientStream[w
 		return nil, err
 	}
 	if got := digest(content); got != header.GetSha256() {
-		return nil, core.Errorf(core.Invalid, "checksum mismatch: the upload has the SHA-256 %s, not %.80q; nothing was replaced", got, header.GetSha256())
+		return nil, core.Refuse(core.Invalid, "feed_checksum_mismatch", got, header.GetSha256())
 	}
 	return uploadOnLeader(ctx, s.server, stream, rpc.FeedUpload, header, content, wireconnect.DataServiceClient.PutFeed,
 		func(ctx context.Context) (*wire.PutFeedResponse, error) {
@@ -100,7 +100,7 @@ func (s dataService) storeFeed(ctx context.Context, put core.PutFeed, content []
 		return nil, err
 	}
 	if err := s.server.config.Admit(); err != nil {
-		return nil, core.Errorf(core.KindOf(err), "feed %s not stored: %w", put.Name, err)
+		return nil, core.Refuse(core.KindOf(err), "feed_not_stored", put.Name, err)
 	}
 	view := s.server.config.View()
 	if err := view.CheckFeed(put.Name, uint64(len(content))); err != nil {
@@ -204,7 +204,7 @@ func (s dataService) checkStateOwner(name string) error {
 		known = known || plugin.Name == name
 	}
 	if !known {
-		return core.Errorf(core.NotFound, "plugin %.80q is not installed and has no state: give a name from rowel plugin list, without a version", name)
+		return core.Refuse(core.NotFound, "plugin_state_not_found", name)
 	}
 	return nil
 }

@@ -66,7 +66,5 @@ func (s *Server) takeDescriptor(call string, id identity, conn *connection) (rel
 		releaseClient()
 		limit = s.descriptors.Connections
 	}
-	return nil, core.Errorf(core.Exhausted,
-		"connection limit exceeded for controller %s (%d): close or reuse connections, or raise its limit of %d open files",
-		s.config.Name, limit, s.descriptors.Limit)
+	return nil, core.Refuse(core.Exhausted, "descriptors_exhausted", s.config.Name, limit, s.descriptors.Limit)
 }

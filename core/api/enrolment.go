@@ -34,13 +34,12 @@ func (s *Server) prepareJoinToken(token *core.Token) error {
 		return nil
 	}
 	if token.Role != core.TokenAgent {
-		return core.Errorf(core.Invalid, "a controller's join token is for one name and one use: create one for each")
+		return core.Refuse(core.Invalid, "controller_token_scope")
 	}
 	token.Hosts = core.FoldHosts(names)
 	token.Name = token.Hosts
 	if len(token.Hosts) > maxHostListBytes {
-		return core.Errorf(core.Invalid, "host list too long (%d bytes, limit %d): use several tokens",
-			len(token.Hosts), maxHostListBytes)
+		return core.Refuse(core.Invalid, "host_list_too_long", len(token.Hosts), maxHostListBytes)
 	}
 	return nil
 }
@@ -69,12 +68,11 @@ func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequ
 		err = key.CheckSignature()
 	}
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "invalid certificate signing request: %w", err)
+		return nil, core.Refuse(core.Invalid, "signing_request_invalid", err)
 	}
 	now := s.server.config.SigningClock.Now()
 	if now.Before(s.server.config.Credentials.Leaf().NotBefore) { // the token would buy a certificate that may have expired
-		return nil, core.Errorf(core.Unavailable, "cannot issue certificates: the clock of controller %s is behind; correct it",
-			s.server.config.Name)
+		return nil, core.Refuse(core.Unavailable, "clock_behind", s.server.config.Name)
 	}
 	terms := pki.Terms{Holder: holder, Life: cmp.Or(s.server.config.Fleet.Lifetime, pki.DefaultLifetime)}
 	signed, err := authority.Issue(terms, key.PublicKey, now)
@@ -100,14 +98,14 @@ func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequ
 // enrollee returns the holder that a request asks for. The token need not cover it.
 func (s *Server) enrollee(token *core.Token, q *wire.EnrolRequest) (pki.Holder, error) {
 	if token.Role == core.TokenUser {
-		return pki.Holder{}, core.Errorf(core.Denied, `invalid join token: this is an API token; use "rowel join-token"`)
+		return pki.Holder{}, core.Refuse(core.Denied, "api_token_for_join")
 	}
 	name := cmp.Or(q.GetName(), token.Name)
 	if token.Hosts != "" {
 		name = cmp.Or(q.GetName(), q.GetDefaultName())
 	}
 	if name == "" {
-		return pki.Holder{}, core.Errorf(core.Invalid, "missing name: the join token covers %s; add --name", token.Name)
+		return pki.Holder{}, core.Refuse(core.Invalid, "join_name_missing", token.Name)
 	}
 	role := pki.Role(cmp.Or(q.GetRole(), token.Role))
 	return pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: role, Name: name}, nil
@@ -126,8 +124,7 @@ func (s *Server) useJoinToken(ctx context.Context, token *core.Token, cert core.
 	}
 	known := view.AgentCertificate(cert.Name)
 	if retry := known != nil && known.Key == cert.Key; !retry && s.agentAlive(cert.Name) {
-		return core.Errorf(core.Denied, "name in use: node %s has a running agent, or had one seconds ago; "+
-			"stop that agent or use another name", cert.Name)
+		return core.Refuse(core.Denied, "node_name_in_use", cert.Name)
 	}
 	_, err := s.config.Replica.Propose(ctx, core.EnrolAgent{Token: token.ID, Hash: token.Hash, Certificate: cert})
 	if err == nil {

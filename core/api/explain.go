@@ -40,12 +40,12 @@ func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.E
 					explanation := s.server.config.Forecast.Explain(job)
 					answer := wire.FromExplanation(&explanation)
 					if !sight.whole(job) {
-						answer.Job, answer.Message = redacted(job), ""
+						answer.Job, answer.Message, answer.Coded = redacted(job), "", nil
 					}
 					return answer, nil
 				}
 			}
-			return nil, core.Errorf(core.Conflict, "job %s is %s, not pending", jobs[0].DisplayID(), jobs[0].State)
+			return nil, core.Refuse(core.Conflict, "not_pending", jobs[0].DisplayID(), jobs[0].State)
 		})
 }
 

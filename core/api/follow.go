@@ -73,7 +73,7 @@ func (s *Server) changed(ctx context.Context, view *state.View) error {
 			return context.Cause(ctx)
 		case <-lead.C:
 			if !s.config.Leader().Self {
-				return core.Errorf(core.NotLeader, "controller %s is no longer the leader", s.config.Name)
+				return core.Refuse(core.NotLeader, "no_longer_leader", s.config.Name)
 			}
 		}
 	}
@@ -120,7 +120,7 @@ func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *c
 	case len(job.Placements) == 0 && job.State.Terminal() && q.GetFollow():
 		return nil // cancelled before it ran: there is nothing to follow
 	case len(job.Placements) == 0:
-		return core.Errorf(core.Conflict, "job %s has not started, so it has no output yet: it is %s (%s)", job.DisplayID(), job.State, job.Reason)
+		return core.Refuse(core.Conflict, "output_not_started", job.DisplayID(), job.State, job.Reason)
 	}
 	release, err := s.server.limitReader(callerOf(ctx), job)
 	if err != nil {
@@ -226,7 +226,7 @@ func (s *Server) oneJob(ctx context.Context, view *state.View, ref core.JobRef) 
 		return nil, err
 	}
 	if len(jobs) > 1 || jobs[0].ArrayMaster() {
-		return nil, core.Errorf(core.Invalid, "job %d is an array: name one element, such as %d_%d", ref.ID, ref.ID, firstIndex(jobs[0]))
+		return nil, core.Refuse(core.Invalid, "array_needs_element", ref.ID, ref.ID, firstIndex(jobs[0]))
 	}
 	return jobs[0], nil
 }

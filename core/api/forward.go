@@ -25,7 +25,7 @@ func (s *Server) whileLeading(ctx context.Context) (context.Context, context.Can
 				return
 			}
 		}
-		cancel(core.Errorf(core.Unknown, "controller %s lost leadership during the request, outcome unknown", passedTo.Name))
+		cancel(core.Refuse(core.Unknown, "leadership_lost", passedTo.Name))
 	}()
 	return ctx, func() { cancel(nil) }
 }
@@ -37,13 +37,13 @@ func leaderConn(s *Server, header http.Header) (*rpc.Conn, error) {
 	case leader.Self:
 		return nil, nil
 	case leader.Name == "":
-		return nil, core.Errorf(core.Unavailable, "no leader is elected")
+		return nil, core.Refuse(core.Unavailable, "no_leader")
 	case leader.Name == s.config.Name:
-		return nil, core.Errorf(core.Unavailable, "controller %s was just elected and is still applying its log", leader.Name)
+		return nil, core.Refuse(core.Unavailable, "leader_catching_up", leader.Name)
 	case header.Get(rpc.ForwardedHeader) != "":
-		return nil, core.Errorf(core.NotLeader, "controller %s is no longer the leader", s.config.Name)
+		return nil, core.Refuse(core.NotLeader, "no_longer_leader", s.config.Name)
 	case leader.APIAddress == "":
-		return nil, core.Errorf(core.Unavailable, "leader %s has not announced its API address yet", leader.Name)
+		return nil, core.Refuse(core.Unavailable, "leader_address_unknown", leader.Name)
 	}
 	link, err := s.peers.conn(leader.APIAddress, s.config.Credentials)
 	if err != nil {
@@ -192,7 +192,7 @@ func fromLeader(ctx context.Context, err error) error {
 		return cause
 	}
 	if rpc.IsDialError(err) {
-		return core.Errorf(core.Unavailable, "the leader is unreachable: %w", err)
+		return core.Refuse(core.Unavailable, "leader_unreachable", err)
 	}
 	if rpc.IsKeyUnsupported(ctx, err) {
 		return connect.NewError(connect.CodeUnimplemented, errKeysUnsupported)

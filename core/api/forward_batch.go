@@ -77,7 +77,7 @@ func forwardQueued[Q, A any](
 	defer release()
 	leader, err := leaderConn(f.server, nil)
 	if leader == nil {
-		return nil, cmp.Or(err, core.Errorf(core.Unavailable, "the leader has changed: retry the request"))
+		return nil, cmp.Or(err, core.Refuse(core.Unavailable, "leader_changed"))
 	}
 	f.server.carry(f.caller, q.Header())
 	response, err := remote(leader.Jobs(), ctx, q)

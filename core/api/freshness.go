@@ -41,10 +41,10 @@ func (s *Server) staleness() (caughtUp bool, _ error) {
 	case !synced.IsZero() && time.Since(synced) <= MaxStaleness:
 		return true, nil
 	case !synced.IsZero():
-		return true, core.Errorf(core.Unavailable, "%scontroller %s has not been up to date for %s; %s",
+		return true, core.Refuse(core.Unavailable, "controller_stale",
 			s.leaderless(), s.config.Name, time.Since(synced).Round(time.Second), staleRemedy)
 	}
-	return false, core.Errorf(core.Unavailable, "%scontroller %s has not caught up since its start; %s", s.leaderless(), s.config.Name, staleRemedy)
+	return false, core.Refuse(core.Unavailable, "controller_not_caught_up", s.leaderless(), s.config.Name, staleRemedy)
 }
 
 const staleRemedy = `use another controller, or run "rowel status" on its machine`
@@ -90,8 +90,7 @@ func (s *Server) settle(ctx context.Context, call string, header http.Header, ar
 	switch {
 	case deniedByState(id, err):
 		if (s.config.Leader().Name == "" || !s.awaitSync(ctx, arrived)) && s.config.SyncedAt().Before(arrived) {
-			return id, core.Errorf(core.Unavailable, "%scontroller %s cannot verify the caller's credential and role; %s",
-				s.leaderless(), s.config.Name, staleRemedy)
+			return id, core.Refuse(core.Unavailable, "credential_unverifiable", s.leaderless(), s.config.Name, staleRemedy)
 		}
 	case errors.As(err, new(staleError)) && (s.config.Leader().Name != "" || call == wireconnect.AgentServiceConnectProcedure):
 		s.awaitSync(ctx, arrived) // an agent also waits for an election: asking again would cost it a TLS handshake

@@ -91,7 +91,7 @@ func (s *Server) admit(ctx context.Context, call string, header http.Header) (co
 	}
 	if err != nil {
 		event := eventOf(call, id)
-		event.Denied, event.Refused = true, err.Error()
+		event.Denied, event.Refused, event.Coded = true, err.Error(), core.MessageOf(err)
 		s.trail.add(event)
 		return ctx, request, err
 	}

@@ -79,7 +79,7 @@ func (s *Server) reauthorize(ctx context.Context, call string, header http.Heade
 		err = s.authorize(call, id)
 	}
 	if err == nil && id.Role < callerOf(ctx).Role {
-		err = core.Errorf(core.Unavailable, "the role of user %s changed to %s: retry the request", id.User, id.Role)
+		err = core.Refuse(core.Unavailable, "role_changed", id.User, id.Role)
 	}
 	return err
 }
@@ -105,6 +105,6 @@ func (g *guard) answered(procedure string, began time.Time, err *error) {
 func (g *guard) recover(procedure string, err *error) {
 	if panicked := recover(); panicked != nil {
 		g.server.log.Error("call panicked", "call", procedure, "error", panicked, "stack", string(debug.Stack()))
-		*err = rpc.ToStatus(core.Errorf(core.Internal, "internal error in %s: see the controller's log", procedure))
+		*err = rpc.ToStatus(core.Refuse(core.Internal, "call_panicked", procedure))
 	}
 }

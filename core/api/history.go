@@ -77,7 +77,7 @@ func (s jobService) Ended(ctx context.Context, request *connect.Request[wire.End
 	answer, sight := &wire.EndedResponse{Last: last}, s.server.sightOf(ctx)
 	for _, job := range jobs {
 		if !sight.whole(job) { // a copy with parts left out would be a false one
-			return nil, core.Errorf(core.Denied, "permission denied: jobs are private in this cluster, so copying the job history requires the operator role")
+			return nil, core.Refuse(core.Denied, "job_history_private")
 		}
 		answer.Jobs = append(answer.Jobs, wire.FromJob(job))
 	}
@@ -125,7 +125,7 @@ func (s *Server) past(archive bool) (Past, error) {
 		return s.config.History, nil
 	}
 	if s.config.Archive == nil {
-		return nil, core.Errorf(core.NotFound, "no job archive is configured: set accounting.postgres on the controllers (docs/accounting.md)")
+		return nil, core.Refuse(core.NotFound, "archive_missing")
 	}
 	return s.config.Archive, nil
 }

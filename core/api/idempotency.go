@@ -94,7 +94,7 @@ func keyOf(call string, header http.Header) (string, error) {
 	case key == "" || writes[call] == notWrite:
 		return "", nil
 	case len(key) < minKeyBytes || len(key) > maxKeyBytes:
-		return "", core.Errorf(core.Invalid, "invalid %s: it has %d bytes, and must have %d to %d; use a random UUID",
+		return "", core.Refuse(core.Invalid, "idempotency_header_invalid",
 			rpc.IdempotencyHeader, len(key), minKeyBytes, maxKeyBytes)
 	case parameter != "" && !strings.ContainsFunc(key, func(r rune) bool { return (r < '0' || r > '9') && (r|0x20 < 'a' || r|0x20 > 'z') }):
 		return key, nil

@@ -170,7 +170,7 @@ func (s *Server) bearer(text string) (identity, error) {
 		return stranger, err
 	}
 	if token.Role != core.TokenUser {
-		return stranger, core.Errorf(core.Denied, "invalid token: this is a join token for %s %s; use it with rowel join", token.Role, token.Name)
+		return stranger, core.Refuse(core.Denied, "join_token_for_api", token.Role, token.Name)
 	}
 	id := s.person(token.Name)
 	id.ByToken, id.TokenID = true, token.ID
@@ -192,11 +192,11 @@ func (s *Server) signedIn(ctx context.Context, token string) (identity, error) {
 	}
 	holder := pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: pki.User, Name: name}
 	if err := holder.Validate(); err != nil {
-		return stranger, core.Errorf(core.Denied, "the ID token has no valid user name: %w", err)
+		return stranger, core.Refuse(core.Denied, "id_token_name_invalid", err)
 	}
 	id := s.person(name)
 	if id.UID == 0 || name == "root" {
-		return stranger, core.Errorf(core.Denied, "the ID token names %s, who is root here: use a token from rowel token create, or a certificate", name)
+		return stranger, core.Refuse(core.Denied, "id_token_root", name)
 	}
 	id.ByToken = true
 	return id, nil
@@ -255,16 +255,16 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 	case id.Anybody && !(inCluster && job.UID == id.UID):
 		return nil
 	case id.UID == noID:
-		return core.Errorf(core.Denied, "user %s not found on controller %s: create the account there to submit jobs", id.User, s.config.Name)
+		return core.Refuse(core.Denied, "user_unknown", id.User, s.config.Name)
 	case inCluster && job.UID != id.UID:
-		return core.Errorf(core.Denied, "permission denied: user %s cannot submit jobs as uid %d", id.User, job.UID)
+		return core.Refuse(core.Denied, "submit_uid_denied", id.User, job.UID)
 	}
 	job.User, job.UID = id.User, id.UID // limits are counted by the name
 	if job.GID == id.GID || id.Anybody || s.accounts.inGroup(id.UID, job.GID) {
 		return nil
 	}
 	if inCluster {
-		return core.Errorf(core.Denied, "permission denied: user %s is not a member of the job's group %d", id.User, job.GID)
+		return core.Refuse(core.Denied, "submit_group_denied", id.User, job.GID)
 	}
 	job.GID = id.GID // it named a group of the machine where it was written
 	return nil
@@ -274,12 +274,12 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 func (s *Server) delegate(id identity, job *core.JobSpec) error {
 	const nobody = 65534
 	if id.Role < core.RoleAdmin {
-		return core.Errorf(core.Denied, "permission denied: user %s needs the admin role to submit jobs for user %.80q; see rights.admins in the specification", id.User, job.User)
+		return core.Refuse(core.Denied, "submit_for_other_needs_admin", id.User, job.User)
 	}
 	job.UID, job.GID = s.accounts.find(job.User)
 	switch {
 	case job.UID == 0 || job.User == "root":
-		return core.Errorf(core.Denied, "permission denied: jobs cannot be submitted for %s, a superuser; name another user", job.User)
+		return core.Refuse(core.Denied, "submit_for_superuser", job.User)
 	case job.UID == noID:
 		job.UID, job.GID = nobody, nobody
 	}

@@ -143,7 +143,7 @@ func (s *Server) proposeInParts(ctx context.Context, jobs core.JobSelection, com
 		jobs.Refs = part
 		result, err := s.config.Replica.Propose(ctx, command(jobs))
 		if err != nil && i > 0 {
-			return done, core.Errorf(core.Unknown, "the request was applied only in part, to %d jobs; repeat it for the rest: %w", done.Changed, err)
+			return done, core.Refuse(core.Unknown, "applied_in_part", done.Changed, err)
 		} else if err != nil {
 			return done, err
 		}
@@ -161,12 +161,8 @@ func (s *Server) proposeInParts(ctx context.Context, jobs core.JobSelection, com
 func (s *Server) controlResponse(ctx context.Context, controlled core.Controlled) *wire.ControlResponse {
 	answer := &wire.ControlResponse{Changed: controlled.Changed, Notes: controlled.Notes}
 	for _, refused := range controlled.Errors {
-		outcome := &wire.CancelOutcome{}
-		if refused != nil {
-			s.denied(callerOf(ctx), refused)
-			outcome.Error = refused.Error()
-		}
-		answer.Outcomes = append(answer.Outcomes, outcome)
+		s.denied(callerOf(ctx), refused)
+		answer.Outcomes = append(answer.Outcomes, wire.FromOutcome(refused))
 	}
 	return answer
 }

@@ -57,7 +57,7 @@ func (d drafter) admit(ctx context.Context, jobs []core.Submission) (notes []str
 	for i := range jobs {
 		said, err := d.admitJob(ctx, &jobs[i])
 		if err != nil && len(jobs) > 1 {
-			return nil, core.Errorf(core.KindOf(err), "job %d of the request: %w", i+1, err)
+			return nil, core.Refuse(core.KindOf(err), "in_request", i+1, err)
 		}
 		if err != nil {
 			return nil, err
@@ -87,7 +87,7 @@ func (d drafter) admitJob(ctx context.Context, job *core.Submission) (notes []st
 // forecast says when a job would start if it were queued.
 func (d drafter) forecast(jobs []core.Submission) (*wire.ExplainResponse, error) {
 	if len(jobs) != 1 {
-		return nil, core.Errorf(core.Invalid, "only one job can be tested at a time, not %d", len(jobs))
+		return nil, core.Refuse(core.Invalid, "test_needs_one_job", len(jobs))
 	}
 	job, err := d.view.TrySubmit(jobs[0], time.Now())
 	if err != nil {

@@ -17,7 +17,7 @@ func (d drafter) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ er
 	for i, submission := range q.GetJobs() {
 		job, err := wire.ToSubmission(submission)
 		if err != nil {
-			return command, core.Errorf(core.Invalid, "job %d of the request: %w", i+1, err)
+			return command, core.Refuse(core.Invalid, "in_request", i+1, err)
 		}
 		if i < len(q.GetOptions()) {
 			job.Options = append([]string{}, q.GetOptions()[i].GetNames()...)

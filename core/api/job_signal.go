@@ -59,7 +59,7 @@ func (s *Server) signal(id identity, jobs core.JobSelection, q *wire.SignalJobsR
 	send := func(of core.JobSelection) error {
 		running, err := view.Running(of, id.User)
 		if err == nil && (q.GetSignal() < 1 || q.GetSignal() > maxSignal) {
-			return core.Errorf(core.Invalid, "invalid signal %d: use 1 to %d", q.GetSignal(), maxSignal)
+			return core.Refuse(core.Invalid, "signal_invalid", q.GetSignal(), maxSignal)
 		}
 		for _, job := range running {
 			if err = s.config.Agents.Signal(job, q.GetSignal(), q.GetScope()); err != nil {
@@ -73,12 +73,9 @@ func (s *Server) signal(id identity, jobs core.JobSelection, q *wire.SignalJobsR
 		return answer, send(jobs)
 	}
 	for _, ref := range jobs.Refs {
-		outcome := &wire.CancelOutcome{}
-		if err := send(core.JobSelection{Refs: []core.JobRef{ref}, Filter: jobs.Filter, Owner: jobs.Owner}); err != nil {
-			s.denied(id, err)
-			outcome.Error = err.Error()
-		}
-		answer.Outcomes = append(answer.Outcomes, outcome)
+		err := send(core.JobSelection{Refs: []core.JobRef{ref}, Filter: jobs.Filter, Owner: jobs.Owner})
+		s.denied(id, err)
+		answer.Outcomes = append(answer.Outcomes, wire.FromOutcome(err))
 	}
 	return answer, nil
 }

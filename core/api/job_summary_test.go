@@ -45,7 +45,7 @@ func TestJobSummariesLackOnlyWhatIsDocumented(t *testing.T) {
 	for i, job := range whole {
 		want := wire.FromJob(job)
 		if spec := want.Spec; job.State == core.JobPending {
-			want.Message, want.ModifyIndex = "", 0
+			want.Message, want.Coded, want.ModifyIndex = "", nil, 0
 			spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Terms = "", "", "", "", nil
 		}
 		if diff := cmp.Diff(want, wire.FromJob(summaries[i]), protocmp.Transform()); diff != "" {

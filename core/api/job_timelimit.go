@@ -32,7 +32,7 @@ func (s *Server) checkRunning(view *state.View, c *core.UpdateJobs, preview *sta
 		return []string{fmt.Sprintf("job %s: running elements keep their time limit: %v", preview.Ref, err)}, nil
 	}
 	if err != nil {
-		return nil, core.Errorf(core.KindOf(err), "job %s: %w", preview.Ref, err)
+		return nil, core.Refuse(core.KindOf(err), "in_job", preview.Ref, err)
 	}
 	return notes, nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-var errAdminComment = core.Errorf(core.Denied, "permission denied: only an operator's update can set a job's admin comment")
+var errAdminComment = core.Refuse(core.Denied, "admin_comment_denied")
 
 // updateBatch is one command for consecutive references that admission rules amended alike.
 type updateBatch struct {
@@ -27,7 +27,7 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 	case s.updates <- struct{}{}:
 		defer func() { <-s.updates }()
 	case <-ctx.Done():
-		return nil, core.Errorf(core.Unavailable, "wait for other job updates: %w", ctx.Err())
+		return nil, core.Refuse(core.Unavailable, "updates_busy", ctx.Err())
 	}
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
@@ -142,12 +142,11 @@ func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View,
 			_, err = submission.Spec.Recipients()
 		}
 		if err != nil {
-			return asked, nil, core.Errorf(core.KindOf(err), "job %s: %w", preview.Ref, err)
+			return asked, nil, core.Refuse(core.KindOf(err), "in_job", preview.Ref, err)
 		}
 		amended := amendUpdate(asked, job.Spec, &submission.Spec, preview.Pending)
 		if i > 0 && !sameChanges(&command, &amended) {
-			return asked, nil, core.Errorf(core.Conflict,
-				"job %s: admission rules amend its elements differently: update them by index, as %[1]s_[1-3]", preview.Ref)
+			return asked, nil, core.Refuse(core.Conflict, "array_amended_unevenly", preview.Ref)
 		}
 		command, notes = amended, append(notes, said...)
 	}

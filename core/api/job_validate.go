@@ -31,7 +31,7 @@ func checkRecipients(spec *core.JobSpec) (err error) {
 func checkOperatorFields(caller identity, spec *core.JobSpec) error {
 	switch {
 	case spec.On().Priority > 0 && caller.Role < core.RoleOperator:
-		return core.Errorf(core.Denied, "permission denied: setting a job's priority requires the operator role; use --nice to lower it")
+		return core.Refuse(core.Denied, "priority_needs_operator")
 	case spec.On().AdminComment != "":
 		return errAdminComment
 	}
@@ -40,7 +40,7 @@ func checkOperatorFields(caller identity, spec *core.JobSpec) error {
 
 func checkScriptSize(job *core.Submission, limit int) error {
 	if size := len(job.Payload.Script); size > limit {
-		return core.Errorf(core.Exhausted, "script too large: %d bytes, the limit is %d; move data into files", size, limit)
+		return core.Refuse(core.Exhausted, "script_too_large", size, limit)
 	}
 	return nil
 }
@@ -51,20 +51,19 @@ func checkDeadline(spec *core.JobSpec, now time.Time) error {
 	if !limited || !latest.Before(now) && !latest.Before(spec.On().Begin) {
 		return nil
 	}
-	return core.Errorf(core.Invalid, "Requested time limit is invalid: the job cannot finish by its deadline, %s; "+
-		"give a later --deadline, a shorter --time or an earlier --begin", spec.On().End.UTC().Format(time.RFC3339))
+	return core.Refuse(core.Invalid, "deadline_too_early", spec.On().End.UTC().Format(time.RFC3339))
 }
 
 // checkFeasible adds a warning to notes if no registered nodes could ever run a job, or refuses the job.
 func checkFeasible(view *state.View, spec *core.JobSpec, notes []string) ([]string, error) {
-	why := view.Rules().Infeasible(*spec, view.Nodes())
+	why := view.Rules().WhyInfeasible(*spec, view.Nodes())
 	switch {
-	case why == "":
+	case why == core.Message{}:
 		return notes, nil
 	case *view.Rules().JobRules(spec.Partition).RefuseInfeasible:
-		return nil, core.Errorf(core.Invalid, "%s", why)
+		return nil, core.Relay(core.Invalid, why.String(), why)
 	}
-	return append(notes, "warning: "+why+"; the job cannot start until such nodes join the cluster"), nil
+	return append(notes, "warning: "+why.String()+"; the job cannot start until such nodes join the cluster"), nil
 }
 
 // checkShards refuses a job that requests both GPUs and shards, unless "shard" is an ordinary resource in this cluster.
@@ -75,7 +74,7 @@ func checkShards(view *state.View, spec *core.JobSpec) error {
 	}
 	for node := range view.Nodes() {
 		if node.Capacity.Shards != "" {
-			return core.Errorf(core.Invalid, "Invalid generic resource (gres) specification: request either GPUs or shards, not both")
+			return core.Refuse(core.Invalid, "gpus_and_shards")
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ func (s jobService) SubmitEach(ctx context.Context, request *connect.Request[wir
 
 func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitEachRequest) (*wire.SubmitEachResponse, error) {
 	if n := len(q.GetRequests()); n > rpc.MaxBatch {
-		return nil, core.Errorf(core.Invalid, "too many submissions in one request: %d, the limit is %d", n, rpc.MaxBatch)
+		return nil, core.Refuse(core.Invalid, "submissions_too_many", n, rpc.MaxBatch)
 	}
 	outcomes := make([]*wire.SubmitOutcome, len(q.GetRequests()))
 	commands, drafted := make([]core.Command, 0, len(outcomes)), make([]int, 0, len(outcomes))
@@ -93,7 +93,7 @@ func (s jobService) draftSafely(ctx context.Context, id identity, q *wire.Submit
 func outcomeOf(response *wire.SubmitResponse, err error) *wire.SubmitOutcome {
 	if err != nil {
 		err = rpc.FromStatus(rpc.ToStatus(err))
-		return &wire.SubmitOutcome{Error: err.Error(), Kind: core.KindOf(err).String()}
+		return &wire.SubmitOutcome{Error: err.Error(), Kind: core.KindOf(err).String(), Coded: wire.FromRefusal(err)}
 	}
 	return &wire.SubmitOutcome{Response: response}
 }

@@ -60,8 +60,7 @@ func (s *Server) limitReader(id identity, job *core.Job) (release func(), err er
 		release = s.quota.Take(fmt.Sprintf("node %s %s", node, id.User), maxOutputReaders)
 	}
 	if release == nil {
-		return nil, core.Errorf(core.Exhausted, `output reader limit exceeded for user %s on node %s (%d): end some "rowel logs" commands`,
-			id.User, node, maxOutputReaders)
+		return nil, core.Refuse(core.Exhausted, "output_readers_too_many", id.User, node, maxOutputReaders)
 	}
 	return release, nil
 }
@@ -69,8 +68,7 @@ func (s *Server) limitReader(id identity, job *core.Job) (release func(), err er
 // limitStepQuery counts a request that asks agents about running steps until release is called.
 func (s *Server) limitStepQuery(id identity) (release func(), err error) {
 	if release = s.quota.Take("steps "+id.User, maxStepQueries); release == nil {
-		return nil, core.Errorf(core.Exhausted, "concurrent step query limit exceeded for user %s (%d): wait for some to finish",
-			id.User, maxStepQueries)
+		return nil, core.Refuse(core.Exhausted, "step_queries_too_many", id.User, maxStepQueries)
 	}
 	return release, nil
 }

@@ -36,7 +36,7 @@ func (s liveJobService) notify(ctx context.Context, id identity, q *wire.NotifyJ
 	message := strings.Join(strings.FieldsFunc(q.GetMessage(), unicode.IsControl), " ") // it reaches a terminal
 	return s.forEach(id, wire.ToJobRef(q.GetRef()), func(job *core.Job) error {
 		if message == "" || len(message) > maxNoticeBytes {
-			return core.Errorf(core.Invalid, "invalid message: it has %d bytes, and must have 1 to %d", len(message), maxNoticeBytes)
+			return core.Refuse(core.Invalid, "notice_size_invalid", len(message), maxNoticeBytes)
 		}
 		return s.server.config.LiveJobs.Notify(ctx, job, message)
 	})
@@ -55,10 +55,10 @@ func (s liveJobService) setStepTimeLimit(
 	ref := wire.ToJobRef(q.GetRef())
 	return s.forEach(id, ref, func(job *core.Job) error {
 		if q.GetLimit() == nil {
-			return core.Errorf(core.Invalid, "no time limit specified: give the step and its seconds")
+			return core.Refuse(core.Invalid, "step_time_limit_missing")
 		}
 		if !job.State.Allocated() {
-			return core.Errorf(core.Conflict, "job %s is not running", ref)
+			return core.Refuse(core.Conflict, "job_not_running", ref)
 		}
 		return s.server.config.LiveJobs.SetStepTimeLimit(ctx, job, q.GetLimit())
 	})
@@ -78,14 +78,14 @@ func (s liveJobService) forEach(id identity, ref core.JobRef, act func(*core.Job
 		return nil, err
 	}
 	if s.server.config.LiveJobs == nil {
-		return nil, core.Errorf(core.Conflict, "job %s cannot be reached: this server has no agents", ref)
+		return nil, core.Refuse(core.Conflict, "no_agents", ref)
 	}
 	release, err := s.server.limitStepQuery(id)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	answer, err := &wire.ControlResponse{}, core.Errorf(core.Conflict, "job %s has finished", ref)
+	answer, err := &wire.ControlResponse{}, core.Refuse(core.Conflict, "job_finished", ref)
 	for _, job := range jobs {
 		if job.State.Terminal() {
 			continue

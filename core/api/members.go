@@ -130,7 +130,7 @@ func (s memberService) Add(ctx context.Context, request *connect.Request[wire.Ad
 		},
 		func(ctx context.Context, q *wire.AddMemberRequest) (*wire.AddMemberResponse, error) {
 			if host, port, err := net.SplitHostPort(q.GetRaftAddress()); err != nil || host == "" || port == "" {
-				return nil, core.Errorf(core.Invalid, "invalid Raft address %.80q: use host:port", q.GetRaftAddress())
+				return nil, core.Refuse(core.Invalid, "raft_address_invalid", q.GetRaftAddress())
 			}
 			member, err := s.server.config.Members.Add(ctx, q.GetRaftAddress())
 			return &wire.AddMemberResponse{Member: member}, err

@@ -18,14 +18,13 @@ import (
 func (s *Server) nodeUser(sender identity, header string) (identity, error) {
 	var claim rpc.NodeCaller
 	if err := json.Unmarshal([]byte(header), &claim); err != nil {
-		return sender, core.Errorf(core.Invalid, "invalid %s header: %.200s", rpc.NodeCallerHeader, err)
+		return sender, core.Refuse(core.Invalid, "header_invalid", rpc.NodeCallerHeader, err.Error())
 	}
 	switch {
 	case sender.agent != "":
 		claim.Node = sender.agent
 	case !sender.controller && (!sender.local || sender.Role < core.RoleAdmin):
-		return sender, core.Errorf(core.Denied, "not authenticated: only an agent can forward the requests of users; "+
-			"give it an agent certificate, or run it as root on a controller's socket")
+		return sender, core.Refuse(core.Denied, "forwarder_not_agent")
 	}
 	if err := core.ValidateNodeName(claim.Node); err != nil {
 		return sender, err
@@ -61,20 +60,16 @@ func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (ide
 		name := rpc.UserName(claim.UID) + "@" + claim.Node
 		return identity{User: name, UID: noID, GID: noID, Role: core.RoleViewer, NodeRoot: true}, nil
 	case claim.User == "":
-		return stranger, core.Errorf(core.Denied,
-			"not authenticated: uid %d has no account on node %s; create one", claim.UID, claim.Node)
+		return stranger, core.Refuse(core.Denied, "uid_unknown_on_node", claim.UID, claim.Node)
 	case trust == cluster.ComputeNode:
 		return s.jobOwner(claim)
 	}
 	id := s.person(claim.User)
 	switch {
 	case id.UID == noID:
-		return stranger, core.Errorf(core.Denied,
-			"not authenticated: user %.80q has no account on controller %s; create one", claim.User, s.config.Name)
+		return stranger, core.Refuse(core.Denied, "user_unknown_on_controller", claim.User, s.config.Name)
 	case id.UID != claim.UID:
-		return stranger, core.Errorf(core.Denied,
-			"not authenticated: user %.80q has uid %d on node %s but %d on controller %s; make them equal",
-			claim.User, claim.UID, claim.Node, id.UID, s.config.Name)
+		return stranger, core.Refuse(core.Denied, "uid_mismatch", claim.User, claim.UID, claim.Node, id.UID, s.config.Name)
 	}
 	return id, nil
 }
@@ -96,12 +91,9 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 		renamed = true
 	}
 	if renamed {
-		return stranger, core.Errorf(core.Denied,
-			"not authenticated: uid %d is user %.80q on node %s but has another name in its job; make them equal",
-			claim.UID, claim.User, claim.Node)
+		return stranger, core.Refuse(core.Denied, "user_name_mismatch", claim.UID, claim.User, claim.Node)
 	}
-	return stranger, core.Errorf(core.Denied, `not authenticated: user %.80q has no job on node %s, which is not in `+
-		`rights.login_nodes; use a login node or run "rowel login"`, claim.User, claim.Node)
+	return stranger, core.Refuse(core.Denied, "node_not_for_login", claim.User, claim.Node)
 }
 
 // onOwnNode reports whether the caller is root on one of a job's nodes, and so can read the job there anyway.
@@ -119,13 +111,9 @@ func (s *Server) authorizeOnNode(call string, id identity, decision error) error
 		return decision
 	case call == wireconnect.AccessServiceCreateTokenProcedure && // a token would outlast the trust in the node
 		(s.config.LoginTokenLife == 0 || id.NodeTrust != cluster.LoginNode || id.NodeRoot):
-		return core.Errorf(core.Denied, "permission denied: tokens cannot be created through node %s; "+
-			"use a controller's socket, or ask an admin, who can allow it on login nodes with api.login_token_life",
-			id.Node)
+		return core.Refuse(core.Denied, "token_through_node", id.Node)
 	case decision != nil:
-		return core.Errorf(core.Denied,
-			"%w; node %s is not in rights.admin_nodes, so it grants at most the user role (root: viewer)",
-			decision, id.Node)
+		return core.Refuse(core.Denied, "node_not_for_admins", decision, id.Node)
 	}
 	return nil
 }
@@ -137,10 +125,10 @@ func (s *Server) requireLeader(call string, id identity, header http.Header, aut
 		return authenticated
 	}
 	if header.Get(rpc.AnyReplicaHeader) == "" {
-		return core.Errorf(core.NotLeader, "controller %s is not the leader", s.config.Name)
+		return core.Refuse(core.NotLeader, "not_leader", s.config.Name)
 	}
 	if id.NodeTrust == cluster.ComputeNode && (authenticated != nil || rights[call].takes > core.RoleViewer) {
-		return core.Errorf(core.Unavailable, "no leader is elected, or node %s cannot reach it", id.Node)
+		return core.Refuse(core.Unavailable, "no_leader_for_node", id.Node)
 	}
 	return authenticated
 }

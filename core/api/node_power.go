@@ -24,9 +24,9 @@ func (s nodePowerService) Reboot(
 func (s nodePowerService) reboot(ctx context.Context, id identity, q *wire.RebootNodesRequest) (*wire.RebootNodesResponse, error) {
 	switch next := q.GetNext(); {
 	case len(q.GetNames()) == 0:
-		return nil, core.Errorf(core.Invalid, "no node specified")
+		return nil, core.Refuse(core.Invalid, "node_missing")
 	case next != "" && next != core.RebootThenResume && next != core.RebootThenDrain:
-		return nil, core.Errorf(core.Invalid, "invalid state after the reboot %.40q: use resume or drain", next)
+		return nil, core.Refuse(core.Invalid, "reboot_state_invalid", next)
 	}
 	_, err := s.server.config.Replica.Propose(ctx, core.RebootNodes{Names: q.GetNames(), Cancel: q.GetCancel(), Reboot: core.Reboot{
 		By: cmp.Or(id.User, "unknown"), Reason: cmp.Or(q.GetReason(), "reboot requested"), ASAP: q.GetAsap(), Next: q.GetNext(),

@@ -24,7 +24,7 @@ func (s nodeAdminService) Remove(
 
 func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.RemoveNodesRequest) (*wire.RemoveNodesResponse, error) {
 	if len(q.GetNames()) == 0 {
-		return nil, core.Errorf(core.Invalid, "no node specified")
+		return nil, core.Refuse(core.Invalid, "node_missing")
 	}
 	view, command := s.server.config.View(), core.RemoveNodes{Names: q.GetNames(), Force: q.GetForce()}
 	var busy []string
@@ -45,11 +45,9 @@ func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.Remov
 	switch {
 	case command.Force:
 	case len(busy) > 0:
-		return nil, core.Errorf(core.Conflict,
-			"jobs are running on %s: drain the nodes and wait, or add --force to end the jobs", shortHostList(busy))
+		return nil, core.Refuse(core.Conflict, "nodes_have_jobs", shortHostList(busy))
 	case len(command.Connected) > 0:
-		return nil, core.Errorf(core.Conflict,
-			"agents are connected on %s: stop them, or add --force", shortHostList(command.Connected))
+		return nil, core.Refuse(core.Conflict, "nodes_connected", shortHostList(command.Connected))
 	}
 	answer := &wire.RemoveNodesResponse{Notes: referencesTo(view.Rules().Spec(), command.Names)}
 	writeOf(ctx).setReply(answer)

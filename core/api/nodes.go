@@ -116,7 +116,7 @@ func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.Dr
 	return onLeader(ctx, s.server, request, wireconnect.NodeServiceClient.Drain,
 		func(ctx context.Context, id identity, q *wire.DrainRequest) (*wire.DrainResponse, error) {
 			if q.GetReason() == "" {
-				return nil, core.Errorf(core.Invalid, "a reason is required to drain a node")
+				return nil, core.Refuse(core.Invalid, "drain_reason_missing")
 			}
 			return &wire.DrainResponse{}, s.server.setDrain(ctx, q.GetNames(),
 				core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User})
@@ -143,7 +143,7 @@ func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.R
 // setDrain checks all names before it changes the first node.
 func (s *Server) setDrain(ctx context.Context, names []string, command core.DrainNode) error {
 	if len(names) == 0 {
-		return core.Errorf(core.Invalid, "no node specified")
+		return core.Refuse(core.Invalid, "node_missing")
 	}
 	view := s.config.View()
 	for _, name := range names {
@@ -160,5 +160,5 @@ func (s *Server) setDrain(ctx context.Context, names []string, command core.Drai
 }
 
 func noSuchNode(name string) error {
-	return core.Errorf(core.NotFound, "node %q does not exist: `rowel nodes` lists the registered nodes", name)
+	return core.Refuse(core.NotFound, "node_not_registered", name)
 }

@@ -110,7 +110,7 @@ func (s *Server) serveEcho(w http.ResponseWriter, r *http.Request) {
 	request, exceeded := s.limitCall(echoPath, id, conn)
 	defer request.End()
 	if err == nil && id.Role < core.RoleViewer {
-		err = core.Errorf(core.Denied, "not authenticated")
+		err = core.Refuse(core.Denied, "not_authenticated")
 	}
 	if err = cmp.Or(s.config.Refuse(echoPath), exceeded, err); err != nil {
 		if conn.expired() || conn.wasRefused() {

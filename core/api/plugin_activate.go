@@ -75,7 +75,7 @@ func (s pluginService) rollback(ctx context.Context, id identity, q *wire.Rollba
 	if slot != nil && len(slot.Before) > 0 {
 		earlier := slot.Before[0]
 		if err := s.server.config.Plugins.Prepare(ctx, earlier.Command(q.GetPartition())); err != nil {
-			return nil, core.Errorf(core.KindOf(err), "cannot roll back to %s: %w", earlier.PluginRef, err)
+			return nil, core.Refuse(core.KindOf(err), "rollback_failed", earlier.PluginRef, err)
 		}
 	}
 	result, err := s.server.config.Replica.Propose(ctx, core.RollbackPlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})

@@ -17,7 +17,7 @@ func (s pluginService) Fetch(_ context.Context, request *connect.Request[wire.Fe
 	view := s.server.config.View()
 	plugin := view.Plugin(ref)
 	if plugin == nil {
-		return core.Errorf(core.NotFound, "plugin %.80s is not installed: see rowel plugin list", ref)
+		return core.Refuse(core.NotFound, "plugin_not_installed", ref)
 	}
 	for piece := range slices.Chunk(view.PackedModule(plugin.SHA256), rpc.ChunkBytes) {
 		if err := stream.Send(&wire.FetchPluginResponse{Data: piece}); err != nil {

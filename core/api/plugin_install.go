@@ -26,7 +26,7 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 	case s.server.installs <- struct{}{}:
 		defer func() { <-s.server.installs }()
 	default:
-		return nil, rpc.Unread(core.Errorf(core.Exhausted, "too many plugin installations (%d) in progress on controller %s: try again later", cap(s.server.installs), s.server.config.Name))
+		return nil, rpc.Unread(core.Refuse(core.Exhausted, "controller_installations_too_many", cap(s.server.installs), s.server.config.Name))
 	}
 	header, module, err := receiveModule(stream)
 	if err != nil {
@@ -50,10 +50,10 @@ func receiveModule(stream *connect.ClientStream[wire.InstallPluginRequest]) (*wi
 		return nil, nil, err
 	}
 	if len(module) == 0 {
-		return nil, nil, core.Errorf(core.Invalid, "the module is empty")
+		return nil, nil, core.Refuse(core.Invalid, "module_empty")
 	}
 	if want, got := header.GetSha256(), digest(module); want != "" && want != got {
-		return nil, nil, core.Errorf(core.Invalid, "checksum mismatch: the module has the SHA-256 %s, not %.80s; it is the wrong file or was corrupted in transit", got, want)
+		return nil, nil, core.Refuse(core.Invalid, "module_checksum_mismatch", got, want)
 	}
 	return header, module, nil
 }
@@ -81,7 +81,7 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 		return known, true, isCalled(known, name)
 	}
 	if err := s.config.Admit(); err != nil {
-		return nil, false, core.Errorf(core.KindOf(err), "plugin not installed: %w", err)
+		return nil, false, core.Refuse(core.KindOf(err), "install_failed", err)
 	}
 	plugin, err := s.config.Plugins.Inspect(ctx, module, signature)
 	if err == nil {
@@ -91,7 +91,7 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 		return nil, false, err
 	}
 	if other := s.config.View().Plugin(plugin.Ref()); other != nil && known == nil {
-		return nil, false, core.Errorf(core.Conflict, "plugin %s is already installed with different content: change the version, or remove the installed one", plugin.Ref())
+		return nil, false, core.Refuse(core.Conflict, "plugin_content_differs", plugin.Ref())
 	}
 	plugin.InstalledBy = by
 	if duplicate = known != nil; duplicate { // its bytes are there: what is new is the signature
@@ -109,7 +109,7 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 // isCalled returns an error if a plugin has another name than is expected; empty: any.
 func isCalled(plugin *core.Plugin, name string) error {
 	if name != "" && plugin.Name != name {
-		return core.Errorf(core.Invalid, "name mismatch: the file contains plugin %s, not %s", plugin.Ref(), name)
+		return core.Refuse(core.Invalid, "plugin_name_mismatch", plugin.Ref(), name)
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 		if q.GetVersion() != "" {
 			ref += "@" + q.GetVersion()
 		}
-		return nil, core.Errorf(core.NotFound, "plugin %.80q is not installed: see rowel plugin list", ref)
+		return nil, core.Refuse(core.NotFound, "plugin_name_not_installed", ref)
 	}
 	for _, kind := range core.PluginKinds() {
 		for _, slot := range view.PluginSlots(kind) {

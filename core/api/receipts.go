@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -30,7 +29,7 @@ type write struct {
 func newWrite(s *Server, id identity, request proto.Message, upload []byte) (*write, error) {
 	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(request)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "invalid request: %w", err)
+		return nil, core.Refuse(core.Invalid, "request_invalid", err)
 	}
 	return &write{server: s, secret: hashParts([]byte(id.User), []byte(id.attempt.call), []byte(id.attempt.key), encoded, upload)}, nil
 }
@@ -136,10 +135,9 @@ func (w *write) repeated(command core.Command) (done core.Controlled, found bool
 	err := w.decode(receipt, &reply)
 	done = core.Controlled{Changed: reply.GetChanged(), Notes: reply.GetNotes(), Errors: make([]error, max(refs, len(reply.GetOutcomes())))}
 	for i, outcome := range reply.GetOutcomes() {
-		if text := outcome.GetError(); text == state.OmittedError {
-			done.Errors[i] = errors.New("a job was refused, and the reason was lost with the reply: repeat the command for that job")
-		} else if text != "" {
-			done.Errors[i] = errors.New(text)
+		done.Errors[i] = wire.ToOutcome(outcome)
+		if outcome.GetError() == state.OmittedError {
+			done.Errors[i] = core.Refuse(core.Conflict, "refusal_not_kept")
 		}
 	}
 	return done, true, err
@@ -178,7 +176,7 @@ func (w *write) deliver(ctx context.Context, do func(context.Context) (proto.Mes
 	}
 	begun := fmt.Sprint("begun ", n)
 	if w.receipt(begun) != nil {
-		return nil, core.Errorf(core.Unknown, "an earlier attempt was interrupted while it reached the job's nodes, outcome unknown")
+		return nil, core.Refuse(core.Unknown, "earlier_attempt_interrupted")
 	}
 	if _, err := w.commit(ctx, begun, core.RecordEvents{}, nil); err != nil {
 		return nil, err
@@ -222,7 +220,7 @@ func (l *keyLocks) lock(ctx context.Context, key string) (unlock func(), _ error
 		select {
 		case <-other.(chan struct{}):
 		case <-ctx.Done():
-			return nil, core.Errorf(core.Unknown, "an earlier attempt of this request is still running: %w", ctx.Err())
+			return nil, core.Refuse(core.Unknown, "earlier_attempt_running", ctx.Err())
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 		until = now
 	}
 	if !since.Before(until) {
-		return nil, core.Errorf(core.Invalid, "invalid report period %s to %s: the start must be in the past and before the end", since.Format(time.RFC3339), until.Format(time.RFC3339))
+		return nil, core.Refuse(core.Invalid, "report_period_invalid", since.Format(time.RFC3339), until.Format(time.RFC3339))
 	}
 	report, usages := history.NewReport(since, until), history.Usages{}
 	filter := report.Filter()

@@ -136,7 +136,7 @@ func (s *Server) authorize(call string, id identity) error {
 	case len(s.feedPatterns(id)) > 0:
 		return nil
 	}
-	return core.Errorf(core.Denied, "%w; a feed_writer block in the specification's rights also permits it", err)
+	return core.Refuse(core.Denied, "feed_writer_needed", err)
 }
 
 // allow returns a Denied error that names what is missing, or nil.
@@ -144,17 +144,15 @@ func allow(call string, id identity) error {
 	r, known := rights[call]
 	switch {
 	case !known:
-		return core.Errorf(core.Denied, "permission denied: %s has no authorization rule", call)
+		return core.Refuse(core.Denied, "call_has_no_rule", call)
 	case r.everybody, r.controllers && id.controller, !r.controllers && id.Role >= r.takes, r.agents && id.agent != "":
 		return nil
 	case r.controllers:
-		return core.Errorf(core.Denied, "permission denied: %s cannot %s; only controllers can", id.User, r.does)
+		return core.Refuse(core.Denied, "call_for_controllers", id.User, r.does)
 	case id.agent != "":
-		return core.Errorf(core.Denied, "permission denied: the agent of node %s cannot %s; agents can only run jobs", id.agent, r.does)
+		return core.Refuse(core.Denied, "call_not_for_agents", id.agent, r.does)
 	case id.User == stranger.User:
-		return core.Errorf(core.Denied,
-			`not authenticated: cannot %s without the %s role; run "rowel login", or use the Unix socket of a `+
-				"controller or an agent", r.does, r.takes)
+		return core.Refuse(core.Denied, "authentication_required", r.does, r.takes)
 	}
-	return core.Errorf(core.Denied, "permission denied: user %s cannot %s without the %s role (current role: %s)", id.User, r.does, r.takes, id.Role)
+	return core.Refuse(core.Denied, "role_required", id.User, r.does, r.takes, id.Role)
 }

@@ -38,7 +38,7 @@ func (v sight) touch(job *core.Job) error {
 	if v.owns(job) {
 		return nil
 	}
-	return core.Errorf(core.Denied, "permission denied: job %s belongs to another user; reading its output requires the operator role", job.DisplayID())
+	return core.Refuse(core.Denied, "output_denied", job.DisplayID())
 }
 
 // whole reports whether the caller sees all of a job's record.
@@ -53,7 +53,7 @@ func (v sight) look(jobs []*core.Job) error {
 	}
 	for _, job := range jobs {
 		if !v.owns(job) {
-			return core.Errorf(core.Denied, "permission denied: job %s belongs to another user, and jobs are private in this cluster", job.DisplayID())
+			return core.Refuse(core.Denied, "job_private", job.DisplayID())
 		}
 	}
 	return nil
@@ -81,7 +81,7 @@ func (v sight) show(jobs []*core.Job) []*wire.Job {
 // redacted returns a record that tells what a job takes, and not whose it is or what for.
 func redacted(job *core.Job) *wire.Job {
 	m := wire.FromJob(job)
-	m.Message, m.CancelledBy, m.RequeuedBy, m.Awaits = "", "", "", nil
+	m.Message, m.Coded, m.CancelledBy, m.RequeuedBy, m.Awaits = "", nil, "", "", nil
 	spec := m.Spec
 	spec.Name, spec.User, spec.Account, spec.Comment = "", "", "", ""
 	spec.Uid, spec.Gid, spec.Command, spec.SubmitHost = noID, noID, "", ""

@@ -15,7 +15,8 @@ import (
 type foreseen []*core.Job
 
 func (f foreseen) Explain(job *core.Job) core.Explanation {
-	return core.Explanation{Job: job, Reason: core.ReasonPriority, Message: "jobs of user " + job.Spec.User}
+	why := core.NewMessage("limit_reached", 1, "job of user "+job.Spec.User)
+	return core.Explanation{Job: job, Reason: core.ReasonPriority, Message: why.String(), Coded: why}
 }
 
 func (f foreseen) Foresee(job *core.Job) core.Explanation { return f.Explain(job) }
@@ -46,6 +47,8 @@ func TestNoCallTellsWhatTheSpecificationHides(t *testing.T) {
 			submission.Spec.Account, submission.Spec.QOS, submission.Spec.Comment = "physics", "normal", comment
 			id := r.must(core.SubmitJobs{RequestKey: fmt.Sprint("h", i), Jobs: []core.Submission{submission}}).(core.Submitted).Jobs[0]
 			switch i {
+			case 0:
+				r.must(core.HoldJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, Hold: core.HeldByUser, By: user})
 			case 1:
 				r.start(id)
 			case 2:

@@ -21,7 +21,7 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 	case s.server.restores <- struct{}{}:
 		defer func() { <-s.server.restores }()
 	default:
-		return nil, rpc.Unread(core.Errorf(core.Exhausted, "a restore is already in progress on controller %s: wait until it finishes", s.server.config.Name))
+		return nil, rpc.Unread(core.Refuse(core.Exhausted, "restore_in_progress", s.server.config.Name))
 	}
 	header, snapshot, err := rpc.SnapshotUpload.Receive(stream)
 	if err != nil {
@@ -37,7 +37,7 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 // the last step nothing has changed.
 func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreSnapshotHeader, snapshot []byte) (*wire.RestoreSnapshotResponse, error) {
 	if next := header.GetNextJob(); next > core.MaxNextJob {
-		return nil, core.Errorf(core.Invalid, "next job ID out of range: %d is above %d; nothing was changed", next, uint64(core.MaxNextJob))
+		return nil, core.Refuse(core.Invalid, "next_job_id_invalid", next, uint64(core.MaxNextJob))
 	}
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
@@ -47,10 +47,10 @@ func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreS
 		return nil, err
 	}
 	if unpacked.Foreign && !header.GetForeign() {
-		return nil, core.Errorf(core.Conflict, "the snapshot belongs to another cluster, %s: nothing was changed; use rowel snapshot restore --foreign to restore it anyway", unpacked.ClusterID)
+		return nil, core.Refuse(core.Conflict, "snapshot_foreign", unpacked.ClusterID)
 	}
 	if err := s.config.Admit(); err != nil {
-		return nil, core.Errorf(core.KindOf(err), "nothing was restored: %w", err)
+		return nil, core.Refuse(core.KindOf(err), "nothing_restored", err)
 	}
 	name := rand.Text()
 	s.log.Warn("restoring state from a snapshot", "user", id.User, "cluster_id", unpacked.ClusterID, "sha256", unpacked.SHA256, "bytes", len(snapshot))
@@ -72,7 +72,7 @@ func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreS
 // as it was, even if a piece may have been applied.
 func nothingRestored(err error) error {
 	if core.KindOf(err) == core.Unknown {
-		return core.Errorf(core.Unavailable, "nothing was restored: %w", err)
+		return core.Refuse(core.Unavailable, "nothing_restored", err)
 	}
 	return err
 }

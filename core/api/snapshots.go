@@ -70,7 +70,7 @@ func sendSnapshot(stream *connect.ServerStream[wire.SaveSnapshotResponse], snaps
 			return nil
 		}
 		if err != nil {
-			return core.Errorf(core.Internal, "read snapshot: %w", err)
+			return core.Refuse(core.Internal, "snapshot_unreadable", err)
 		}
 	}
 }

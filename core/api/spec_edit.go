@@ -70,7 +70,7 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 	}
 	before, after := current.Blocks(sent.Keys...), sent.Blocks.Blocks(sent.Keys...)
 	if ignored := sent.Blocks.EditTo(&after).Keys; len(ignored) > 0 {
-		return nil, core.Errorf(core.Invalid, "invalid edit: %.100s is out of order, or missing from the keys", ignored[0])
+		return nil, core.Refuse(core.Invalid, "edit_order_invalid", ignored[0])
 	}
 	if after, err = wire.SpecFromClient(after, before, cmp.Or(q.GetFeatureLevel(), levelOfSpecEdits)); err != nil {
 		return nil, err
@@ -114,15 +114,13 @@ func checkUnused(view *state.View, before, after *core.ClusterSpec) error {
 	}
 	for _, jobs := range lists {
 		for job := range jobs {
-			key, used := cluster.KeyOf(job.Spec), ""
-			own := func(r core.Reservation) bool { return r.Name == job.Spec.On().Reservation }
+			key, reservation := cluster.KeyOf(job.Spec), job.Spec.On().Reservation
+			own := func(r core.Reservation) bool { return r.Name == reservation }
 			if old.Membership(key) != nil && next.Membership(key) == nil {
-				used = "user " + key.User + " from account " + key.Account
-			} else if slices.ContainsFunc(before.Reservations, own) && !slices.ContainsFunc(after.Reservations, own) {
-				used = "reservation " + job.Spec.On().Reservation
+				return core.Refuse(core.Conflict, "association_in_use", key.User, key.Account, job.DisplayID())
 			}
-			if used != "" {
-				return core.Errorf(core.Conflict, "cannot remove %s: it is in use by job %s; wait for that or cancel it", used, job.DisplayID())
+			if slices.ContainsFunc(before.Reservations, own) && !slices.ContainsFunc(after.Reservations, own) {
+				return core.Refuse(core.Conflict, "reservation_in_use", reservation, job.DisplayID())
 			}
 		}
 	}

@@ -22,8 +22,7 @@ func editRole(kind string) core.Role {
 // mayEdit returns a Denied error unless the caller's role, or the accounts that they coordinate, allow an edit.
 func mayEdit(id identity, view *state.View, command core.EditSpec) error {
 	denied := func(key core.BlockKey, also string) error {
-		return core.Errorf(core.Denied, "permission denied: user %s cannot make this change to %.100s without the %s role (current role: %s)%s",
-			id.User, key, editRole(key.Kind), id.Role, also)
+		return core.Refuse(core.Denied, "edit_denied", id.User, key, editRole(key.Kind), id.Role, also)
 	}
 	c := coordination{user: id.User, before: view.Rules()}
 	coordinates := id.Role < core.RoleOperator && c.before.Coordinator(id.User)

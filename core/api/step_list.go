@@ -40,7 +40,7 @@ func listLeaderSteps(
 // it misses none that moves on meanwhile.
 func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.ListStepsResponse, error) {
 	if n := len(q.GetJobs()); n > maxStepJobs {
-		return nil, core.Errorf(core.Invalid, "too many jobs in one request for steps: %d, the limit is %d", n, maxStepJobs)
+		return nil, core.Refuse(core.Invalid, "step_jobs_too_many", n, maxStepJobs)
 	}
 	at := q.GetFrom()
 	from := core.StepKey{Job: core.JobID(at.GetJob()), Attempt: at.GetAttempt(), ID: core.StepID(at.GetStep())}

@@ -39,7 +39,7 @@ func (noSteps) LiveSteps(context.Context, []*core.Job, bool, bool) ([]core.Step,
 }
 
 func (noSteps) SignalStep(_ context.Context, job *core.Job, _ core.StepID, _ int32, _ string) error {
-	return core.Errorf(core.NotFound, "job %s has no steps", job.DisplayID())
+	return core.Refuse(core.NotFound, "job_has_no_steps", job.DisplayID())
 }
 
 func (noSteps) Steps(context.Context, []core.JobID, core.StepKey, int) ([]core.Step, bool, error) {
@@ -65,9 +65,9 @@ func (s stepService) signalStep(
 	case err != nil:
 		return nil, err
 	case len(selected.Refs) == 0:
-		return nil, core.Errorf(core.Invalid, "no job specified: name the job of the step")
+		return nil, core.Refuse(core.Invalid, "step_job_missing")
 	case q.GetSignal() < 0 || q.GetSignal() > maxSignal:
-		return nil, core.Errorf(core.Invalid, "invalid signal %d: use 1 to %d, or 0 to cancel", q.GetSignal(), maxSignal)
+		return nil, core.Refuse(core.Invalid, "step_signal_invalid", q.GetSignal(), maxSignal)
 	}
 	release, err := s.server.limitStepQuery(id)
 	if err != nil {
@@ -104,8 +104,7 @@ func (s stepService) Ended(
 	ctx context.Context, request *connect.Request[wire.EndedRequest],
 ) (*connect.Response[wire.EndedStepsResponse], error) {
 	if sight := s.server.sightOf(ctx); sight.rules.Spec().Rights.OthersJobs != "" && sight.Role < core.RoleOperator {
-		return nil, core.Errorf(core.Denied,
-			"permission denied: jobs are private in this cluster, so copying the step history requires the operator role")
+		return nil, core.Refuse(core.Denied, "step_history_private")
 	}
 	batches, last, err := s.server.config.Steps.Ended(request.Msg.GetAfter(), int(min(request.Msg.GetLimit(), maxEnded)))
 	if err != nil {

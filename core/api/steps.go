@@ -31,7 +31,7 @@ func (s jobService) FollowSteps(ctx context.Context, request *connect.Request[wi
 	}
 	id := callerOf(ctx)
 	if id.UID == noID {
-		return core.Errorf(core.Denied, "permission denied: controller %s has no account for user %s, so it cannot verify who owns the job", s.server.config.Name, id.User)
+		return core.Refuse(core.Denied, "owner_unverifiable", s.server.config.Name, id.User)
 	}
 	return s.server.config.Agents.FollowSteps(ctx, request.Msg.GetCaller(), id.UID, stream.Send)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
-var errUnknownToken = core.Errorf(core.Denied, "invalid token: it was revoked, used, or created by another cluster")
+var errUnknownToken = core.Refuse(core.Denied, "token_invalid")
 
 // tokenOf returns the token that a secret is of, if it counts.
 func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
@@ -21,10 +21,10 @@ func (s *Server) tokenOf(text string) (*core.Token, rpc.Token, error) {
 		return nil, shown, errUnknownToken
 	}
 	if shown.Pin == rpc.NoPin && s.config.Credentials != nil { // anyone may have created or overheard it
-		return nil, shown, core.Errorf(core.Denied, "invalid token: it was created before the cluster used TLS; create another")
+		return nil, shown, core.Refuse(core.Denied, "token_predates_tls")
 	}
 	if !token.ExpiresAt.After(time.Now()) {
-		return nil, shown, core.Errorf(core.Denied, "the token expired on %s", token.ExpiresAt.Format(time.RFC3339))
+		return nil, shown, core.Refuse(core.Denied, "token_expired", token.ExpiresAt.Format(time.RFC3339))
 	}
 	return token, shown, nil
 }

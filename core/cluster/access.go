@@ -11,7 +11,7 @@ import (
 func (r *Rules) forbids(key Key) Verdict {
 	p := r.partitions[key.Partition]
 	if p == nil {
-		return Because(core.ReasonPartitionConfig, "partition %.80q does not exist; this cluster has: %s", key.Partition, r.listed.partitions)
+		return Why(core.ReasonPartitionConfig, "partition_not_found", key.Partition, r.listed.partitions)
 	}
 	for _, v := range []Verdict{r.invalidAccount(key), r.invalidQOS(key)} {
 		if v != (Verdict{}) {
@@ -29,19 +29,19 @@ func (r *Rules) invalidAccount(key Key) Verdict {
 	}
 	if user := r.User(key.User); len(r.spec.Users) > 0 && r.Membership(key) == nil {
 		if user == nil {
-			return Because(core.ReasonInvalidAccount, "user %.80s has no account in this cluster: ask an operator for one", key.User)
+			return Why(core.ReasonInvalidAccount, "user_has_no_account", key.User)
 		}
 		var names []string
 		for i := range user.Accounts {
 			names = append(names, user.Accounts[i].Account)
 		}
 		if slices.Contains(names, key.Account) {
-			return Because(core.ReasonInvalidAccount, "user %s cannot use account %s in partition %s", key.User, key.Account, key.Partition)
+			return Why(core.ReasonInvalidAccount, "account_not_in_partition", key.User, key.Account, key.Partition)
 		}
-		return Because(core.ReasonInvalidAccount, "user %s is not a member of account %.80q; the user's accounts: %s", key.User, key.Account, list(names))
+		return Why(core.ReasonInvalidAccount, "user_not_in_account", key.User, key.Account, list(names))
 	}
 	if r.accounts[key.Account] == nil && (key.Account != "" || !r.spec.OptionalAccounts) {
-		return Because(core.ReasonInvalidAccount, "account %.80q does not exist; use --account with one of: %s", key.Account, r.listed.accounts)
+		return Why(core.ReasonInvalidAccount, "account_not_found", key.Account, r.listed.accounts)
 	}
 	return Verdict{}
 }
@@ -52,16 +52,16 @@ func (r *Rules) invalidQOS(key Key) Verdict {
 		return Verdict{}
 	}
 	if r.qos[key.QOS] == nil {
-		return Because(core.ReasonInvalidQOS, "QOS %.80q does not exist; this cluster has: %s", key.QOS, r.listed.qos)
+		return Why(core.ReasonInvalidQOS, "qos_not_found", key.QOS, r.listed.qos)
 	}
 	m := r.Membership(key)
 	switch allowed := r.Inherit(key.Account, m).QOS; {
 	case slices.Contains(allowed, key.QOS):
 		return Verdict{}
 	case m != nil && m.QOS != nil:
-		return Because(core.ReasonInvalidQOS, "user %s is not allowed to use QOS %s; allowed: %s", key.User, key.QOS, list(allowed))
+		return Why(core.ReasonInvalidQOS, "qos_denied_to_user", key.User, key.QOS, list(allowed))
 	default:
-		return Because(core.ReasonInvalidQOS, "account %s is not allowed to use QOS %s; allowed: %s", key.Account, key.QOS, list(allowed))
+		return Why(core.ReasonInvalidQOS, "qos_denied_to_account", key.Account, key.QOS, list(allowed))
 	}
 }
 
@@ -72,18 +72,25 @@ func (r *Rules) keptOut(p *Partition, key Key) Verdict {
 	for _, rule := range []struct {
 		allow           []string
 		allowed, denied bool
-		who             string
+		name            string
 		reason          core.Reason
+		unlisted, named core.Code
 	}{
-		{p.Allow.Accounts, r.below(key.Account, p.Allow.Accounts), r.below(key.Account, p.Deny.Accounts), "account " + key.Account, core.ReasonAccountNotAllowed},
-		{p.Allow.QOS, slices.Contains(p.Allow.QOS, key.QOS), slices.Contains(p.Deny.QOS, key.QOS), "QOS " + key.QOS, core.ReasonQOSNotAllowed},
-		{p.Allow.Users, allowedUser, deniedUser, "user " + key.User, core.ReasonPartitionConfig},
+		{
+			p.Allow.Accounts, r.below(key.Account, p.Allow.Accounts), r.below(key.Account, p.Deny.Accounts), key.Account,
+			core.ReasonAccountNotAllowed, "partition_lacks_account", "partition_denies_account",
+		},
+		{
+			p.Allow.QOS, slices.Contains(p.Allow.QOS, key.QOS), slices.Contains(p.Deny.QOS, key.QOS), key.QOS,
+			core.ReasonQOSNotAllowed, "partition_lacks_qos", "partition_denies_qos",
+		},
+		{p.Allow.Users, allowedUser, deniedUser, key.User, core.ReasonPartitionConfig, "partition_lacks_user", "partition_denies_user"},
 	} {
 		if len(rule.allow) > 0 && !rule.allowed {
-			return Because(rule.reason, "partition %s does not allow %s; allowed: %s", p.Name, rule.who, list(rule.allow))
+			return Why(rule.reason, rule.unlisted, p.Name, rule.name, list(rule.allow))
 		}
 		if rule.denied {
-			return Because(rule.reason, "partition %s does not allow %s", p.Name, rule.who)
+			return Why(rule.reason, rule.named, p.Name, rule.name)
 		}
 	}
 	return Verdict{}

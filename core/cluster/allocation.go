@@ -123,12 +123,13 @@ func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, nodes []*c
 
 func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
 	v := l.exceeded(amount)
-	if job.Exclusive {
-		v.Message += ": --exclusive counts whole nodes"
-	} else if l.Measure == MemoryMiB && job.On().NodeMemory {
-		v.Message += ": without an amount in --mem, a job gets all the memory of its nodes"
-	} else if l.Measure == CPUs {
-		v.Message += ": a whole core counts as all its threads"
+	switch {
+	case job.Exclusive:
+		return Why(v.Reason, "job_size_limit_exclusive", v.Coded)
+	case l.Measure == MemoryMiB && job.On().NodeMemory:
+		return Why(v.Reason, "job_size_limit_memory", v.Coded)
+	case l.Measure == CPUs:
+		return Why(v.Reason, "job_size_limit_cores", v.Coded)
 	}
 	return v
 }

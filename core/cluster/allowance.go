@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math"
 	"math/bits"
+	"strconv"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -62,11 +63,10 @@ func (r *Rules) Affords(job *core.JobSpec, size *Demand, allowances []*core.Allo
 		switch needs := r.ResourceSeconds(job, size, a.Resource); {
 		case needs == 0:
 		case job.TimeLimit == core.Unlimited:
-			return 0, Because(allowanceReasons[a.Resource], "account %s has a %s budget, so the job needs a time limit",
-				a.Account, a.Resource)
+			return 0, Why(allowanceReasons[a.Resource], "budget_needs_time_limit", a.Account, a.Resource)
 		case needs > a.Left:
-			return 0, Because(allowanceReasons[a.Resource], "the job needs %.1f %s hours, more than account %s has left",
-				float64(needs)/3600, a.Resource, a.Account)
+			hours := strconv.FormatFloat(float64(needs)/3600, 'f', 1, 64)
+			return 0, Why(allowanceReasons[a.Resource], "budget_exhausted", hours, a.Resource, a.Account)
 		default:
 			starts = uint32(min(int64(starts), a.Left/needs))
 		}

@@ -13,15 +13,24 @@ import (
 type Verdict struct {
 	Reason  core.Reason
 	Message string
+	Coded   core.Message // Message as a code
 }
 
 // Error returns the verdict as an error of a kind.
-func (v Verdict) Error(kind core.Kind) error { return core.Errorf(kind, "%s", v.Message) }
+func (v Verdict) Error(kind core.Kind) error { return core.Relay(kind, v.Message, v.Coded) }
 
-// Because returns a verdict.
+// Because returns a verdict without a code.
 func Because(reason core.Reason, format string, args ...any) Verdict {
-	return Verdict{reason, fmt.Sprintf(format, args...)}
+	return VerdictOf(reason, core.Text(fmt.Sprintf(format, args...)))
 }
+
+// Why returns a verdict with the sentence of a code.
+func Why(reason core.Reason, code core.Code, operands ...any) Verdict {
+	return VerdictOf(reason, core.NewMessage(code, operands...))
+}
+
+// VerdictOf returns the verdict with a reason and a message.
+func VerdictOf(reason core.Reason, m core.Message) Verdict { return Verdict{reason, m.String(), m} }
 
 // Key is what jobs of one class have in common.
 type Key struct{ Partition, Account, QOS, User string }
@@ -76,9 +85,9 @@ func (c *Class) Standing(job *core.JobSpec, nodes uint32) Verdict {
 	}
 	switch c.Partition.State {
 	case core.PartitionDown:
-		return Because(core.ReasonPartitionDown, "partition %s is down", c.Partition.Name)
+		return Why(core.ReasonPartitionDown, "partition_down", c.Partition.Name)
 	case core.PartitionInactive:
-		return Because(core.ReasonPartitionInactive, "partition %s is inactive", c.Partition.Name)
+		return Why(core.ReasonPartitionInactive, "partition_inactive", c.Partition.Name)
 	}
 	return c.tooMuch(job, nodes)
 }
@@ -88,11 +97,11 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
 	p := c.Partition
 	switch limit := time.Duration(p.MaxTime); {
 	case limit > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > limit):
-		return Because(core.ReasonPartitionTimeLimit, "partition %s has a maximum time limit of %v: request less with --time", p.Name, p.MaxTime)
+		return Why(core.ReasonPartitionTimeLimit, "partition_time_limit", p.Name, p.MaxTime)
 	case p.MaxNodes > 0 && nodes > p.MaxNodes:
-		return Because(core.ReasonPartitionNodeLimit, "partition %s allows at most %d nodes per job, not %d", p.Name, p.MaxNodes, nodes)
+		return Why(core.ReasonPartitionNodeLimit, "partition_max_nodes", p.Name, p.MaxNodes, nodes)
 	case nodes < p.MinNodes:
-		return Because(core.ReasonPartitionNodeLimit, "partition %s requires at least %d nodes per job, not %d", p.Name, p.MinNodes, nodes)
+		return Why(core.ReasonPartitionNodeLimit, "partition_min_nodes", p.Name, p.MinNodes, nodes)
 	}
 	if len(c.perJob)+len(c.held)+len(c.least) == 0 && job.On().Licenses == "" {
 		return Verdict{}
@@ -107,7 +116,7 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
 	}
 	for _, l := range c.least {
 		if asked := l.amount(&demand); asked < l.Most {
-			return Because(l.Reason, "QOS %s requires at least %d %s per job, not %d", l.Name, l.Most, l.what(), asked)
+			return Why(l.Reason, "qos_minimum", l.Name, l.Most, l.what(), asked)
 		}
 	}
 	return c.unlicensed(&demand)
@@ -120,9 +129,9 @@ func (l *Limit) exceeded(asked uint64) Verdict {
 		of = "account " + l.Name
 	}
 	if l.Measure == Wall {
-		return Because(l.Reason, "%s has a maximum time limit of %v: request less with --time", of, core.Duration(time.Duration(l.Most)*time.Second))
+		return Why(l.Reason, "job_time_limit", of, core.Duration(time.Duration(l.Most)*time.Second))
 	}
-	return Because(l.Reason, "%s allows at most %d %s per job, not %d", of, l.Most, l.what(), asked)
+	return Why(l.Reason, "job_size_limit", of, l.Most, l.what(), asked)
 }
 
 // unlicensed returns why the cluster could never give a job its licenses.
@@ -131,9 +140,9 @@ func (c *Class) unlicensed(d *Demand) Verdict {
 		at := slices.IndexFunc(c.licenses, func(l Limit) bool { return l.Name == gresName(item) })
 		switch {
 		case at < 0:
-			return Because(core.ReasonLicenses, "license %.80q does not exist: --licenses takes names from the cluster's specification", gresName(item))
+			return Why(core.ReasonLicenses, "license_not_found", gresName(item))
 		case uint64(item.Count) > c.licenses[at].Most:
-			return Because(core.ReasonLicenses, "the cluster has %d of license %s, not %d", c.licenses[at].Most, gresName(item), item.Count)
+			return Why(core.ReasonLicenses, "licenses_too_few", c.licenses[at].Most, gresName(item), item.Count)
 		}
 	}
 	return Verdict{}

@@ -53,7 +53,7 @@ func (c *Class) complete(job *core.JobSpec) {
 func (c *Class) Admit(job *core.JobSpec) error {
 	if c.forbidden == (Verdict{}) {
 		if state := c.Partition.State; state == core.PartitionDrain || state == core.PartitionInactive {
-			return core.Errorf(core.Conflict, "partition %s does not accept new jobs: its state is %s", c.Partition.Name, state)
+			return core.Refuse(core.Conflict, "partition_closed", c.Partition.Name, state)
 		}
 	}
 	return c.Keep(job)

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
 	"slices"
 
@@ -13,25 +12,30 @@ import (
 // might. The text begins with Slurm's message for the same request, which tools match. It returns "" for an invalid
 // job, and for a partition without any node, whose nodes are still to come.
 func (r *Rules) Infeasible(job core.JobSpec, nodes iter.Seq[*core.Node]) (why string) {
+	return r.WhyInfeasible(job, nodes).String()
+}
+
+// WhyInfeasible is Infeasible with the answer as a code.
+func (r *Rules) WhyInfeasible(job core.JobSpec, nodes iter.Seq[*core.Node]) (why core.Message) {
 	asked := job.MaxNodes
 	for _, job.Partition = range job.Partitions() {
 		r.Assign(&job)
 		if job.MaxNodes = asked; job.Validate() != nil || r.partitions[job.Partition] == nil {
-			return ""
+			return core.Message{}
 		}
 		if r.Complete(&job); asked > job.Nodes {
 			job.MaxNodes = max(job.Nodes, r.Class(KeyOf(&job)).mostNodes(asked))
 		}
 		if r.holdsOnOneOption(&job, nodes) {
-			return ""
+			return core.Message{}
 		}
 		members := slices.DeleteFunc(slices.Collect(nodes), func(n *core.Node) bool {
 			return !r.Has(r.partitions[job.Partition], n)
 		})
 		if len(members) == 0 {
-			return ""
+			return core.Message{}
 		}
-		if why == "" {
+		if why == (core.Message{}) {
 			why = r.shortfall(&job, members)
 		}
 	}
@@ -117,22 +121,21 @@ func (r *Rules) missingNode(job *core.JobSpec, required []string, nodes iter.Seq
 }
 
 // shortfall explains why the nodes of the job's partition cannot hold it.
-func (r *Rules) shortfall(job *core.JobSpec, members []*core.Node) string {
-	const unavailable = "Requested node configuration is not available: "
-	in, where := "partition "+job.Partition, job.On().Where()
+func (r *Rules) shortfall(job *core.JobSpec, members []*core.Node) core.Message {
+	in, where := job.Partition, job.On().Where()
 	if where != nil {
 		if name := r.missingNode(job, where.Listed(), slices.Values(members)); name != "" {
-			return fmt.Sprintf("Invalid node name specified: %s has no node %s", in, name)
+			return core.NewMessage("infeasible_node_name", in, name)
 		}
 	}
 	allowed := slices.Collect(r.Candidates(job, slices.Values(members)))
 	switch {
 	case len(allowed) == 0 && job.On().Constraint != "":
-		return fmt.Sprintf("Invalid feature specification: no eligible node of %s has %s", in, job.On().Constraint)
+		return core.NewMessage("infeasible_feature", in, job.On().Constraint)
 	case r.holds(job, slices.Values(members)):
-		return fmt.Sprintf(unavailable+"no alternative of %s has enough nodes in %s", job.On().Constraint, in)
+		return core.NewMessage("infeasible_alternative", job.On().Constraint, in)
 	case len(allowed) < int(job.Nodes):
-		return fmt.Sprintf(unavailable+"the job needs %d nodes, and %s has %d that it may use", job.Nodes, in, len(allowed))
+		return core.NewMessage("infeasible_node_count", job.Nodes, in, len(allowed))
 	}
 	need := job.PerNode(min(job.MostNodes(), uint32(len(allowed))))
 	var cpus uint32
@@ -144,14 +147,14 @@ func (r *Rules) shortfall(job *core.JobSpec, members []*core.Node) string {
 	}
 	switch {
 	case !hasGres && need.Gres.Count(core.GresShard) > 0:
-		return fmt.Sprintf(unavailable+"no eligible node of %s has %s: shards must fit on one GPU, and exclude whole GPUs", in, need.Gres)
+		return core.NewMessage("infeasible_shards", in, need.Gres)
 	case !hasGres:
-		return fmt.Sprintf(unavailable+"no eligible node of %s has the generic resources (gres) %s", in, need.Gres)
+		return core.NewMessage("infeasible_gres", in, need.Gres)
 	case need.CPUs > cpus:
-		return fmt.Sprintf(unavailable+"the job needs %d CPUs per node, and the largest of %s has %d", need.CPUs, in, cpus)
+		return core.NewMessage("infeasible_cpus", need.CPUs, in, cpus)
 	case need.MemoryMiB > memory:
-		return fmt.Sprintf(unavailable+"the job needs %d MiB of memory per node, and the largest of %s has %d MiB",
+		return core.NewMessage("infeasible_memory",
 			need.MemoryMiB, in, memory)
 	}
-	return fmt.Sprintf(unavailable+"too few nodes of %s have %v", in, need)
+	return core.NewMessage("infeasible_resources", in, need)
 }

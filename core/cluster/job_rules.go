@@ -110,17 +110,16 @@ func (p *Partition) restrict(job *core.JobSpec) {
 
 // excessMemory returns a Denied error if a job has too much memory even on the most nodes that it accepts.
 func (p *Partition) excessMemory(job *core.JobSpec) error {
-	const refusal = "Memory specification can not be satisfied: partition %s allows at most %d MiB per %s, not %d"
 	most := p.jobs.MaxMemory
 	if most.PerNode == 0 && most.PerGPU == 0 {
 		return nil
 	}
 	need := job.PerNode(job.MostNodes())
 	if most.PerNode > 0 && need.MemoryMiB > most.PerNode {
-		return core.Errorf(core.Denied, refusal, p.Name, most.PerNode, "node", need.MemoryMiB)
+		return core.Refuse(core.Denied, "partition_memory_limit", p.Name, most.PerNode, "node", need.MemoryMiB)
 	}
 	if gpus := uint64(need.Gres.Count("gpu")); most.PerGPU > 0 && gpus > 0 && ceilDiv(need.MemoryMiB, gpus) > most.PerGPU {
-		return core.Errorf(core.Denied, refusal, p.Name, most.PerGPU, "GPU", ceilDiv(need.MemoryMiB, gpus))
+		return core.Refuse(core.Denied, "partition_memory_limit", p.Name, most.PerGPU, "GPU", ceilDiv(need.MemoryMiB, gpus))
 	}
 	return nil
 }

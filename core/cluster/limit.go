@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"math"
-	"strconv"
 	"strings"
 	"time"
 
@@ -109,9 +108,9 @@ type Take struct {
 // Verdict returns why a job waits that a limit leaves no room for.
 func (l *Limit) Verdict() Verdict {
 	if l.Scope == OfLicense {
-		return Verdict{l.Reason, "the cluster has " + strconv.FormatUint(l.Most, 10) + " of license " + l.Name + ", and others have them"}
+		return Why(l.Reason, "licenses_in_use", l.Most, l.Name)
 	}
-	return Verdict{l.Reason, "at the limit of " + strconv.FormatUint(l.Most, 10) + " " + l.Count.String()}
+	return Why(l.Reason, "limit_reached", l.Most, l.Count.String())
 }
 
 // amount returns what a demand takes of the limit.

@@ -52,7 +52,7 @@ func (r *Rules) Ground(job *core.JobSpec, at time.Time) (Ground, Verdict) {
 	if name != "" {
 		own := slices.IndexFunc(r.reservations, func(r reservation) bool { return r.Name == name })
 		if own < 0 {
-			return g, Because(core.ReasonReservationDeleted, "reservation %.80q does not exist", name)
+			return g, Why(core.ReasonReservationDeleted, "reservation_not_found", name)
 		}
 		if limit := r.LimitInReservation(job, at); limit != job.TimeLimit {
 			job = new(*job)
@@ -92,7 +92,7 @@ func (r *Rules) Reserved(job *core.JobSpec, at time.Time) Verdict {
 	}
 	own := slices.IndexFunc(r.reservations, func(r reservation) bool { return r.Name == name })
 	if own < 0 {
-		return Because(core.ReasonReservationDeleted, "reservation %.80q does not exist", name)
+		return Why(core.ReasonReservationDeleted, "reservation_not_found", name)
 	}
 	return r.reservations[own].lets(r, job, at)
 }
@@ -106,11 +106,11 @@ func over(job *core.JobSpec, start, by time.Time) bool {
 func (r *reservation) lets(rules *Rules, job *core.JobSpec, at time.Time) Verdict {
 	switch user, account := slices.Contains(r.Users, job.User), rules.below(job.Account, r.Accounts); {
 	case !user && !account || r.RequireBoth && user != account:
-		return Because(core.ReasonReservation, "reservation %s does not allow user %s with account %q", r.Name, job.User, job.Account)
+		return Why(core.ReasonReservation, "reservation_denied", r.Name, job.User, job.Account)
 	case !at.Before(r.At(at).End):
-		return Because(core.ReasonReservationDeleted, "reservation %s has ended", r.Name)
+		return Why(core.ReasonReservationDeleted, "reservation_ended", r.Name)
 	case !r.ShortenJobs && !over(job, r.Start, r.End):
-		return Because(core.ReasonReservation, "the job's time limit is longer than reservation %s: request less with --time", r.Name)
+		return Why(core.ReasonReservation, "reservation_too_short", r.Name)
 	}
 	return Verdict{}
 }
@@ -122,10 +122,9 @@ func (r *reservation) holds(rules *Rules, job *core.JobSpec, at time.Time) Verdi
 	}
 	switch next := r.At(at); {
 	case at.Before(next.Start):
-		return Because(core.ReasonReservation, "reservation %s begins at %s", r.Name, next.Start.Format(time.RFC3339))
+		return Why(core.ReasonReservation, "reservation_not_begun", r.Name, next.Start.Format(time.RFC3339))
 	case !over(job, at, next.End):
-		return Because(core.ReasonReservation, "reservation %s ends at %s, before the job's time limit: request less with --time",
-			r.Name, next.End.Format(time.RFC3339))
+		return Why(core.ReasonReservation, "reservation_ends_first", r.Name, next.End.Format(time.RFC3339))
 	}
 	return Verdict{}
 }

@@ -81,7 +81,7 @@ func (r *Rules) Partition(name string) (*Partition, error) {
 	if p := r.partitions[name]; p != nil {
 		return p, nil
 	}
-	return nil, core.Errorf(core.Invalid, "partition %.80q does not exist; this cluster has: %s", name, r.listed.partitions)
+	return nil, core.Refuse(core.Invalid, "partition_not_found", name, r.listed.partitions)
 }
 
 // JobRules returns [core.ClusterSpec.JobRulesOf] a partition, or of the cluster if it does not exist. Do not change them.

@@ -24,7 +24,7 @@ func (r *Rules) Scope(routine core.Routine) func(*core.Node) bool {
 // ValidateScope returns an Invalid error if a health check's routine names an unknown partition.
 func (r *Rules) ValidateScope(check string, routine core.Routine) error {
 	if _, err := r.scopePartitions(routine); err != nil {
-		return core.Errorf(core.Invalid, "invalid scope of check %s: %w", check, err)
+		return core.Refuse(core.Invalid, "check_scope_invalid", check, err)
 	}
 	return nil
 }

@@ -21,11 +21,11 @@ func (d *Dispatch) Notify(ctx context.Context, job *core.Job, message string) er
 	case attached:
 		return t.clients.notify(job, message)
 	case job.Interactive || !job.State.Allocated():
-		return core.Errorf(core.Conflict, "job %s has no srun, salloc or running script to show the message", job.DisplayID())
+		return core.Refuse(core.Conflict, "notice_has_no_reader", job.DisplayID())
 	}
 	_, err := t.querySteps(ctx, job, &wire.StepQuery{Notice: message})
 	if core.KindOf(err) == core.Unavailable { // a client would repeat the request, and with it perhaps the message
-		return core.Errorf(core.Conflict, "%s", err)
+		return core.Relay(core.Conflict, err.Error(), core.MessageOf(err))
 	}
 	return err
 }
@@ -34,9 +34,9 @@ func (t *tenure) notifyHolder(job *core.Job, message string) error {
 	node := firstNode(job)
 	switch s := t.session(node); {
 	case s == nil || !s.welcomed.Load() || s.over():
-		return core.Errorf(core.Unavailable, "node %s of job %s is unreachable: try again", node, job.DisplayID())
+		return core.Refuse(core.Unavailable, "job_node_unreachable", node, job.DisplayID())
 	case s.settings == nil: // they came in the same release as notices
-		return core.Errorf(core.Conflict, "job %s cannot be notified: upgrade the agent of node %s", job.DisplayID(), node)
+		return core.Refuse(core.Conflict, "notice_needs_upgrade", job.DisplayID(), node)
 	}
 	t.steps.offer(node, transit(&wire.StepMessage{
 		Job: uint64(job.ID), Attempt: job.Attempt, Node: node, Body: &wire.StepBody{Kind: &wire.StepBody_Notice{Notice: message}},
@@ -51,6 +51,6 @@ func (c *clients) notify(job *core.Job, message string) error {
 	case c.notices[job.ID] <- message:
 		return nil
 	default:
-		return core.Errorf(core.Unavailable, "the srun or salloc of job %s is unreachable: try again", job.DisplayID())
+		return core.Refuse(core.Unavailable, "job_client_unreachable", job.DisplayID())
 	}
 }

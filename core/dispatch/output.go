@@ -3,7 +3,6 @@ package dispatch
 import (
 	"context"
 	"path"
-	"strings"
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
@@ -11,9 +10,6 @@ import (
 )
 
 const bufferedChunks = 32 // of one reader: 2 MiB
-
-// oldReaderLimit begins the refusal of agents up to 0.2.0, which serve 64 readers at a time.
-const oldReaderLimit = "too many output readers"
 
 // ReadOutput has the agent of the job's first node send a stream of its output from an
 // offset on, and calls each with every chunk that has data, in order and from the
@@ -33,7 +29,7 @@ func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.Ou
 	}
 	node := firstNode(job)
 	if node == "" {
-		return core.Errorf(core.NotFound, "job %s has not started: it has no output", job.DisplayID())
+		return core.Refuse(core.NotFound, "job_not_started", job.DisplayID())
 	}
 	s := t.session(node)
 	if s == nil || !s.welcomed.Load() {
@@ -41,8 +37,7 @@ func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.Ou
 		if n := t.view().Node(node); follow && (!job.State.Terminal() || n != nil && !n.Down) {
 			kind = core.Unavailable // its agent is on its way, as after a change of leader
 		}
-		return core.Errorf(kind, "node %s is not connected; the output of job %s is in %s on it",
-			node, job.DisplayID(), outputFile(job, stream))
+		return core.Refuse(kind, "output_node_disconnected", node, job.DisplayID(), outputFile(job, stream))
 	}
 	if !job.State.Terminal() {
 		if err := t.awaitTold(ctx, node); err != nil {
@@ -84,11 +79,12 @@ func (s *session) pass(ctx context.Context, reader *reader, next *uint64, each f
 				}
 				*next = chunk.GetOffset() + uint64(len(chunk.GetData()))
 			}
-			if strings.HasPrefix(chunk.GetError(), oldReaderLimit) {
-				return false, core.Errorf(core.Unavailable, "node %s: %s", s.node, chunk.GetError())
-			}
 			if chunk.GetError() != "" {
-				return false, core.Errorf(core.NotFound, "node %s: %s", s.node, chunk.GetError())
+				kind, why := core.NotFound, core.Text(chunk.GetError())
+				if why.Specific().Code() == "node_readers_too_many" { // agents up to 0.2.0 serve 64 at a time
+					kind = core.Unavailable
+				}
+				return false, core.Refuse(kind, "in_node", s.node, why)
 			}
 			if chunk.GetDone() {
 				return true, nil

@@ -16,7 +16,7 @@ func (d *Dispatch) Signal(job *core.Job, signal int32, scope wire.SignalScope) e
 	}
 	s := t.session(firstNode(job))
 	if s == nil || !s.welcomed.Load() || s.over() {
-		return core.Errorf(core.Unavailable, "the agent of node %s, where job %s runs, is not connected: try again", firstNode(job), job.DisplayID())
+		return core.Refuse(core.Unavailable, "job_agent_disconnected", firstNode(job), job.DisplayID())
 	}
 	if err := t.awaitTold(context.Background(), s.node); err != nil { // the router waits for nobody
 		return err

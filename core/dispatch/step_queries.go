@@ -70,8 +70,7 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 	if text := m.GetError(); text != "" {
 		answer.err = core.Errorf(core.Conflict, "%s", cut(text, core.MaxCommentBytes))
 	} else if query.changes && !m.GetApplied() {
-		answer.err = core.Errorf(core.Conflict,
-			"job %s cannot take the request: it is starting or ending, runs in pods, or was started by an older agent", query.job.DisplayID())
+		answer.err = core.Refuse(core.Conflict, "step_request_impossible", query.job.DisplayID())
 	}
 	query.answer <- answer
 }
@@ -82,18 +81,18 @@ func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuer
 	node := firstNode(job)
 	s := t.session(node)
 	if s == nil || !s.welcomed.Load() || s.over() {
-		return nil, core.Errorf(core.Unavailable, "node %s of job %s is unreachable: try again", node, job.DisplayID())
+		return nil, core.Refuse(core.Unavailable, "job_node_unreachable", node, job.DisplayID())
 	}
 	if !s.queries.supported {
-		return nil, core.Errorf(core.NotFound, "job %s has no steps: upgrade the agent of node %s", job.DisplayID(), node)
+		return nil, core.Refuse(core.NotFound, "steps_need_upgrade", job.DisplayID(), node)
 	}
 	if err := t.awaitTold(ctx, node); err != nil {
-		return nil, core.Errorf(core.Unavailable, "node %s of job %s was not asked: %w", node, job.DisplayID(), err)
+		return nil, core.Refuse(core.Unavailable, "job_node_not_asked", node, job.DisplayID(), err)
 	}
 	query := stepQuery{job: job, changes: m.GetNotice() != "" || m.GetTimeLimit() != nil, answer: make(chan stepAnswer, 1)}
 	request, ok := s.queries.open(query)
 	if !ok {
-		return nil, core.Errorf(core.Unavailable, "too many step queries wait for node %s: try again", node)
+		return nil, core.Refuse(core.Unavailable, "node_step_queries_too_many", node)
 	}
 	defer s.queries.close(request)
 	m.Request, m.Job, m.Attempt = request, uint64(job.ID), job.Attempt
@@ -106,7 +105,7 @@ func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuer
 	case <-s.done:
 	case <-ctx.Done():
 	}
-	return nil, core.Errorf(core.Unavailable, "no answer from node %s of job %s, outcome unknown", node, job.DisplayID())
+	return nil, core.Refuse(core.Unavailable, "job_node_silent", node, job.DisplayID())
 }
 
 // LiveSteps asks the first nodes of jobs for their running steps. With finished they add the finished steps that

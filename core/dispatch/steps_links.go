@@ -18,7 +18,7 @@ func (d *Dispatch) OpenStepLinks(
 		return nil, errNotLeading()
 	}
 	if n := len(q.GetKey()); n != 0 && n != ed25519.PublicKeySize {
-		return nil, core.Errorf(core.Invalid, "invalid Ed25519 key: %d bytes instead of %d", n, ed25519.PublicKeySize)
+		return nil, core.Refuse(core.Invalid, "link_key_invalid", n, ed25519.PublicKeySize)
 	}
 	if err := t.routed.await(ctx, t.view().Index(), t.done); err != nil {
 		return nil, err
@@ -27,14 +27,12 @@ func (d *Dispatch) OpenStepLinks(
 	job := view.Job(core.JobID(q.GetJob()))
 	switch {
 	case job == nil || !job.State.Allocated() || job.Attempt != q.GetAttempt():
-		return nil, core.Errorf(core.Conflict, "job %d is no longer running", q.GetJob())
+		return nil, core.Refuse(core.Conflict, "job_no_longer_running", q.GetJob())
 	case job.Spec.UID != uid:
-		return nil, core.Errorf(core.Denied, "permission denied: only the owner of job %s can start steps in it",
-			job.DisplayID())
+		return nil, core.Refuse(core.Denied, "steps_denied", job.DisplayID())
 	}
 	if _, known := t.steps.nodes.find(firstNode(job)); !known {
-		return nil, core.Errorf(core.Unavailable, "the agent of node %s, where job %s runs, is not connected: try again",
-			firstNode(job), job.DisplayID())
+		return nil, core.Refuse(core.Unavailable, "job_agent_disconnected", firstNode(job), job.DisplayID())
 	}
 	response := &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job), Lost: lostNodes(view, job)}
 	if len(q.GetKey()) > 0 {

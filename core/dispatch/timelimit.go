@@ -21,8 +21,7 @@ func (d *Dispatch) CheckTimeLimitChange(job *core.Job) (note string, err error) 
 		if support == nil || slices.ContainsFunc(support.GetExcept(), func(run *wire.RunningJob) bool {
 			return run.GetJob() == uint64(job.ID) && run.GetAttempt() == job.Attempt
 		}) {
-			return "", core.Errorf(core.Conflict, "cannot change the time limit on node %s: the job was started "+
-				"by an older agent or operator; requeue it to change the limit", node)
+			return "", core.Refuse(core.Conflict, "time_limit_needs_upgrade", node)
 		}
 	}
 	if s := t.session(node); s == nil || !s.welcomed.Load() || s.over() {

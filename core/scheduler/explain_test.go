@@ -38,7 +38,7 @@ func TestExplainSaysAtWhichRuleNodesFallOut(t *testing.T) {
 	got := s.Explain(c.job(id))
 	want := core.Explanation{
 		Job: c.job(id), Nodes: 2, Need: core.Resources{CPUs: 2}, Total: 6, Free: 1, Ahead: 1,
-		Reason: core.ReasonPriority, Message: "the policy did not start it and gave no reason",
+		Reason: core.ReasonPriority, Message: "the policy did not start it and gave no reason", Coded: core.NewMessage("policy_gave_no_reason"),
 		Rules: []core.RuleCount{
 			{Rule: "are not in partition main", Nodes: 1, Examples: []string{"n6"}},
 			{Rule: "are not among the nodes with ib", Nodes: 1, Examples: []string{"n1"}},

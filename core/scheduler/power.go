@@ -35,7 +35,7 @@ func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *cor
 	for _, id := range slices.Sorted(maps.Keys(asleep)) {
 		if job := s.view().Job(id); job != nil && !s.config.SkipReasons {
 			names := core.FoldHosts(slices.Compact(slices.Sorted(slices.Values(asleep[id]))))
-			q.SetReason(job, cluster.Because(core.ReasonPowerUp, "waiting until %.200s is powered up", names))
+			q.SetReason(job, cluster.Why(core.ReasonPowerUp, "waiting_for_power", names))
 		}
 	}
 	if len(wanted) == 0 {

@@ -66,13 +66,13 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	shortest := asked.On().MinTime
 	switch {
 	case !slices.Contains(asked.Partitions(), next.Partition):
-		return func() {}, core.Errorf(core.Invalid, "job %s is not allowed in partition %.80q", job.DisplayID(), next.Partition)
+		return func() {}, core.Refuse(core.Invalid, "plan_partition_invalid", job.DisplayID(), next.Partition)
 	case start.TimeLimit > 0 && (shortest == 0 || start.TimeLimit < shortest || asked.TimeLimit != core.Unlimited && start.TimeLimit > asked.TimeLimit):
-		return func() {}, core.Errorf(core.Invalid, "job %s does not request a time limit of %v", job.DisplayID(), start.TimeLimit)
+		return func() {}, core.Refuse(core.Invalid, "plan_time_limit_invalid", job.DisplayID(), start.TimeLimit)
 	}
 	if e.level >= levelOfAllocationLimits {
 		if room, v := e.classes.Of(e.rules, &next).RoomFrom(e.classes.Of(e.rules, asked), 1, e.account.used); room == 0 {
-			return func() {}, core.Errorf(core.Conflict, "job %s: %s", job.DisplayID(), v.Message)
+			return func() {}, core.Refuse(core.Conflict, "in_job", job.DisplayID(), v.Coded)
 		}
 	}
 	if next.Partition != asked.Partition && e.level >= cluster.SharesLevel {

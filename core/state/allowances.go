@@ -40,13 +40,12 @@ func (e *entry) allow(by *actor, a *core.Action) error {
 	known := first[core.Allowance](e.txn, tableAllowances, indexID, allowanceKey(&next))
 	switch {
 	case known != nil && known.Slot != by.Name:
-		return core.Errorf(core.Conflict, "the %s allowance of account %s belongs to automation %s", a.Resource, a.Account, known.Slot)
+		return core.Refuse(core.Conflict, "allowance_owned", a.Resource, a.Account, known.Slot)
 	case known != nil && a.Remove:
 		must(e.txn.Delete(tableAllowances, known))
 		return nil
 	case a.Remove || !e.rules.HasAccount(a.Account) || !cluster.IsAllowanceResource(a.Resource):
-		return core.Errorf(core.NotFound, "no allowance %.40q of account %.80q: use cpu, gpu or billing, and an account of the specification",
-			a.Resource, a.Account)
+		return core.Refuse(core.NotFound, "allowance_unknown", a.Resource, a.Account)
 	case known != nil:
 		next.Left = known.Left
 	}

@@ -44,13 +44,13 @@ func (v *View) AttemptsEndedSince(index uint64) iter.Seq[*core.Job] {
 }
 
 // keepAttempt notes how the attempt of a staged record went that is about to be queued again.
-func (e *entry) keepAttempt(job *core.Job, end core.JobReport) {
+func (e *entry) keepAttempt(job *core.Job, end ending) {
 	if e.level < levelOfAttempts {
 		return
 	}
 	ended := &attempt{*job}
 	ended.State, ended.EndedAt = end.State, cmp.Or(end.EndedAt, e.at)
-	ended.Reason, ended.Message = core.Reason(shorten(string(end.Reason), maxReasonBytes)), shorten(end.Message, maxMessageBytes)
+	e.explain(&ended.Job, end.Reason, end.why)
 	ended.ExitCode, ended.Signal, ended.Usage = end.ExitCode, end.Signal, usageWith(end.Usage, job.Placements)
 	ended.Held, ended.RequeuedBy = core.NotHeld, cmp.Or(job.RequeuedBy, requeuedByController)
 	e.putAttempt(ended)

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/hashicorp/go-memdb"
@@ -33,7 +34,7 @@ func auditKey(event *core.AuditEvent, number uint64) []byte {
 func (e *entry) applyAudited(c core.Audited) core.Result {
 	result := e.apply(c.Command)
 	if refused, ok := result.(error); ok {
-		c.Event.Refused = e.storedError(refused)
+		c.Event.Coded = core.MessageOf(refused)
 		c.Event.Denied = core.KindOf(refused) == core.Denied
 	}
 	e.recordEvents([]core.AuditEvent{c.Event})
@@ -52,7 +53,7 @@ func (e *entry) recordEvents(events []core.AuditEvent) {
 		}
 		event.User, event.From = shorten(event.User, core.MaxNameBytes), shorten(event.From, core.MaxNameBytes)
 		event.Call, event.Target = shorten(event.Call, core.MaxNameBytes), shorten(event.Target, core.MaxNameBytes)
-		event.Refused = shorten(event.Refused, maxMessageBytes)
+		event.Refused, event.Coded = e.worded(cmp.Or(event.Coded, core.Text(event.Refused)))
 		must(e.txn.Insert(tableAudit, &event))
 		most := uint64(core.MaxAuditEvents)
 		if event.Denied {

@@ -16,13 +16,13 @@ func (e *entry) actOnJob(by *actor, a *core.Action) error {
 	job := e.job(a.Job)
 	switch {
 	case job == nil:
-		return core.Errorf(core.NotFound, "job %d does not exist", a.Job)
+		return core.Refuse(core.NotFound, "job_unknown", a.Job)
 	case a.Attempt != 0 && a.Attempt != job.Attempt:
-		return core.Errorf(core.Conflict, "job %s has started again", job.DisplayID())
+		return core.Refuse(core.Conflict, "job_restarted", job.DisplayID())
 	case a.Kind == core.ActionNotify:
 		return e.notify(by, a, job)
 	case job.State.Terminal():
-		return core.Errorf(core.Conflict, "job %s has finished", job.DisplayID())
+		return core.Refuse(core.Conflict, "job_finished", job.DisplayID())
 	case a.Kind == core.ActionAnnotate:
 		return e.annotate(job, by.Name+"."+a.Key, a.Value)
 	}
@@ -32,19 +32,19 @@ func (e *entry) actOnJob(by *actor, a *core.Action) error {
 	}
 	var done core.Controlled
 	var err error
-	switch heldBy := "held by " + by.user + ": "; {
+	switch {
 	case a.Kind == core.ActionCancel:
 		done, err = e.cancelJobs(core.CancelJobs{JobSelection: selection, By: by.user + ": " + a.Reason})
 	case a.Kind == core.ActionHold:
 		done, err = e.holdJobs(core.HoldJobs{JobSelection: selection, Hold: core.HeldByOperator, By: by.user + ": " + a.Reason})
-	case a.Kind == core.ActionRelease && !strings.HasPrefix(job.Message, heldBy):
-		return core.Errorf(core.Conflict, "job %s is not held by this automation", job.DisplayID())
+	case a.Kind == core.ActionRelease && !strings.HasPrefix(holderOf(job), by.user+": "):
+		return core.Refuse(core.Conflict, "hold_not_owned", job.DisplayID())
 	case a.Kind == core.ActionRelease:
 		done, err = e.releaseJobs(core.ReleaseJobs{JobSelection: selection, By: by.user})
 	case a.Kind == core.ActionRequeue:
 		return e.requeueAfterFault(by, a, job, selection)
 	default:
-		return core.Errorf(core.Invalid, "unknown action %.40q", a.Kind)
+		return core.Refuse(core.Invalid, "action_unknown", a.Kind)
 	}
 	return cmp.Or(err, cmp.Or(done.Errors...))
 }
@@ -56,7 +56,7 @@ func (e *entry) notify(by *actor, a *core.Action, job *core.Job) error {
 		return err
 	}
 	if job.State == core.JobRunning {
-		e.editJob(job.ID).Message = text
+		e.explain(e.editJob(job.ID), job.Reason, core.NewMessage("automation_notice", by.Name, a.Reason))
 	}
 	by.calls++
 	e.addCall(core.CommandCall{Slot: by.Name, Command: core.MailCommand, Job: job.ID, Stdin: text})
@@ -82,7 +82,7 @@ func (e *entry) requeueAfterFault(by *actor, a *core.Action, job *core.Job, sele
 	pause := job.Paused()
 	switch {
 	case job.Interactive || job.Result != 0:
-		return core.Errorf(core.Conflict, "job %s has exited, or is an allocation of salloc or srun", job.DisplayID())
+		return core.Refuse(core.Conflict, "job_exited_or_interactive", job.DisplayID())
 	case job.State != core.JobPending || job.Attempt == 0:
 		done, err := e.requeueJobs(core.RequeueJobs{JobSelection: selection, By: by.user})
 		if err = cmp.Or(err, cmp.Or(done.Errors...)); err != nil {

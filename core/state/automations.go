@@ -81,9 +81,9 @@ func (e *entry) applyActions(c core.ApplyActions) error {
 	cursor := first[core.EventCursor](e.txn, tableCursors, indexID, []byte(c.Slot))
 	switch {
 	case slot == nil || slot.Active == nil || slot.Active.Index != c.Activation || cursor.Next != c.From:
-		return core.Errorf(core.Conflict, "automation %.80q or its position changed during its call", c.Slot)
+		return core.Refuse(core.Conflict, "automation_changed", c.Slot)
 	case c.To < c.From || c.To > nextEvent(e.txn) || c.Slot == core.ShadowSlot && len(c.Actions)+len(c.State) > 0:
-		return core.Errorf(core.Invalid, "automation %s has an invalid position, or acts in shadow mode", c.Slot)
+		return core.Refuse(core.Invalid, "automation_position_invalid", c.Slot)
 	}
 	if err := e.checkStates(c.State); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (e *entry) applyActions(c core.ApplyActions) error {
 func (e *entry) act(by *actor, a *core.Action) error {
 	for _, grant := range a.Grants() {
 		if !slices.Contains(by.Grants, grant) {
-			return core.Errorf(core.Denied, "permission denied: activate the plugin with --grant %.80s", grant)
+			return core.Refuse(core.Denied, "grant_missing", grant)
 		}
 	}
 	switch a.Kind {
@@ -121,15 +121,16 @@ func (e *entry) act(by *actor, a *core.Action) error {
 // audit records an action under the automation's name, and tells the automation of a refusal.
 func (e *entry) audit(by *actor, a *core.Action, refusal error) {
 	event := core.AuditEvent{User: by.user, From: by.PluginRef.String(), Call: "Automation." + a.Kind, Target: a.Describe()}
-	if event.Automatic = true; refusal != nil {
-		event.Refused = e.storedError(refusal)
+	event.Automatic, event.Coded = true, core.MessageOf(refusal)
+	if refusal != nil {
+		reason, coded := e.worded(event.Coded)
 		nodes := core.FoldHosts(a.Nodes)
 		if len(nodes) > maxMessageBytes { // events are kept in great numbers
 			nodes = ""
 		}
 		e.events = append(e.events, core.AutomationEvent{
 			Kind: core.EventRefused, Slot: by.Name, Tag: a.Tag, Job: a.Job, Attempt: a.Attempt, Nodes: nodes,
-			Reason: shorten(event.Refused, maxMessageBytes),
+			Reason: reason, Coded: coded,
 		})
 	}
 	e.recordEvents([]core.AuditEvent{event})
@@ -144,7 +145,7 @@ func (e *entry) actOnNodes(by *actor, a *core.Action) (refusal error) {
 	}
 	var done []string
 	for _, name := range a.Nodes {
-		err := core.Errorf(core.NotFound, "node %.80q does not exist", name)
+		err := core.Refuse(core.NotFound, "node_not_found", name)
 		if node := e.node(name); node != nil {
 			err = e.actOnNode(by, a, node)
 		}
@@ -171,13 +172,13 @@ func (e *entry) actOnNode(by *actor, a *core.Action, node *core.Node) error {
 	case a.Kind == core.ActionPower:
 		return e.powerNode(node, a.Power)
 	case a.Kind == core.ActionResume && node.DrainedBy != by.user:
-		return core.Errorf(core.Conflict, "node %s was not drained by this automation", node.Name)
+		return core.Refuse(core.Conflict, "drain_not_owned", node.Name)
 	case a.Kind == core.ActionResume:
 		return e.drainNode(core.DrainNode{Name: node.Name})
 	case a.Kind == core.ActionDrain && node.Drain && node.DrainedBy != by.user:
-		return core.Errorf(core.Conflict, "node %s is already drained by %s", node.Name, node.DrainedBy)
+		return core.Refuse(core.Conflict, "node_already_drained", node.Name, node.DrainedBy)
 	case !e.mayDrain(by, node):
-		return core.Errorf(core.Exhausted, "node %s stays in service: plugins have drained as many nodes as they may", node.Name)
+		return core.Refuse(core.Exhausted, "drain_limit_reached", node.Name)
 	case a.Kind == core.ActionDrain:
 		return e.drainNode(core.DrainNode{Name: node.Name, Drain: true, Reason: a.Reason, By: by.user})
 	}

@@ -41,7 +41,7 @@ func (by *actor) hasRoom(a *core.Action, nodes int) error {
 		nodes = 1
 	}
 	if by.calls+nodes > core.MaxCommandCalls || by.bytes+nodes*len(a.Stdin) > core.MaxCommandCallBytes {
-		return core.Errorf(core.Exhausted, "too many commands of this automation have not finished")
+		return core.Refuse(core.Exhausted, "automation_commands_too_many")
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func (by *actor) hasRoom(a *core.Action, nodes int) error {
 // runCommand queues an action's command. Only the names of existing nodes reach its arguments.
 func (e *entry) runCommand(by *actor, a *core.Action, nodes []string) error {
 	if at := slices.IndexFunc(nodes, func(name string) bool { return e.node(name) == nil }); at >= 0 {
-		return core.Errorf(core.NotFound, "node %.80q does not exist", nodes[at])
+		return core.Refuse(core.NotFound, "node_not_found", nodes[at])
 	}
 	if err := by.hasRoom(a, len(nodes)); err != nil {
 		return err

@@ -20,7 +20,7 @@ func (e *entry) cancel(job *core.Job, by string) bool {
 	case job.State == core.JobPending:
 		job = e.editJob(job.ID)
 		e.end(job, core.JobCancelled)
-		job.Reason, job.Message = core.ReasonNone, ""
+		clearReason(job)
 		job.CancelledBy = by
 	case job.State == core.JobRunning, job.State == core.JobSuspended:
 		job = e.editJob(job.ID)

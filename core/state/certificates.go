@@ -55,7 +55,7 @@ func (e *entry) recordCertificate(c core.RecordCertificate) error {
 func (e *entry) enrolAgent(c core.EnrolAgent) error {
 	token := e.token(c.Token)
 	if token == nil || token.Hosts == "" || token.Hash != c.Hash || !token.ExpiresAt.After(e.at) {
-		return core.Errorf(core.Denied, `invalid join token: it was revoked or has expired; create one with "rowel join-token"`)
+		return core.Refuse(core.Denied, "join_token_expired")
 	}
 	if err := checkEnrolment(e.txn, token, c.Certificate); err != nil {
 		return err
@@ -77,21 +77,17 @@ func checkEnrolment(txn *memdb.Txn, token *core.Token, cert core.Certificate) er
 		hosts, _ = core.ExpandHosts(token.Hosts) // createToken has checked it
 	}
 	if cert.Role != token.Role || !slices.Contains(hosts, cert.Name) {
-		return core.Errorf(core.Denied, "permission denied: the join token covers %s %s, not %s %.80s",
-			token.Role, token.Name, cert.Role, cert.Name)
+		return core.Refuse(core.Denied, "join_token_scope", token.Role, token.Name, cert.Role, cert.Name)
 	}
 	for _, r := range collect[core.Revocation](txn, tableRevocations, indexID, holderKey(cert.Role, cert.Name)) {
 		if !r.RevokedAt.Before(token.CreatedAt) { // a lost machine may hold the token too
-			return core.Errorf(core.Denied, "certificate revoked: %s %s was revoked on %s and needs a newer join token",
-				cert.Role, cert.Name, r.RevokedAt.Format(time.RFC3339))
+			return core.Refuse(core.Denied, "join_token_too_old", cert.Role, cert.Name, r.RevokedAt.Format(time.RFC3339))
 		}
 	}
 	known := agentCertificate(txn, cert.Name)
 	if token.Hosts != "" && !token.Reusable && known != nil && known.Key != cert.Key && !known.EnrolledAt.IsZero() &&
 		(known.Token == token.ID || known.EnrolledAt.After(token.CreatedAt)) {
-		return core.Errorf(core.Denied,
-			"join token already used: %s enrolled on %s; create another token, with --reusable for diskless nodes",
-			cert.Name, known.EnrolledAt.Format(time.RFC3339))
+		return core.Refuse(core.Denied, "join_token_used", cert.Name, known.EnrolledAt.Format(time.RFC3339))
 	}
 	return checkCertificate(txn, cert)
 }

@@ -26,14 +26,14 @@ func (v *View) NodesInScope(routine core.Routine) iter.Seq[*core.Node] {
 // validateActivation checks an activation against its plugin, the feature level and the partitions.
 func (e *entry) validateActivation(c *core.ActivatePlugin, plugin *core.Plugin, rules *cluster.Rules) error {
 	if e.level < core.PluginSafetyLevel && plugin.Kind != core.PluginPolicy && c.Partition == core.ShadowSlot {
-		return core.Errorf(core.Invalid, "plugin %s is of kind %s: only a policy can run in shadow mode", plugin.Ref(), plugin.Kind)
+		return core.Refuse(core.Invalid, "shadow_needs_policy", plugin.Ref(), plugin.Kind)
 	}
 	if err := c.Fits(plugin); err != nil {
 		return err
 	}
 	for _, grant := range c.Grants {
 		if e.level < levelOfExtraGrants && !slices.Contains(plugin.Grants, grant) {
-			return core.Errorf(core.Invalid, "plugin %s does not ask for the grant %.80q: upgrade all controllers to give extra grants", c.Plugin, grant)
+			return core.Refuse(core.Invalid, "extra_grant_unsupported", c.Plugin, grant)
 		}
 	}
 	return rules.ValidateScope(plugin.Name, c.Routine)

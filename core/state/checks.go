@@ -15,7 +15,7 @@ import (
 func (e *entry) judgeNodes(c core.JudgeNodes) error {
 	for _, j := range c.Judgements {
 		if e.node(j.Node) == nil {
-			return core.Errorf(core.NotFound, "node %.80q does not exist", j.Node)
+			return core.Refuse(core.NotFound, "node_not_found", j.Node)
 		}
 	}
 	drains := e.drains()
@@ -75,7 +75,7 @@ func wantsIdle(active *core.Activation) bool {
 func (e *entry) claimNodes(c core.ClaimNodes) error {
 	active := e.activeCheck(c.Check)
 	if !wantsIdle(active) {
-		return core.Errorf(core.Conflict, "check %.80q is not active, or does not require idle nodes", c.Check)
+		return core.Refuse(core.Conflict, "check_not_idle", c.Check)
 	}
 	e.flush()
 	most := active.Routine.WithDefaults().MaxUnavailable

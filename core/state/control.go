@@ -45,10 +45,10 @@ func (e *entry) controlJobs(s core.JobSelection, by string, do control) (core.Co
 
 func validateSelection(s *core.JobSelection, by string) error {
 	if by == "" {
-		return core.Errorf(core.Invalid, "a job command must name the requesting user")
+		return core.Refuse(core.Invalid, "requester_missing")
 	}
 	if len(s.Refs) == 0 && s.Filter.Empty() {
-		return core.Errorf(core.Invalid, "no job or filter specified: refusing to select all jobs")
+		return core.Refuse(core.Invalid, "selection_empty")
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (h *head) owned(s *core.JobSelection, by string, job *core.Job) error {
 	if h.rules.Spec().Rights.OthersJobs != "" {
 		whose = "somebody else"
 	}
-	return core.Errorf(core.Denied, "permission denied: job %s belongs to %s; changing it requires the operator role", job.DisplayID(), whose)
+	return core.Refuse(core.Denied, "job_of_other_user", job.DisplayID(), whose)
 }
 
 // matcher returns the test of a filter. Its time does not depend on the length of the filter's lists.

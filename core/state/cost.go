@@ -29,8 +29,7 @@ func (v *View) CheckCost(command core.Command) error {
 		return v.CheckCost(core.ReplaceSpec{Spec: v.rules.Spec().Edited(&c.SpecEdit)})
 	case core.ReplaceSpec:
 		if cost := specExpansion(&c.Spec); cost > maxExpansion {
-			return core.Errorf(core.Exhausted, "specification too large: its node lists expand to %d names, the limit is %d; "+
-				"select the nodes of partitions by feature, and remove expired reservations", cost, maxExpansion)
+			return core.Refuse(core.Exhausted, "specification_nodes_too_many", cost, maxExpansion)
 		}
 	case core.SubmitJobs:
 		var cost uint64
@@ -58,8 +57,7 @@ func tooCostly(terms *core.Terms) error {
 			return err
 		}
 	}
-	return core.Errorf(core.Exhausted, "request too large: the node lists and aftercorr dependencies of its jobs expand to "+
-		"more than %d items; shorten the lists, or send fewer jobs at once", maxExpansion)
+	return core.Refuse(core.Exhausted, "request_too_large", maxExpansion)
 }
 
 // listExpansion returns the number of names that validating one job generates.

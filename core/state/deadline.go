@@ -12,13 +12,13 @@ func (e *entry) timely(job *core.Job) error {
 	latest, limited := job.Latest()
 	switch {
 	case !known:
-		_, why := job.Awaits.Verdict()
-		return core.Errorf(core.Conflict, "job %s %s", job.DisplayID(), why)
+		_, why := job.Awaits.Why()
+		return core.Refuse(core.Conflict, "in_waiting_job", job.DisplayID(), why)
 	case at.After(e.at):
 		_, why := job.TooEarly()
-		return core.Errorf(core.Conflict, "job %s %s", job.DisplayID(), why)
+		return core.Refuse(core.Conflict, "in_waiting_job", job.DisplayID(), why)
 	case limited && e.at.After(latest):
-		return core.Errorf(core.Conflict, "job %s can no longer finish by its deadline", job.DisplayID())
+		return core.Refuse(core.Conflict, "deadline_unreachable", job.DisplayID())
 	}
 	return nil
 }
@@ -44,6 +44,5 @@ func (e *entry) expire(id core.JobID) {
 	}
 	job = e.editJob(id)
 	e.end(job, core.JobDeadline)
-	job.Reason = core.ReasonDeadline
-	job.Message = e.storedText("could no longer finish by its deadline, ") + job.Spec.On().End.UTC().Format(time.RFC3339)
+	e.explain(job, core.ReasonDeadline, core.NewMessage("deadline_passed", job.Spec.On().End.UTC().Format(time.RFC3339)))
 }

@@ -25,7 +25,7 @@ func (e *entry) awaitable(spec *core.JobSpec) error {
 			err = e.corresponds(spec.Array.Indices, on.ArrayID)
 		}
 		if err != nil {
-			return core.Errorf(core.KindOf(err), "dependency %v: %w", d, err)
+			return core.Refuse(core.KindOf(err), "dependency_invalid", d, err)
 		}
 	}
 	return nil
@@ -269,9 +269,9 @@ func (e *entry) weigh(job *core.Job, judge func(core.Awaited) (core.Awaited, out
 	}
 	e.tell(job)
 	if job.Awaits != nil && job.Awaits.Never && job.Spec.On().EndIfInvalid {
-		reason, message := job.Awaits.Verdict()
+		reason, why := job.Awaits.Why()
 		e.end(job, core.JobCancelled)
-		job.Reason, job.Message = reason, message
+		e.explain(job, reason, why)
 	}
 }
 
@@ -281,11 +281,13 @@ func (e *entry) tell(job *core.Job) {
 	switch {
 	case job.Held != core.NotHeld:
 	case job.Awaits != nil:
-		job.Reason, job.Message = job.Awaits.Verdict()
+		reason, why := job.Awaits.Why()
+		e.explain(job, reason, why)
 	default:
-		job.Reason, job.Message = core.ReasonNone, ""
+		clearReason(job)
 		if at, _ := job.Earliest(); at.After(e.at) {
-			job.Reason, job.Message = job.TooEarly()
+			reason, why := job.TooEarly()
+			e.explain(job, reason, why)
 		}
 	}
 }

@@ -43,8 +43,7 @@ func (e *entry) sharesNodes(job *core.Job, nodes []string) error {
 	}
 	for _, node := range nodes {
 		if other := e.conflictingJob(job.Spec, node, func(*core.Job) bool { return false }); other != nil {
-			return core.Errorf(core.Conflict, "job %s cannot share node %s with job %s of another user: --exclusive=user",
-				job.DisplayID(), node, other.DisplayID())
+			return core.Refuse(core.Conflict, "node_of_other_user", job.DisplayID(), node, other.DisplayID())
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func findFeed(txn *memdb.Txn, name string) (*core.Feed, error) {
 	if feed := first[core.Feed](txn, tableFeeds, indexID, ownerKey(name)); feed != nil {
 		return feed, nil
 	}
-	return nil, core.Errorf(core.NotFound, "feed %.80q not found: rowel plugin data list shows the feeds", name)
+	return nil, core.Refuse(core.NotFound, "feed_not_found", name)
 }
 
 func checkFeed(txn *memdb.Txn, name string, size uint64) error {
@@ -36,12 +36,11 @@ func checkFeed(txn *memdb.Txn, name string, size uint64) error {
 	}
 	switch {
 	case size > core.MaxFeedBytes:
-		return core.Errorf(core.Exhausted, "feed too large: %d bytes, the limit is %d MiB", size, core.MaxFeedBytes>>20)
+		return core.Refuse(core.Exhausted, "feed_too_large", size, core.MaxFeedBytes>>20)
 	case total > core.MaxTotalFeedBytes:
-		return core.Errorf(core.Exhausted, "feed storage full: all feeds would take %d bytes, the limit is %d MiB; remove or shrink one",
-			total, core.MaxTotalFeedBytes>>20)
+		return core.Refuse(core.Exhausted, "feed_storage_full", total, core.MaxTotalFeedBytes>>20)
 	case count > core.MaxFeeds:
-		return core.Errorf(core.Exhausted, "too many feeds: the limit is %d; remove one", core.MaxFeeds)
+		return core.Refuse(core.Exhausted, "feeds_too_many", core.MaxFeeds)
 	}
 	return core.ValidateFeedName(name)
 }
@@ -49,7 +48,7 @@ func checkFeed(txn *memdb.Txn, name string, size uint64) error {
 // beginFeed starts the upload of a feed. The leader sends one at a time, so any earlier one was abandoned.
 func (e *entry) beginFeed(c core.BeginUpload) error {
 	if c.Packed == 0 || c.Packed > core.MaxFeedBytes {
-		return core.Errorf(core.Exhausted, "a feed upload has 1 to %d bytes, not %d", core.MaxFeedBytes, c.Packed)
+		return core.Refuse(core.Exhausted, "feed_upload_size", core.MaxFeedBytes, c.Packed)
 	}
 	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
 		if u.feed {
@@ -93,7 +92,7 @@ func (e *entry) feedContent(c core.PutFeed) ([]byte, error) {
 		}
 	}
 	if hexSHA256(content) != c.SHA256 {
-		return nil, core.Errorf(core.Unavailable, "upload of feed %.80q interrupted, nothing was replaced: try again", c.Name)
+		return nil, core.Refuse(core.Unavailable, "feed_upload_interrupted", c.Name)
 	}
 	return content, nil
 }

@@ -1,12 +1,16 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
 
 // holdJobs keeps pending jobs from starting. What has not started of an array is held as
 // one.
 func (e *entry) holdJobs(c core.HoldJobs) (core.Controlled, error) {
 	if c.Hold == core.NotHeld {
-		return core.Controlled{}, core.Errorf(core.Invalid, "a hold must be the owner's or an operator's")
+		return core.Controlled{}, core.Refuse(core.Invalid, "hold_kind_missing")
 	}
 	by := shorten(c.By, core.MaxNameBytes)
 	return e.controlJobs(c.JobSelection, by, control{
@@ -15,7 +19,7 @@ func (e *entry) holdJobs(c core.HoldJobs) (core.Controlled, error) {
 			if job.Held >= c.Hold {
 				return false
 			}
-			hold(e.editJob(job.ID), c.Hold, by)
+			e.hold(e.editJob(job.ID), c.Hold, by)
 			return true
 		},
 	})
@@ -26,7 +30,7 @@ func (e *entry) releaseJobs(c core.ReleaseJobs) (core.Controlled, error) {
 	return e.controlJobs(c.JobSelection, c.By, control{
 		refuse: func(job *core.Job) error {
 			if job.Held == core.HeldByOperator && c.Owner != nil {
-				return core.Errorf(core.Denied, "permission denied: job %s was held by an operator; releasing it requires the operator role", job.DisplayID())
+				return core.Refuse(core.Denied, "job_held_by_operator", job.DisplayID())
 			}
 			return onlyPending(job, "released")
 		},
@@ -55,14 +59,27 @@ func (e *entry) noteRelease(job *core.Job) {
 }
 
 // hold holds a staged record that is pending.
-func hold(job *core.Job, kind core.Hold, by string) {
+func (e *entry) hold(job *core.Job, kind core.Hold, by string) {
 	job.Held = kind
-	job.Reason, job.Message = kind.Reason(), "held by "+by
+	e.explain(job, kind.Reason(), core.NewMessage("held", by))
+}
+
+// holderOf returns who has held a job, followed by ": " and the reason if that was an automation.
+func holderOf(job *core.Job) string {
+	by, found := strings.CutPrefix(job.Message, "held by ") // as levels below core.CodesLevel store it
+	if job.Coded != (core.Message{}) {
+		arguments, _ := job.Coded.Parts()
+		by, found = strings.Join(arguments, ""), job.Coded.Code() == "held"
+	}
+	if !found {
+		return ""
+	}
+	return by
 }
 
 func onlyPending(job *core.Job, what string) error {
 	if job.State == core.JobPending {
 		return nil
 	}
-	return core.Errorf(core.Conflict, "job %s is %s: only pending jobs can be %s", job.DisplayID(), job.State, what)
+	return core.Refuse(core.Conflict, "job_not_pending", job.DisplayID(), job.State, what)
 }

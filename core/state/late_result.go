@@ -10,7 +10,7 @@ import (
 // A silent node's jobs are presumed lost. If the node returns with the result of one, that replaces the NODE_FAIL.
 
 // lateResultReason is the reason of the event that gives an attempt its second end.
-const lateResultReason = "late result"
+const lateResultReason = "late_result"
 
 // PresumedLost returns the NODE_FAIL record that a report would replace, or nil. Only the record's first node knows
 // the result.
@@ -124,8 +124,7 @@ func (e *entry) withResult(job core.Job, report core.JobReport) core.Job {
 		e.editBill(e.rules.Payer(job.Spec)).Cost += e.costBetween(&job, billed(&job), presumed, job.EndedAt)
 	}
 	job.State, job.ModifyIndex = report.State, e.index
-	job.Reason = core.Reason(shorten(string(report.Reason), maxReasonBytes))
-	job.Message = shorten(report.Message, maxMessageBytes)
+	e.explain(&job, report.Reason, core.Text(report.Message))
 	job.ExitCode, job.Signal = report.ExitCode, report.Signal
 	job.Placements = slices.Clone(job.Placements) // the last view has the old ones
 	job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU

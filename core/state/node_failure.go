@@ -26,25 +26,27 @@ func requeuedOnRequest(job *core.Job) bool {
 }
 
 // failJobsOn ends or requeues the jobs of a node that is gone.
-func (e *entry) failJobsOn(node, fate string) { e.failJobsAsOf(node, fate, time.Time{}, nil) }
+func (e *entry) failJobsOn(node string, why core.Message) {
+	e.failJobsAsOf(node, why, time.Time{}, nil)
+}
 
 // failJobsAsOf is failJobsOn for a node that was lost at an earlier time; zero means now. The spooled attempts are
 // left to the node's report.
-func (e *entry) failJobsAsOf(node, fate string, lost time.Time, spooled []core.JobAttempt) {
+func (e *entry) failJobsAsOf(node string, why core.Message, lost time.Time, spooled []core.JobAttempt) {
 	e.flush()
 	reported := map[core.JobAttempt]bool{}
 	for _, attempt := range spooled {
 		reported[attempt] = true
 	}
 	for _, job := range slices.Collect(e.tables.jobs.on(node)) {
-		first, message := job.Placements[0].Node == node, "node "+node+" "+fate
+		first := job.Placements[0].Node == node
 		switch {
 		case first && reported[core.JobAttempt{Job: job.ID, Attempt: job.Attempt}]:
 		case !first && (job.Spec.On().NoKill || job.Result != 0):
 		case !first && AwaitsScript(job, e.level):
-			e.stopScript(job, message)
+			e.stopScript(job, why)
 		default:
-			e.failJob(job.ID, core.JobReport{Message: message, EndedAt: lost})
+			e.failJob(job.ID, why, lost)
 		}
 	}
 }
@@ -54,13 +56,13 @@ func (e *entry) failJobsAsOf(node, fate string, lost time.Time, spooled []core.J
 func AwaitsScript(job *core.Job, level uint32) bool { return level >= ResultsLevel && !job.Interactive }
 
 // stopScript has the first node end a job that has lost another node, unless the job is ending already.
-func (e *entry) stopScript(job *core.Job, message string) {
+func (e *entry) stopScript(job *core.Job, why core.Message) {
 	if job.State == core.JobCompleting {
 		return
 	}
 	job = e.editJob(job.ID)
 	e.transition(job, core.JobCompleting)
-	job.Reason, job.Message = core.ReasonNodeDown, shorten(message, maxMessageBytes)
+	e.explain(job, core.ReasonNodeDown, why)
 	pause := job.Paused()
 	pause.PreemptedBy = 0 // it may have been suspended for another job
 	job.SetPause(pause)
@@ -75,20 +77,19 @@ func StoppedByNodeFailure(job *core.Job) bool {
 		job.RequeuedBy != requeuedByAgent
 }
 
-// failJob ends or requeues a job that has lost a node. end gives the message and the time.
-func (e *entry) failJob(id core.JobID, end core.JobReport) {
-	job := e.editJob(id)
+// failJob ends or requeues a job that has lost a node. A zero time means now.
+func (e *entry) failJob(id core.JobID, why core.Message, at time.Time) {
+	job, end := e.editJob(id), ending{core.JobReport{EndedAt: at}, why}
 	if job.Result != 0 {
 		e.endAsReported(job, end)
 		return
 	}
 	end.State, end.Reason = core.JobNodeFail, core.ReasonNodeDown
-	end.EndedAt = e.backdate(job, end)
+	end.EndedAt = e.backdate(job, end.JobReport)
 	if job.RequeuedBy != "" || job.Spec.Requeue && job.CancelledBy == "" {
 		e.requeue(job, end)
 		return
 	}
 	e.endAt(job, end.State, end.EndedAt)
-	job.Reason = end.Reason
-	job.Message = shorten(end.Message, maxMessageBytes)
+	e.explain(job, end.Reason, why)
 }

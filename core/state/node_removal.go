@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -16,10 +17,9 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 		node, cert := e.node(name), agentCertificate(e.txn, name)
 		switch {
 		case node == nil && (cert == nil || cert.Retired):
-			return core.Errorf(core.NotFound, "node %.80q does not exist", name)
+			return core.Refuse(core.NotFound, "node_not_found", name)
 		case node != nil && node.Jobs > 0 && !c.Force:
-			return core.Errorf(core.Conflict,
-				"node %s has running jobs (%d): drain it and wait, or add --force to end them", name, node.Jobs)
+			return core.Refuse(core.Conflict, "node_has_jobs", name, node.Jobs)
 		}
 	}
 	e.removals = new(Edition)
@@ -31,7 +31,7 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 		}
 		e.flush()
 		for _, job := range slices.Collect(e.tables.jobs.on(name)) { // with --no-kill too: its placement would dangle
-			e.failJob(job.ID, core.JobReport{Message: "node " + name + " was removed"})
+			e.failJob(job.ID, core.NewMessage("node_removed_under_job", name), time.Time{})
 		}
 		e.flush()
 		node := e.node(name)
@@ -86,7 +86,7 @@ func (v *View) CheckEviction(c core.RegisterNode) error { return v.eviction(c.Na
 
 func (e *eviction) check(c core.RegisterNode) error {
 	if e != nil && e.agent == c.Agent {
-		return core.Errorf(core.Conflict, "node %s was removed from the cluster: restart its agent to add it again", c.Name)
+		return core.Refuse(core.Conflict, "node_removed", c.Name)
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func (e *entry) registerNode(c core.RegisterNode) error {
 		return err
 	}
 	if before := e.node(c.Name); before != nil && before.BootID != "" && c.BootID != "" && before.BootID != c.BootID {
-		e.failJobsAsOf(c.Name, e.storedText("rebooted while the job ran"), time.Time{}, c.Spooled)
+		e.failJobsAsOf(c.Name, core.NewMessage("node_rebooted", c.Name), time.Time{}, c.Spooled)
 	}
 	node := e.editNode(c.Name)
 	e.wake(node, c.Agent)
@@ -58,18 +58,17 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 		return err
 	}
 	if c.Capacity.CPUs < 1 || c.Capacity.CPUs > maxNodeCPUs || c.Capacity.MemoryMiB > maxNodeMemoryMiB {
-		return core.Errorf(core.Invalid, "node %s has %v; a node has 1 to %d CPUs and at most %d MiB",
-			c.Name, c.Capacity, maxNodeCPUs, uint64(maxNodeMemoryMiB))
+		return core.Refuse(core.Invalid, "node_capacity_invalid", c.Name, c.Capacity, maxNodeCPUs, uint64(maxNodeMemoryMiB))
 	}
 	if c.Capacity.Shards != "" && (c.Capacity != c.Capacity.Divided() || c.Capacity.Gres.Count(core.GresGPU) > maxDividedGPUs) {
-		return core.Errorf(core.Invalid, "node %s has shards that are not spread evenly over at most %d GPUs", c.Name, maxDividedGPUs)
+		return core.Refuse(core.Invalid, "node_shards_uneven", c.Name, maxDividedGPUs)
 	}
 	labelLimit := maxLabels
 	if level < levelOfManyLabels {
 		labelLimit = fewLabels
 	}
 	if len(c.Labels) > labelLimit {
-		return core.Errorf(core.Invalid, "node %s has %d labels, the limit is %d", c.Name, len(c.Labels), labelLimit)
+		return core.Refuse(core.Invalid, "node_labels_too_many", c.Name, len(c.Labels), labelLimit)
 	}
 	size := len(c.Address) + len(c.Agent) + len(c.BootID) + len(c.Version) + len(c.OS)
 	labelBytes := 0
@@ -79,10 +78,10 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 	if level < levelOfManyLabels {
 		size += labelBytes
 	} else if labelBytes > maxLabelBytes {
-		return core.Errorf(core.Invalid, "node %s has %d bytes of labels, the limit is %d", c.Name, labelBytes, maxLabelBytes)
+		return core.Refuse(core.Invalid, "node_labels_too_large", c.Name, labelBytes, maxLabelBytes)
 	}
 	if size > maxNodeFactsBytes {
-		return core.Errorf(core.Invalid, "node %s has %d bytes of metadata, the limit is %d", c.Name, size, maxNodeFactsBytes)
+		return core.Refuse(core.Invalid, "node_metadata_too_large", c.Name, size, maxNodeFactsBytes)
 	}
 	return nil
 }
@@ -91,7 +90,7 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 // answers: to resume one that is down leaves it down.
 func (e *entry) drainNode(c core.DrainNode) error {
 	if e.node(c.Name) == nil {
-		return core.Errorf(core.NotFound, "node %.80q does not exist", c.Name)
+		return core.Refuse(core.NotFound, "node_not_found", c.Name)
 	}
 	node := e.editNode(c.Name)
 	if node.Drain != c.Drain || c.Down && !node.SetDown {
@@ -103,7 +102,7 @@ func (e *entry) drainNode(c core.DrainNode) error {
 		node.DrainedBy = shorten(c.By, core.MaxNameBytes)
 	}
 	if node.SetDown = c.Drain && (c.Down || node.SetDown); c.Drain && c.Down {
-		e.failJobsOn(c.Name, "is down: "+node.DrainReason)
+		e.failJobsOn(c.Name, core.NewMessage("node_down", c.Name, node.DrainReason))
 	}
 	return nil
 }
@@ -112,7 +111,7 @@ func (e *entry) drainNode(c core.DrainNode) error {
 func (e *entry) markNodes(c core.MarkNodes) error {
 	for _, mark := range c.Marks {
 		if e.node(mark.Name) == nil {
-			return core.Errorf(core.NotFound, "node %.80q does not exist", mark.Name)
+			return core.Refuse(core.NotFound, "node_not_found", mark.Name)
 		}
 	}
 	for _, mark := range c.Marks {
@@ -133,7 +132,7 @@ func (e *entry) markNodes(c core.MarkNodes) error {
 		}
 		e.setDown(e.editNode(mark.Name), mark.Down, reason)
 		if mark.Down {
-			e.failJobsAsOf(mark.Name, "is down: "+reason, mark.HeardAt, nil)
+			e.failJobsAsOf(mark.Name, core.NewMessage("node_down", mark.Name, reason), mark.HeardAt, nil)
 		}
 	}
 	return nil
@@ -150,7 +149,7 @@ func (e *entry) setDown(node *core.Node, down bool, reason string) {
 func (e *entry) announceMember(member core.Member) error {
 	size := len(member.ServerID) + len(member.Name) + len(member.APIAddress) + len(member.Version)
 	if member.ServerID == "" || size > maxNodeFactsBytes {
-		return core.Errorf(core.Invalid, "a member must have a server ID and at most %d bytes of metadata", maxNodeFactsBytes)
+		return core.Refuse(core.Invalid, "member_invalid", maxNodeFactsBytes)
 	}
 	must(e.txn.Insert(tableMembers, &member))
 	return nil

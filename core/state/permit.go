@@ -22,10 +22,10 @@ func (e *entry) permits(job *core.Job, start core.Start) error {
 	}
 	for _, name := range nodes {
 		if !e.rules.Has(class.Partition, e.node(name)) {
-			return core.Errorf(core.Conflict, "node %s is not in partition %s", name, class.Partition.Name)
+			return core.Refuse(core.Conflict, "node_outside_partition", name, class.Partition.Name)
 		}
 		if !e.rules.Open(ground, name) {
-			return core.Errorf(core.Conflict, "node %s is reserved during the job's time limit", name)
+			return core.Refuse(core.Conflict, "node_reserved", name)
 		}
 	}
 	if err := e.suits(job, nodes); err != nil {
@@ -88,7 +88,7 @@ func (e *entry) enroll(submissions []core.Submission) error {
 		}
 		takes := class.Queued(nil, jobs)
 		if limit := e.account.lacks(takes); err == nil && limit != nil {
-			err = core.Errorf(core.Exhausted, "%s: wait until some jobs have finished", limit.Verdict().Message)
+			err = core.Refuse(core.Exhausted, "submit_limit_reached", limit.Verdict().Coded)
 		}
 		if err != nil {
 			e.giveBack(taken)
@@ -130,7 +130,7 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec, c *core.JobChanges) er
 	e.giveBack(before)
 	defer e.account.take(before)
 	if limit := e.account.lacks(class.Queued(nil, elements(job))); limit != nil {
-		return core.Errorf(core.Exhausted, "%s: wait until some jobs have finished", limit.Verdict().Message)
+		return core.Refuse(core.Exhausted, "submit_limit_reached", limit.Verdict().Coded)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -68,17 +69,17 @@ func (e *entry) admits(start core.Start) error {
 			need.CPUs = 0
 		}
 		if err := e.nodeAdmits(start.Nodes[i], need, job.Spec.StartsAlone()); err != nil {
-			return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
+			return core.Refuse(core.KindOf(err), "in_job", job.DisplayID(), err)
 		}
 		if start.GPUs == nil {
 			continue
 		}
 		if _, fits := need.OnGPU(start.GPUs[i], e.node(start.Nodes[i]).Free()); !fits {
-			return core.Errorf(core.Conflict, "job %s does not fit on the chosen GPU of node %s", job.DisplayID(), start.Nodes[i])
+			return core.Refuse(core.Conflict, "plan_gpu_full", job.DisplayID(), start.Nodes[i])
 		}
 	}
 	if err := e.permits(job, start); err != nil {
-		return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
+		return core.Refuse(core.KindOf(err), "in_job", job.DisplayID(), err)
 	}
 	return e.sharesNodes(job, start.Nodes)
 }
@@ -88,30 +89,29 @@ func (e *entry) mayStart(start core.Start) error {
 	job := e.job(start.Job)
 	switch {
 	case job == nil:
-		return core.Errorf(core.NotFound, "job %d does not exist", start.Job)
+		return core.Refuse(core.NotFound, "job_unknown", start.Job)
 	case job.State != core.JobPending:
-		return core.Errorf(core.Conflict, "job %s is %s, not pending", job.DisplayID(), job.State)
+		return core.Refuse(core.Conflict, "not_pending", job.DisplayID(), job.State)
 	case job.Held != core.NotHeld:
-		return core.Errorf(core.Conflict, "job %s is held", job.DisplayID())
+		return core.Refuse(core.Conflict, "plan_job_held", job.DisplayID())
 	case e.arrayFull(job):
-		return core.Errorf(core.Conflict, "array %d has reached its limit of running jobs", job.ArrayID)
+		return core.Refuse(core.Conflict, "plan_array_limit", job.ArrayID)
 	case uint64(len(start.Nodes)) < uint64(job.Spec.Nodes), uint64(len(start.Nodes)) > uint64(job.Spec.MostNodes()):
-		return core.Errorf(core.Invalid, "job %s needs %d nodes, the plan gives it %d",
-			job.DisplayID(), job.Spec.Nodes, len(start.Nodes))
+		return core.Refuse(core.Invalid, "plan_node_count", job.DisplayID(), job.Spec.Nodes, len(start.Nodes))
 	}
 	if err := e.timely(job); err != nil {
 		return err
 	}
 	if twice, ok := repeated(start.Nodes); ok {
-		return core.Errorf(core.Invalid, "job %s is given node %q twice", job.DisplayID(), twice)
+		return core.Refuse(core.Invalid, "plan_node_twice", job.DisplayID(), twice)
 	}
 	if start.GPUs != nil && (len(start.GPUs) != len(start.Nodes) || job.Spec.Exclusive) {
-		return core.Errorf(core.Invalid, "job %s is given GPUs that are not its request", job.DisplayID())
+		return core.Refuse(core.Invalid, "plan_gpus_invalid", job.DisplayID())
 	}
 	if start.Shares != nil {
 		split, flexible := cluster.SplitOf(job.Spec)
 		if !flexible || len(start.Shares) != len(start.Nodes) || !split.Allows(start.Shares) {
-			return core.Errorf(core.Invalid, "job %s is given shares that are not its request", job.DisplayID())
+			return core.Refuse(core.Invalid, "plan_shares_invalid", job.DisplayID())
 		}
 	}
 	return nil
@@ -159,13 +159,13 @@ func (e *entry) nodeAdmits(name string, need core.Resources, alone bool) error {
 	node := e.node(name)
 	switch {
 	case node == nil:
-		return core.Errorf(core.NotFound, "node %.80q does not exist", name)
+		return core.Refuse(core.NotFound, "node_not_found", name)
 	case !node.Schedulable():
-		return core.Errorf(core.Conflict, "node %s is %s", name, node.State())
+		return core.Refuse(core.Conflict, "node_state_conflict", name, node.State())
 	case alone && node.Jobs > 0:
-		return core.Errorf(core.Conflict, "node %s runs %d jobs, and the job requires exclusive use", name, node.Jobs)
+		return core.Refuse(core.Conflict, "node_not_exclusive", name, node.Jobs)
 	case !need.FitsIn(node.Free()):
-		return core.Errorf(core.Conflict, "node %s has %v free, the job needs %v", name, node.Free(), need)
+		return core.Refuse(core.Conflict, "node_full", name, node.Free(), need)
 	}
 	return nil
 }
@@ -204,7 +204,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 		job = e.editJob(job.ID)
 	}
 	e.transition(job, core.JobRunning)
-	job.Reason, job.Message = core.ReasonNone, ""
+	clearReason(job)
 	job.Awaits = nil
 	endRecovery(job)
 	e.happened = append(e.happened, job.ID)
@@ -261,15 +261,18 @@ func (e *entry) placements(spec *core.JobSpec, start core.Start) []core.Placemen
 // wait notes why a record still waits, unless it has started, ended or knows already.
 func (e *entry) wait(wait core.Wait) {
 	job := e.job(wait.Job)
-	message := shorten(wait.Message, maxMessageBytes)
+	message, coded := e.worded(cmp.Or(wait.Coded, core.Text(wait.Message)))
 	reason := core.Reason(shorten(string(wait.Reason), maxReasonBytes))
-	if job == nil || job.State != core.JobPending || job.Held != core.NotHeld || job.Reason == reason && job.Message == message {
+	if job == nil || job.State != core.JobPending || job.Held != core.NotHeld {
+		return
+	}
+	if job.Reason == reason && job.Coded == coded && (coded != core.Message{} || job.Message == message) {
 		return
 	}
 	if _, known := job.Earliest(); !known {
 		return // its dependencies say why
 	}
 	job = e.editJob(wait.Job)
-	job.Reason, job.Message = reason, message
+	job.Reason, job.Message, job.Coded = reason, message, coded
 	shareReason(job, e.job(job.ID-1))
 }

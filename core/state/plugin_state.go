@@ -51,7 +51,7 @@ func (e *entry) checkStates(changes []core.StateChange) error {
 	previous := ""
 	for _, c := range changes {
 		if c.Plugin <= previous || len(c.Plugin) > core.MaxNameBytes || strings.ContainsRune(c.Plugin, 0) {
-			return core.Errorf(core.Invalid, "state change of plugin %.80q: invalid name or order", c.Plugin)
+			return core.Refuse(core.Invalid, "plugin_state_change_invalid", c.Plugin)
 		}
 		if err := e.checkState(c); err != nil {
 			return err
@@ -64,11 +64,11 @@ func (e *entry) checkStates(changes []core.StateChange) error {
 func (e *entry) checkState(c core.StateChange) error {
 	state, previous := pluginState(e.txn, c.Plugin), ""
 	if state.Version != c.Base {
-		return core.Errorf(core.Unavailable, "the state of plugin %s changed during its call: try again", c.Plugin)
+		return core.Refuse(core.Unavailable, "plugin_state_changed", c.Plugin)
 	}
 	for _, next := range c.Entries {
 		if next.Key <= previous || len(next.Key) > core.MaxStateKeyBytes {
-			return core.Errorf(core.Invalid, "state key %.80q of plugin %s: invalid size or order", next.Key, c.Plugin)
+			return core.Refuse(core.Invalid, "plugin_state_key_invalid", next.Key, c.Plugin)
 		}
 		if old := first[storedEntry](e.txn, tableEntries, indexID, entryKey(c.Plugin, next.Key)); old != nil {
 			state.Size -= old.Size()
@@ -76,7 +76,7 @@ func (e *entry) checkState(c core.StateChange) error {
 		state.Size, previous = state.Size+next.Size(), next.Key
 	}
 	if state.Size > core.MaxStateBytes {
-		return core.Errorf(core.Exhausted, "state limit exceeded: plugin %s would have %d bytes, the limit is %d", c.Plugin, state.Size, core.MaxStateBytes)
+		return core.Refuse(core.Exhausted, "plugin_state_too_large", c.Plugin, state.Size, core.MaxStateBytes)
 	}
 	return nil
 }

@@ -14,8 +14,7 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 	}
 	if known := e.plugin(plugin.Ref()); known != nil {
 		if known.SHA256 != plugin.SHA256 {
-			return core.Installed{}, core.Errorf(core.Conflict,
-				"plugin %s is already installed with different content: change the version, or remove the installed one", plugin.Ref())
+			return core.Installed{}, core.Refuse(core.Conflict, "plugin_content_differs", plugin.Ref())
 		}
 		e.dropUpload(c.Upload)
 		if plugin.Signature != "" && plugin.Signature != known.Signature {
@@ -32,14 +31,14 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 	upload := e.upload(c.Upload)
 	switch {
 	case upload == nil || upload.snapshot || upload.feed:
-		return core.Installed{}, core.Errorf(core.NotFound, "upload %.80q not found: it never started or has expired", c.Upload)
+		return core.Installed{}, core.Refuse(core.NotFound, "upload_not_found", c.Upload)
 	case upload.sha256 != plugin.SHA256:
-		return core.Installed{}, core.Errorf(core.Invalid, "checksum mismatch between upload %s and plugin %s", c.Upload, plugin.Ref())
+		return core.Installed{}, core.Refuse(core.Invalid, "upload_checksum_mismatch", c.Upload, plugin.Ref())
 	case upload.received != upload.packed:
-		return core.Installed{}, core.Errorf(core.Conflict, "upload %s has %d of %d bytes", c.Upload, upload.received, upload.packed)
+		return core.Installed{}, core.Refuse(core.Conflict, "upload_incomplete", c.Upload, upload.received, upload.packed)
 	}
 	if n := len(collect[core.Plugin](e.txn, tablePlugins, indexID, nil)); n >= core.MaxPlugins {
-		return core.Installed{}, core.Errorf(core.Exhausted, "too many plugins installed: the limit is %d; remove some", n)
+		return core.Installed{}, core.Refuse(core.Exhausted, "plugins_too_many", n)
 	}
 	e.adoptPieces(c.Upload, plugin.SHA256)
 	plugin.InstalledAt = e.at
@@ -62,7 +61,7 @@ func (e *entry) removePlugin(c core.RemovePlugin) error {
 	slots := collect[core.PluginSlot](e.txn, tableSlots, indexID, nil)
 	for _, slot := range slots {
 		if slot.Active != nil && slot.Active.PluginRef == c.Plugin {
-			return core.Errorf(core.Conflict, "plugin %s is active as the %s: deactivate it first", c.Plugin, slot.Title())
+			return core.Refuse(core.Conflict, "plugin_active", c.Plugin, slot.Title())
 		}
 	}
 	is := func(a core.Activation) bool { return a.PluginRef == c.Plugin }
@@ -83,7 +82,7 @@ func (e *entry) removePlugin(c core.RemovePlugin) error {
 }
 
 func noSuchPlugin(ref core.PluginRef) error {
-	return core.Errorf(core.NotFound, "plugin %.80s is not installed: see rowel plugin list", ref)
+	return core.Refuse(core.NotFound, "plugin_not_installed", ref)
 }
 
 // sealSeeds notes that the plugins of the configuration are there.

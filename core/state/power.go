@@ -24,7 +24,7 @@ func (e *entry) powerNode(node *core.Node, next core.PowerState) error {
 		allowed = now == core.PoweredDown
 	}
 	if !allowed {
-		return core.Errorf(core.Conflict, "node %s cannot become %.20q: it is busy, or in another power state", node.Name, next)
+		return core.Refuse(core.Conflict, "power_state_conflict", node.Name, next)
 	}
 	node = e.editNode(node.Name)
 	e.setPower(node, next)
@@ -63,9 +63,9 @@ func (e *entry) rebootNodes(c core.RebootNodes) error {
 	for _, name := range c.Names {
 		switch node := e.node(name); {
 		case node == nil:
-			return core.Errorf(core.NotFound, "node %.80q does not exist", name)
+			return core.Refuse(core.NotFound, "node_not_found", name)
 		case node.Power.State != "":
-			return core.Errorf(core.Conflict, "node %s is %s", name, node.Power.State)
+			return core.Refuse(core.Conflict, "node_state_conflict", name, node.Power.State)
 		}
 	}
 	c.Reboot.By, c.Reboot.Reason = shorten(c.Reboot.By, core.MaxNameBytes), shorten(c.Reboot.Reason, maxMessageBytes)

@@ -14,7 +14,7 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 		return err
 	}
 	if some := slices.Compact(slices.Sorted(slices.Values(p.Victims))); len(some) == 0 || len(some) < len(p.Victims) {
-		return core.Errorf(core.Invalid, "the list of jobs to preempt for job %d is empty or has a duplicate", p.Job)
+		return core.Refuse(core.Invalid, "victims_invalid", p.Job)
 	}
 	e.flush()
 	job := e.job(p.Job)
@@ -27,8 +27,7 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 	needs := e.needs(job.Spec, p.Start)
 	for i, name := range p.Nodes {
 		if !e.suffices(name, p.Victims, needs[i], job.Spec.StartsAlone()) || !e.sharesAfter(job, name, p.Victims) {
-			return core.Errorf(core.Conflict, "job %s: node %.80s would have too few resources even after preempting %d jobs",
-				job.DisplayID(), name, len(p.Victims))
+			return core.Refuse(core.Conflict, "victims_insufficient", job.DisplayID(), name, len(p.Victims))
 		}
 	}
 	reclaimed := e.reclaimedLicenses(job, p.Victims)
@@ -36,7 +35,7 @@ func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) 
 	err := e.permits(job, p.Start)
 	e.account.take(reclaimed)
 	if err != nil {
-		return core.Errorf(core.KindOf(err), "job %s: %w", job.DisplayID(), err)
+		return core.Refuse(core.KindOf(err), "in_job", job.DisplayID(), err)
 	}
 	for _, id := range p.Victims {
 		e.makeWay(e.editJob(id), job)
@@ -68,13 +67,13 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 	victim := e.job(id)
 	switch {
 	case victim == nil:
-		return core.Errorf(core.NotFound, "job %d does not exist", id)
+		return core.Refuse(core.NotFound, "job_unknown", id)
 	case victim.State != core.JobRunning && victim.State != core.JobSuspended:
-		return core.Errorf(core.Conflict, "job %s is %s and cannot be preempted by job %s", victim.DisplayID(), victim.State, job.DisplayID())
+		return core.Refuse(core.Conflict, "victim_state", victim.DisplayID(), victim.State, job.DisplayID())
 	case e.at.Before(e.classes.Of(e.rules, victim.Spec).ExemptUntil(victim)):
-		return core.Errorf(core.Conflict, "job %s has not had its minimum run time", victim.DisplayID())
+		return core.Refuse(core.Conflict, "victim_too_young", victim.DisplayID())
 	case !e.preempts(level, e.classes.Of(e.rules, victim.Spec).Level) && !e.yieldsToPeer(victim, job, level):
-		return core.Errorf(core.Denied, "job %s cannot be preempted by job %s: neither tier nor QOS allows it", victim.DisplayID(), job.DisplayID())
+		return core.Refuse(core.Denied, "victim_protected", victim.DisplayID(), job.DisplayID())
 	}
 	return nil
 }
@@ -138,7 +137,7 @@ func (e *entry) fate(job *core.Job) string {
 // makeWay ends or suspends a staged record for the sake of another.
 func (e *entry) makeWay(victim, job *core.Job) {
 	fate := e.fate(victim)
-	victim.Message = e.storedText("preempted by job ") + job.DisplayID()
+	victim.Message, victim.Coded = e.worded(core.NewMessage("preempted", job.DisplayID()))
 	pause := victim.Paused()
 	pause.PreemptedBy = job.ID
 	victim.SetPause(pause)

@@ -26,7 +26,7 @@ const OmittedError = "?"
 // is the same as to apply it for the first time.
 func (e *entry) applyKeyed(c core.Keyed) core.Result {
 	if first[core.Receipt](e.txn, tableReceipts, indexKey, []byte(c.Key)) != nil {
-		return core.Errorf(core.Unknown, "an earlier attempt of this request was applied")
+		return core.Refuse(core.Unknown, "request_already_applied")
 	}
 	result := e.apply(c.Command)
 	if _, refused := result.(error); refused {
@@ -87,12 +87,11 @@ func controlReply(c core.Controlled) *wire.ControlResponse {
 	room := maxReceiptErrorBytes
 	for _, refused := range c.Errors {
 		outcome := &wire.CancelOutcome{}
-		if refused != nil {
-			outcome.Error = wire.ValidText(refused.Error())
-			room -= len(outcome.Error)
-			if room < 0 {
-				outcome.Error = OmittedError
-			}
+		if refused != nil && room > 0 {
+			outcome.Kind, outcome.Coded = core.KindOf(refused).String(), wire.FromMessage(core.MessageOf(refused).Shortened(maxMessageBytes))
+			room -= proto.Size(outcome)
+		} else if refused != nil {
+			outcome.Error = OmittedError
 		}
 		reply.Outcomes = append(reply.Outcomes, outcome)
 	}

@@ -13,7 +13,7 @@ import (
 // beginSnapshot makes room for a state, in the place of one that came to nothing.
 func (e *entry) beginSnapshot(c core.BeginUpload) error {
 	if c.Packed == 0 || c.Packed > core.MaxSnapshotBytes {
-		return core.Errorf(core.Exhausted, "a state is restored from 1 to %d bytes, not %d", core.MaxSnapshotBytes, c.Packed)
+		return core.Refuse(core.Exhausted, "restore_size_invalid", core.MaxSnapshotBytes, c.Packed)
 	}
 	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
 		if u.snapshot {
@@ -32,9 +32,9 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	upload := e.upload(c.Upload)
 	switch {
 	case upload == nil || !upload.snapshot:
-		return core.Restored{}, core.Errorf(core.NotFound, "upload %.80q not found: it never started or has expired", c.Upload)
+		return core.Restored{}, core.Refuse(core.NotFound, "upload_not_found", c.Upload)
 	case upload.received != upload.packed:
-		return core.Restored{}, core.Errorf(core.Conflict, "upload %s has %d of %d bytes", c.Upload, upload.received, upload.packed)
+		return core.Restored{}, core.Refuse(core.Conflict, "upload_incomplete", c.Upload, upload.received, upload.packed)
 	}
 	e.flush()
 	b := newRestoration()
@@ -45,7 +45,7 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 		return core.Restored{}, err
 	}
 	if err != nil {
-		return core.Restored{}, core.Errorf(core.Invalid, "restore the state: %w", err)
+		return core.Restored{}, core.Refuse(core.Invalid, "restore_failed", err)
 	}
 	next := newEntry(saved, e.index, e.at, e.hasher, e.codec)
 	next.nextJob = max(next.nextJob, c.NextJob)
@@ -132,7 +132,7 @@ func (e *entry) endWhatEnded(now *entry) {
 		case present != nil && present.Attempt == saved.Attempt && present.State.Terminal():
 			job := e.editJob(saved.ID)
 			e.end(job, present.State)
-			job.EndedAt, job.Reason, job.Message = present.EndedAt, present.Reason, present.Message
+			job.EndedAt, job.Reason, job.Message, job.Coded = present.EndedAt, present.Reason, present.Message, present.Coded
 			job.ExitCode, job.Signal, job.Usage, job.CancelledBy = present.ExitCode, present.Signal, present.Usage, present.CancelledBy
 		default:
 			e.end(e.editJob(saved.ID), core.JobNodeFail)
@@ -156,9 +156,9 @@ func (e *entry) keepNodes(now *entry) {
 		node.Allocated, node.Jobs, node.ModifyIndex = allocated, jobs, e.index
 		switch {
 		case present.Down:
-			e.failJobsOn(present.Name, "is down: "+present.DownReason)
+			e.failJobsOn(present.Name, core.NewMessage("node_down", present.Name, present.DownReason))
 		case before != "" && present.BootID != "" && before != present.BootID:
-			e.failJobsOn(present.Name, e.storedText("rebooted after the snapshot was saved"))
+			e.failJobsOn(present.Name, core.NewMessage("node_rebooted_after_save", present.Name))
 		}
 	}
 }

@@ -14,8 +14,6 @@ const levelOfRestoredWork = 6
 // maxDroppedLines bounds core.Restored.DroppedWork. The audit log has the rest.
 const maxDroppedLines = 100
 
-const droppedByRestore = "dropped by a snapshot restore"
-
 // restoredWork moves the unfinished work of automations into the restored state e, from the snapshot and from the
 // state now that it replaces.
 type restoredWork struct {
@@ -41,7 +39,7 @@ func (e *entry) keepWork(now *entry, foreign bool) string {
 		e.events = nil
 	}
 	if more := len(w.dropped) - maxDroppedLines; more > 0 {
-		w.dropped = append(w.dropped[:maxDroppedLines], fmt.Sprintf("%d more, see \"rowel audit\"", more))
+		w.dropped = append(w.dropped[:maxDroppedLines], fmt.Sprintf("%d more", more))
 	}
 	return strings.Join(w.dropped, "\n")
 }
@@ -56,8 +54,9 @@ func (w *restoredWork) reviewSavedCalls() {
 		}
 		must(w.e.txn.Delete(tableCalls, call))
 		if call.Tag != "" { // the restored plugin state waits for it
+			reason, coded := w.e.worded(core.NewMessage("dropped_by_restore"))
 			w.e.events = append(w.e.events, core.AutomationEvent{
-				Kind: core.EventResult, Slot: call.Slot, Tag: call.Tag, Nodes: call.Nodes, ExitCode: -1, Reason: droppedByRestore,
+				Kind: core.EventResult, Slot: call.Slot, Tag: call.Tag, Nodes: call.Nodes, ExitCode: -1, Reason: reason, Coded: coded,
 			})
 		}
 		if w.foreign { // this cluster's own have finished since the save
@@ -137,7 +136,7 @@ func (w *restoredWork) keepJobEnd(event core.AutomationEvent, ended *core.Job, k
 		}
 	}
 	for _, slot := range removed {
-		w.drop(slot, fmt.Sprintf("event %s of job %s", event.Kind, ended.DisplayID()))
+		w.drop(slot, strings.Join([]string{"job", ended.DisplayID(), "event=" + event.Kind}, " "))
 	}
 }
 
@@ -160,14 +159,15 @@ func (e *entry) renewRecord(ended *core.Job) bool {
 func (w *restoredWork) dropCall(call *core.CommandCall) {
 	action := core.Action{Job: call.Job, Command: call.Command}
 	action.Nodes, _ = core.ExpandHosts(call.Nodes) // FoldHosts has made the list
-	w.drop(call.Slot, action.Describe()+", key "+call.ID)
+	w.drop(call.Slot, strings.Join([]string{action.Describe(), "key=" + call.ID}, " "))
 }
 
+// drop lists work by its fields, not in a sentence: the audit log and the receipt of the restore store the text.
 func (w *restoredWork) drop(slot, what string) {
 	user := requeuedByController
 	if slot != "" {
 		user = core.PluginUserPrefix + slot
 	}
 	w.dropped = append(w.dropped, user+": "+what)
-	w.e.recordEvents([]core.AuditEvent{{User: user, Call: "Automation.drop", Target: what, Refused: droppedByRestore, Automatic: true}})
+	w.e.recordEvents([]core.AuditEvent{{User: user, Call: "Automation.drop", Target: what, Coded: core.NewMessage("dropped_by_restore"), Automatic: true}})
 }

@@ -52,8 +52,8 @@ func TestForeignRestoreKeepsTheWorkOfAutomations(t *testing.T) {
 	r := newReplica(t)
 	dropped := r.restoreState(snapshot(t, old.Store), true).DroppedWork
 	want(t, "commands", queuedCommands(r.View()), []string{"export"})
-	want(t, "events", waitingEnds(r.View(), "mender"), []string{"1 FAILED", "burn-in " + droppedByRestore})
-	if !strings.HasPrefix(dropped, "plugin:mender: node n1: command site, key ") || strings.Contains(dropped, "\n") {
+	want(t, "events", waitingEnds(r.View(), "mender"), []string{"1 FAILED", "burn-in dropped by a snapshot restore"})
+	if !strings.HasPrefix(dropped, "plugin:mender: node n1: command site key=") || strings.Contains(dropped, "\n") {
 		t.Errorf("dropped %q, want the node's command", dropped)
 	}
 	for range old.index { // no later command gets the idempotency key of the kept one
@@ -82,7 +82,7 @@ func TestRestoreKeepsTheWorkSinceTheSave(t *testing.T) {
 	dropped := strings.Split(r.restoreState(saved, false).DroppedWork, "\n")
 	want(t, "commands", queuedCommands(r.View()), []string{"", "export"})
 	want(t, "events", waitingEnds(r.View(), "mender"), []string{"1 COMPLETED", "3 CANCELLED", "2 FAILED", "4 TIMEOUT"})
-	if len(dropped) != 2 || !strings.HasPrefix(dropped[0], "plugin:newer: command site") || dropped[1] != "plugin:newer: event ended of job 4" {
+	if len(dropped) != 2 || !strings.HasPrefix(dropped[0], "plugin:newer: command site") || dropped[1] != "plugin:newer: job 4 event=ended" {
 		t.Errorf("dropped %q, want the command and the event of the automation that is gone", dropped)
 	}
 }

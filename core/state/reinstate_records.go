@@ -67,7 +67,7 @@ func (e *entry) endedByRestore(job core.Job, by string) core.Job {
 	} else {
 		job.State, job.CancelledBy, job.RequeuedBy = core.JobCancelled, cmp.Or(job.CancelledBy, by), ""
 	}
-	job.Reason, job.Message = core.ReasonNone, "ended by a snapshot restore"
+	e.explain(&job, core.ReasonNone, core.NewMessage("ended_by_restore"))
 	job.EndedAt, job.ModifyIndex = e.at, e.index
 	job.Held, job.Awaits, job.ArrayRunning = core.NotHeld, nil, 0
 	return job

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -11,8 +10,7 @@ import (
 func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 	for _, report := range c.Reports {
 		if !report.State.Terminal() || report.State == core.JobRequeued {
-			return core.Reported{}, core.Errorf(core.Invalid,
-				"invalid report for job %d: %s is not a final state", report.Job, report.State)
+			return core.Reported{}, core.Refuse(core.Invalid, "report_state_invalid", report.Job, report.State)
 		}
 	}
 	var reported core.Reported
@@ -35,7 +33,7 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 		if report.FaultyNode != "" && report.FaultyNode != job.Placements[0].Node && e.requeueAfterScript(job, report) {
 			continue
 		}
-		e.endAsReported(e.editJob(report.Job), report)
+		e.endAsReported(e.editJob(report.Job), endingOf(report))
 		reported.Ended = append(reported.Ended, report.Job)
 	}
 	e.reopenDependencies(corrected)
@@ -56,8 +54,7 @@ func (e *entry) complete(job *core.Job, report core.JobReport) {
 	pause.PreemptedBy = 0 // it had exited when it was suspended
 	job.SetPause(pause)
 	job.Result, job.ExitCode, job.Signal = report.State, report.ExitCode, report.Signal
-	job.Reason = core.Reason(shorten(string(report.Reason), maxReasonBytes))
-	job.Message = shorten(report.Message, maxMessageBytes)
+	e.explain(job, report.Reason, core.Text(report.Message))
 }
 
 // requeueAfterScript requeues a job that a node other than its first has failed, and reports false if
@@ -70,13 +67,13 @@ func (e *entry) requeueAfterScript(job *core.Job, report core.JobReport) bool {
 		if report.Reason != core.ReasonNodeDown || report.Unstarted || !AwaitsScript(job, e.level) {
 			return false
 		}
-		e.stopScript(job, report.Message)
+		e.stopScript(job, core.Text(report.Message))
 		return true
 	}
 	job = e.editJob(job.ID)
 	e.transition(job, core.JobCompleting)
 	job.RequeuedBy = "agent"
-	job.Reason, job.Message = core.Reason(shorten(string(report.Reason), maxReasonBytes)), shorten(report.Message, maxMessageBytes)
+	e.explain(job, report.Reason, core.Text(report.Message))
 	return true
 }
 
@@ -108,17 +105,17 @@ func (e *entry) startsOf(job *core.Job) uint32 {
 
 // endAsReported ends a job, or queues it again. A cancel or a requeue that was accepted
 // keeps its word, whatever the processes made of the signal.
-func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
+func (e *entry) endAsReported(job *core.Job, report ending) {
 	lostNode := StoppedByNodeFailure(job)
 	if job.Result != 0 { // whatever happened during the epilog
-		report.State, report.Reason, report.Message = job.Result, job.Reason, job.Message
+		report.State, report.Reason, report.why = job.Result, job.Reason, job.CodedMessage()
 		report.ExitCode, report.Signal = job.ExitCode, job.Signal
 		job.Result, job.ExitCode, job.Signal = 0, 0, 0
 	}
 	if report.Unstarted && report.FaultyNode == "" && e.level >= levelOfFailedStarts {
 		job.FailedStarts = min(job.FailedStarts, 254) + 1
 	}
-	report.EndedAt = e.backdate(job, report)
+	report.EndedAt = e.backdate(job, report.JobReport)
 	if report.SystemTime != 0 || report.GPU != (core.GPUUsage{}) {
 		job.Placements = slices.Clone(job.Placements) // the last view has the old ones
 		job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
@@ -130,7 +127,7 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 	case succeeded: // the script exited by itself before an order to stop reached it
 		job.RequeuedBy = ""
 	case e.level >= ResultsLevel && lostNode && job.CancelledBy == "" && !requeuedOnRequest(job):
-		report.State, report.Reason, report.Message = core.JobNodeFail, job.Reason, job.Message
+		report.State, report.Reason, report.why = core.JobNodeFail, job.Reason, job.CodedMessage()
 		report.ExitCode, report.Signal = 0, 0
 	case job.State == core.JobCompleting && job.Paused().PreemptedBy != 0:
 		report.State = core.JobPreempted
@@ -152,7 +149,7 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 	if job.RequeuedBy != "" {
 		e.requeue(job, report)
 		if report.Unstarted && job.Held != core.NotHeld {
-			job.Message = shorten(fmt.Sprintf("held after %d starts: %s", e.startsOf(job), report.Message), maxMessageBytes)
+			e.explain(job, job.Reason, core.NewMessage("held_after_failed_starts", e.startsOf(job), report.why))
 		}
 		return
 	}
@@ -165,8 +162,7 @@ func (e *entry) endAsReported(job *core.Job, report core.JobReport) {
 		pause.PreemptedBy = 0
 		job.SetPause(pause)
 	}
-	job.Reason = core.Reason(shorten(string(report.Reason), maxReasonBytes))
-	job.Message = shorten(report.Message, maxMessageBytes)
+	e.explain(job, report.Reason, report.why)
 	job.ExitCode = report.ExitCode
 	job.Signal = report.Signal
 	job.Usage = usageWith(report.Usage, job.Placements)

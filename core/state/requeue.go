@@ -45,30 +45,31 @@ func (e *entry) requeueJobs(c core.RequeueJobs) (core.Controlled, error) {
 func refuseRequeue(job *core.Job) error {
 	switch {
 	case !job.State.Allocated():
-		return core.Errorf(core.Conflict, "job %s is %s: only running jobs can be requeued", job.DisplayID(), job.State)
+		return core.Refuse(core.Conflict, "requeue_not_running", job.DisplayID(), job.State)
 	case job.CancelledBy != "":
-		return core.Errorf(core.Conflict, "job %s is being cancelled", job.DisplayID())
+		return core.Refuse(core.Conflict, "job_being_cancelled", job.DisplayID())
 	case job.Spec.NoRequeue:
-		return core.Errorf(core.Conflict, "job %s was submitted with --no-requeue", job.DisplayID())
+		return core.Refuse(core.Conflict, "requeue_forbidden", job.DisplayID())
 	}
 	return nil
 }
 
 // requeue frees what a staged record held and makes it wait again. Its payload was kept
 // for it, and the next start is another attempt; this one ended as end says.
-func (e *entry) requeue(job *core.Job, end core.JobReport) {
+func (e *entry) requeue(job *core.Job, end ending) {
 	backoff := e.backoffAfter(job, cmp.Or(end.EndedAt, e.at))
 	e.keepAttempt(job, end)
 	e.free(job)
 	e.transition(job, core.JobPending)
 	job.SetPause(core.Pause{Released: job.Paused().Released, Recovery: e.recoveryOf(job, end.State), Backoff: backoff})
 	job.Placements, job.Placed, job.StartedAt = nil, nil, time.Time{}
-	job.Reason, job.Message = core.ReasonNone, ""
+	clearReason(job)
 	if backoff.Until.After(e.at) {
-		job.Reason, job.Message = job.TooEarly()
+		reason, why := job.TooEarly()
+		e.explain(job, reason, why)
 	}
 	if job.Held != core.NotHeld {
-		hold(job, job.Held, job.RequeuedBy)
+		e.hold(job, job.Held, job.RequeuedBy)
 	}
 	job.RequeuedBy = ""
 }
@@ -94,25 +95,22 @@ func endBackoff(job *core.Job) {
 
 // refuseRevival returns why a finished job cannot be requeued, or nil.
 func (e *entry) refuseRevival(job *core.Job) error {
-	refusal := func(why string) error {
-		return core.Errorf(core.Conflict, "job %s is %s and cannot be requeued: %s", job.DisplayID(), job.State, why)
-	}
-	switch {
+	switch id := job.DisplayID(); {
 	case job.Interactive:
-		return refusal("it is an allocation of salloc or srun")
+		return core.Refuse(core.Conflict, "requeue_of_allocation", id, job.State)
 	case job.Spec.NoRequeue:
-		return refusal("it was submitted with --no-requeue")
+		return core.Refuse(core.Conflict, "requeue_of_finished_forbidden", id, job.State)
 	case job.ArrayMaster():
-		return refusal("these elements never started; submit them again")
+		return core.Refuse(core.Conflict, "requeue_of_unstarted", id, job.State)
 	case e.payload(job.PayloadID()) == nil || e.payload(job.PayloadID()).discarded():
-		return refusal("its script is no longer kept; submit it again")
+		return core.Refuse(core.Conflict, "requeue_without_script", id, job.State)
 	}
 	spec := *job.Spec
 	if _, err := e.admitted(&spec); err != nil {
 		return err
 	}
 	if limit := e.account.lacks(e.queuedOf(job)); limit != nil {
-		return core.Errorf(core.Exhausted, "%s: wait until some jobs have finished", limit.Verdict().Message)
+		return core.Refuse(core.Exhausted, "submit_limit_reached", limit.Verdict().Coded)
 	}
 	return nil
 }
@@ -145,6 +143,6 @@ func (e *entry) revive(job *core.Job, held core.Hold, by string) {
 	}
 	e.tell(job)
 	if held != core.NotHeld {
-		hold(job, held, by)
+		e.hold(job, held, by)
 	}
 }

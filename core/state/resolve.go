@@ -23,7 +23,7 @@ func (t jobTable) resolve(ref core.JobRef) ([]*core.Job, error) {
 	}
 	jobs := slices.Collect(t.ofArray(ref.ID))
 	if len(jobs) == 0 {
-		return nil, core.Errorf(core.NotFound, "job %d not found: it does not exist, or has finished and is only in the job history", ref.ID)
+		return nil, core.Refuse(core.NotFound, "job_not_found", ref.ID)
 	}
 	return jobs, nil
 }
@@ -60,7 +60,7 @@ func (t jobTable) resolveElement(array core.JobID, index uint32) (*core.Job, err
 	}
 	job := t.ids.get(array)
 	if job != nil && job.ArrayID != array {
-		return nil, core.Errorf(core.NotFound, "job %d is not an array and has no element %d", array, index)
+		return nil, core.Refuse(core.NotFound, "job_not_array", array, index)
 	}
-	return nil, core.Errorf(core.NotFound, "job %d_%d not found: it does not exist, or has finished and is only in the job history", array, index)
+	return nil, core.Refuse(core.NotFound, "array_element_not_found", array, index)
 }

@@ -44,7 +44,7 @@ func revocationKey(r *core.Revocation) []byte {
 func (e *entry) revokeCertificates(revocations []core.Revocation) error {
 	for _, r := range revocations {
 		if r.Serial == "" && r.Key == "" && !r.All || r.All && (r.Role == "" || r.Name == "") {
-			return core.Errorf(core.Invalid, "invalid revocation: it needs a serial number, a key, or a role and a name")
+			return core.Refuse(core.Invalid, "revocation_invalid")
 		}
 	}
 	var expired []*core.Revocation
@@ -55,7 +55,7 @@ func (e *entry) revokeCertificates(revocations []core.Revocation) error {
 		}
 	}
 	if len(known)-len(expired)+len(revocations) > core.MaxRevocations {
-		return core.Errorf(core.Exhausted, "revocation list full (%d entries): rotate the CA instead", core.MaxRevocations)
+		return core.Refuse(core.Exhausted, "revocations_too_many", core.MaxRevocations)
 	}
 	for _, r := range expired {
 		must(e.txn.Delete(tableRevocations, r))
@@ -87,16 +87,13 @@ func (v *View) NodeRevoked(node *core.Node) bool {
 
 func checkCertificate(txn *memdb.Txn, cert core.Certificate) error {
 	if r := revocationOf(txn, cert); r != nil {
-		return core.Errorf(core.Denied, "certificate revoked: %s %s (serial %s) on %s; issue a new certificate and key",
-			cert.Role, cert.Name, cert.Serial, r.RevokedAt.Format(time.RFC3339))
+		return core.Refuse(core.Denied, "certificate_revoked", cert.Role, cert.Name, cert.Serial, r.RevokedAt.Format(time.RFC3339))
 	}
 	if cert.Role != core.TokenAgent {
 		return nil
 	}
 	if known := agentCertificate(txn, cert.Name); known != nil && cert.IssuedAt.Before(known.EnrolledAt) {
-		return core.Errorf(core.Denied,
-			`certificate replaced: agent %s enrolled again on %s with join token %s; "rowel audit" shows from where`,
-			cert.Name, known.EnrolledAt.Format(time.RFC3339), known.Token)
+		return core.Refuse(core.Denied, "certificate_replaced", cert.Name, known.EnrolledAt.Format(time.RFC3339), known.Token)
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 // why there are none. What the filter does not let pass is no error.
 func (v *View) Running(s core.JobSelection, by string) ([]*core.Job, error) {
 	if len(s.Refs) == 0 && s.Filter.Empty() {
-		return nil, core.Errorf(core.Invalid, "no job or filter specified: refusing to select all jobs")
+		return nil, core.Refuse(core.Invalid, "selection_empty")
 	}
 	var running []*core.Job
 	for _, ref := range s.Refs {
@@ -23,7 +23,7 @@ func (v *View) Running(s core.JobSelection, by string) ([]*core.Job, error) {
 		}
 		some := slices.DeleteFunc(jobs, func(job *core.Job) bool { return !hasProcesses(job) })
 		if len(some) == 0 {
-			return nil, core.Errorf(core.Conflict, "job %s is not running", ref)
+			return nil, core.Refuse(core.Conflict, "job_not_running", ref)
 		}
 		running = append(running, some...)
 	}

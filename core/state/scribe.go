@@ -31,9 +31,9 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 	case *core.Node:
 		m.Kind = &wire.SnapshotRecord_Node{Node: wire.FromNode(r)}
 	case *core.Job:
-		m.Kind = &wire.SnapshotRecord_Job{Job: s.jobs.From(r)}
+		m.Kind = &wire.SnapshotRecord_Job{Job: s.job(r)}
 	case *attempt:
-		m.Kind = &wire.SnapshotRecord_EndedAttempt{EndedAttempt: s.jobs.From(&r.Job)}
+		m.Kind = &wire.SnapshotRecord_EndedAttempt{EndedAttempt: s.job(&r.Job)}
 	case *stepBatch:
 		m.Kind = &wire.SnapshotRecord_Steps{Steps: fromStepBatch(r)}
 	case *storedPayload:
@@ -51,9 +51,22 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 	case *core.Promise:
 		m.Kind = &wire.SnapshotRecord_Promise{Promise: wire.FromPromise(*r)}
 	case *core.AuditEvent:
-		m.Kind = &wire.SnapshotRecord_Event{Event: wire.FromAuditEvent(r)}
+		event := wire.FromAuditEvent(r)
+		if event.GetCoded() != nil {
+			event.Refused = ""
+		}
+		m.Kind = &wire.SnapshotRecord_Event{Event: event}
 	default:
 		return automationMessageOf(record)
+	}
+	return m
+}
+
+// job leaves out a sentence that has a code, so that its wording is in no digest.
+func (s *scribe) job(record *core.Job) *wire.Job {
+	m := s.jobs.From(record)
+	if m.GetCoded() != nil {
+		m.Message = ""
 	}
 	return m
 }

@@ -54,7 +54,9 @@ func shareTerms(spec *core.JobSpec, other *core.Terms) (shared bool) {
 func shareReason(job, other *core.Job) {
 	if other != nil {
 		shareText(&job.Reason, other.Reason)
-		shareText(&job.Message, other.Message)
+		if job.Message == other.Message && job.Coded == other.Coded {
+			job.Message, job.Coded = other.Message, other.Coded
+		}
 	}
 }
 

@@ -166,12 +166,12 @@ func (e *entry) notActive(name, partition string) error {
 	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, nil) {
 		if slot.Active != nil && slot.Active.Name == name && slot.Name != core.ShadowSlot {
 			if slot.Kind == core.PluginCheck {
-				return core.Errorf(core.NotFound, "check %s has one activation for all its partitions: omit --partition, or activate it with another scope", name)
+				return core.Refuse(core.NotFound, "check_partition_given", name)
 			}
-			return core.Errorf(core.NotFound, "plugin %.80q is not active%s, but as %s: select it with --partition", name, cmp.Or(where, " for the whole cluster"), slot.Title())
+			return core.Refuse(core.NotFound, "plugin_active_elsewhere", name, cmp.Or(where, " for the whole cluster"), slot.Title())
 		}
 	}
-	return core.Errorf(core.NotFound, "plugin %.80q is not active%s: see rowel plugin list", name, where)
+	return core.Refuse(core.NotFound, "plugin_not_active", name, where)
 }
 
 // editSlot returns a copy to change, which the caller or place inserts.

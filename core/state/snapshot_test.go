@@ -42,6 +42,8 @@ func restored(t testing.TB) *replica {
 // busyWithHeldJobs adds what the fourth format brought.
 func busyWithHeldJobs(t testing.TB) *replica {
 	r := busy(t)
+	r.Reach(core.CodesLevel - 1)
+	defer r.Reach(wire.FeatureLevel)
 	r.submit(job(func(s *core.JobSpec) { s.Hold, s.Requeue = true, true }), job(func(s *core.JobSpec) { s.NoRequeue = true }))
 	id := r.run("n1")
 	one[core.Controlled](r, core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{whole(id)}}, Hold: core.HeldByOperator, By: "root"})

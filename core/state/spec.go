@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-memdb"
@@ -124,8 +125,7 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 		return core.SpecReplaced{Index: index, Unchanged: true}, nil
 	}
 	if index != c.Seen {
-		return core.SpecReplaced{}, core.Errorf(core.Conflict,
-			"the specification or the active plugins changed after this diff was computed: review the diff again")
+		return core.SpecReplaced{}, core.Refuse(core.Conflict, "diff_outdated")
 	}
 	bare := withoutPlugins(&spec)
 	rules := cluster.New(&bare)
@@ -196,8 +196,10 @@ func (e *entry) needed(rules *cluster.Rules) error {
 		return nil
 	}
 	slices.Sort(names)
-	return core.Errorf(core.Conflict, "cannot remove %s: unfinished jobs use it (%d); wait for them or cancel them",
-		names[0], missing[names[0]])
+	if partition, is := strings.CutPrefix(names[0], "partition "); is {
+		return core.Refuse(core.Conflict, "partition_in_use", partition, missing[names[0]])
+	}
+	return core.Refuse(core.Conflict, "specification_part_in_use", names[0], missing[names[0]])
 }
 
 // assignWaiting gives jobs that wait the account and QOS that they have by default now. To

@@ -49,14 +49,14 @@ func (e *entry) editSpec(c core.EditSpec) (core.SpecReplaced, error) {
 	e.flush()
 	withPlugins, index := specOf(e.txn, e.rules)
 	if index != c.Seen {
-		return core.SpecReplaced{}, core.Errorf(core.Conflict, "the specification changed meanwhile: repeat the command")
+		return core.SpecReplaced{}, core.Refuse(core.Conflict, "specification_changed")
 	}
 	c.Blocks = withoutPlugins(&c.Blocks)
 	before, next := e.rules.Spec(), e.rules.Spec().Edited(&c.SpecEdit)
 	totals := storedEdit{EditedBlock: core.EditedBlock{BlockKey: totalsKey}, index: e.index}
 	totals.bytes = e.specBytes() + int64(len(textOf(&next, c.Keys...))-len(textOf(before, c.Keys...)))
 	if totals.bytes > wire.MaxSpecBytes-wire.MaxSpecBytes/16 && totals.bytes > e.specBytes() { // the rest is for plugins
-		return core.SpecReplaced{}, core.Errorf(core.Exhausted, "specification too large: remove unused users or accounts")
+		return core.SpecReplaced{}, core.Refuse(core.Exhausted, "specification_too_large")
 	}
 	var err error
 	if given := next.Blocks(c.Keys...).Users; len(given) == len(c.Keys) && len(before.Users) > 0 {
@@ -125,7 +125,7 @@ func (e *entry) editRules(next, before *core.ClusterSpec, by string) error {
 	rules := cluster.New(next)
 	for _, p := range before.Partitions {
 		if _, err := rules.Partition(p.Name); err != nil && len(p.Plugins) > 0 {
-			return core.Errorf(core.Conflict, "cannot remove partition %s: deactivate its policy %s first", p.Name, p.Plugins[0].Name)
+			return core.Refuse(core.Conflict, "partition_has_policy", p.Name, p.Plugins[0].Name)
 		}
 	}
 	for _, use := range before.Plugins {

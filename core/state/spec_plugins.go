@@ -19,7 +19,7 @@ func (e *entry) planPlugins(spec *core.ClusterSpec, rules *cluster.Rules) ([]cor
 			}
 			if plugin.Kind == core.PluginPolicy {
 				if policies++; policies > 1 {
-					return core.Errorf(core.Invalid, "plugin %s is a second policy: only one can be active", command.Plugin)
+					return core.Refuse(core.Invalid, "second_policy", command.Plugin)
 				}
 			}
 			if err := e.validateActivation(&command, plugin, rules); err != nil {

@@ -79,8 +79,7 @@ func (e *entry) recordSteps(c core.RecordSteps) error {
 		size -= kept[drop].size
 	}
 	if len(kept)-drop >= maxStepBatches || size > maxStepBytes {
-		return core.Errorf(core.Exhausted,
-			"step buffer full: the leader's job history is behind, at index %d", c.HistoryIndex)
+		return core.Refuse(core.Exhausted, "step_buffer_full", c.HistoryIndex)
 	}
 	if len(kept) > 0 {
 		last := kept[len(kept)-1]

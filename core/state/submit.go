@@ -11,8 +11,7 @@ import (
 // before: an entry may come from an older leader with laxer rules.
 func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 	if n := len(c.RequestKey); n == 0 || n > core.MaxRequestKeyBytes {
-		return core.Submitted{}, core.Errorf(core.Invalid,
-			"the idempotency key has %d bytes; it must have 1 to %d", n, core.MaxRequestKeyBytes)
+		return core.Submitted{}, core.Refuse(core.Invalid, "idempotency_key_invalid", n, core.MaxRequestKeyBytes)
 	}
 	known := e.tables.requests.keys.get(c.RequestKey)
 	if known != nil {
@@ -45,7 +44,7 @@ func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 
 func validateSubmissions(submissions []core.Submission, level uint32) error {
 	if n := len(submissions); n == 0 || n > core.MaxSubmissions {
-		return core.Errorf(core.Invalid, "a request submits 1 to %d jobs, not %d", core.MaxSubmissions, n)
+		return core.Refuse(core.Invalid, "submission_count_invalid", core.MaxSubmissions, n)
 	}
 	for i := range submissions {
 		err := submissions[i].Spec.ValidateAt(level)
@@ -64,7 +63,7 @@ func inSubmission(err error, i, of int) error {
 	if of == 1 {
 		return err
 	}
-	return core.Errorf(core.KindOf(err), "submission %d of %d: %w", i+1, of, err)
+	return core.Refuse(core.KindOf(err), "in_submission", i+1, of, err)
 }
 
 // queue adds one record, also for an array: its elements get theirs when they start.
@@ -85,7 +84,7 @@ func (e *entry) queue(s *core.Submission) core.JobID {
 	}
 	e.tell(job)
 	if spec.Hold {
-		hold(job, core.HeldByUser, spec.User)
+		e.hold(job, core.HeldByUser, spec.User)
 	}
 	if spec.Array != nil {
 		job.ArrayID = job.ID

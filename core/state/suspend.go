@@ -16,7 +16,7 @@ func (e *entry) suspendJobs(c core.SuspendJobs) (core.Controlled, error) {
 			if job.State == core.JobRunning || job.State == core.JobSuspended {
 				return onlyOperators(&c.JobSelection)
 			}
-			return core.Errorf(core.Conflict, "job %s is %s: only running jobs can be suspended", job.DisplayID(), job.State)
+			return core.Refuse(core.Conflict, "suspend_not_running", job.DisplayID(), job.State)
 		},
 		change: func(job *core.Job) bool {
 			if job.Held != core.NotHeld {
@@ -26,7 +26,8 @@ func (e *entry) suspendJobs(c core.SuspendJobs) (core.Controlled, error) {
 			if job.State == core.JobRunning {
 				e.suspend(job)
 			}
-			job.Held, job.Message = core.HeldByOperator, "suspended by "+by
+			job.Held = core.HeldByOperator
+			e.explain(job, job.Reason, core.NewMessage("suspended", by))
 			return true
 		},
 	})
@@ -37,7 +38,7 @@ func (e *entry) resumeJobs(c core.ResumeJobs) (core.Controlled, error) {
 	return e.controlJobs(c.JobSelection, c.By, control{
 		refuse: func(job *core.Job) error {
 			if job.State != core.JobSuspended {
-				return core.Errorf(core.Conflict, "job %s is %s: only suspended jobs can be resumed", job.DisplayID(), job.State)
+				return core.Refuse(core.Conflict, "resume_not_suspended", job.DisplayID(), job.State)
 			}
 			return onlyOperators(&c.JobSelection)
 		},
@@ -46,7 +47,8 @@ func (e *entry) resumeJobs(c core.ResumeJobs) (core.Controlled, error) {
 				return false
 			}
 			job = e.editJob(job.ID)
-			job.Held, job.Message = core.NotHeld, e.storedText("resumes when its CPUs are free")
+			job.Held = core.NotHeld
+			e.explain(job, job.Reason, core.NewMessage("resume_pending"))
 			return true // resumeSuspended does the rest
 		},
 	})
@@ -58,7 +60,7 @@ func onlyOperators(s *core.JobSelection) error {
 	if s.Owner == nil {
 		return nil
 	}
-	return core.Errorf(core.Denied, "permission denied: suspending and resuming jobs requires the operator role")
+	return core.Refuse(core.Denied, "suspend_needs_operator")
 }
 
 // suspend frees the CPUs of a staged record that runs.
@@ -94,7 +96,7 @@ func (e *entry) resumeSuspended() {
 		e.charge(job, ends)
 		e.awaken(job)
 		e.charge(job, starts)
-		job.Reason, job.Message = core.ReasonNone, ""
+		clearReason(job)
 		pause := job.Paused()
 		job.SetPause(core.Pause{Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff})
 	}

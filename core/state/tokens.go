@@ -19,13 +19,13 @@ func (e *entry) createToken(t core.Token) error {
 	}
 	switch {
 	case t.Hosts != "" && t.Role != core.TokenAgent, t.Reusable && t.Hosts == "":
-		return core.Errorf(core.Invalid, "only an agent's join token can cover a host list or be reusable")
+		return core.Refuse(core.Invalid, "token_scope_invalid")
 	case t.ID == "" || t.Hash == "" || t.Role == "" || t.Name == "" || strings.ContainsRune(t.ID, 0):
-		return core.Errorf(core.Invalid, "a token has an ID, a hash, a role and a name")
+		return core.Refuse(core.Invalid, "token_incomplete")
 	case !t.ExpiresAt.After(e.at) || t.ExpiresAt.Sub(e.at) > longest:
-		return core.Errorf(core.Invalid, "a token for %s %s is valid for at most %d days", t.Role, t.Name, int(longest.Hours())/24)
+		return core.Refuse(core.Invalid, "token_life_too_long", t.Role, t.Name, int(longest.Hours())/24)
 	case e.token(t.ID) != nil:
-		return core.Errorf(core.Conflict, "token %.80s already exists", t.ID)
+		return core.Refuse(core.Conflict, "token_exists", t.ID)
 	}
 	n := 0
 	for _, known := range collect[core.Token](e.txn, tableTokens, indexID, nil) {
@@ -36,7 +36,7 @@ func (e *entry) createToken(t core.Token) error {
 		must(e.txn.Delete(tableTokens, known))
 	}
 	if n >= core.MaxTokens {
-		return core.Errorf(core.Exhausted, "too many tokens: the limit is %d; revoke some", n)
+		return core.Refuse(core.Exhausted, "tokens_too_many", n)
 	}
 	t.CreatedAt = e.at
 	t.Name, t.Comment, t.CreatedBy = shorten(t.Name, core.MaxNameBytes), shorten(t.Comment, core.MaxNameBytes), shorten(t.CreatedBy, core.MaxNameBytes)
@@ -47,7 +47,7 @@ func (e *entry) createToken(t core.Token) error {
 func (e *entry) revokeToken(c core.RevokeToken) error {
 	known := e.token(c.ID)
 	if known == nil || c.Owner != "" && !standsFor(known, c.Owner) {
-		return core.Errorf(core.NotFound, "token %.80q not found among yours: see rowel token list", c.ID)
+		return core.Refuse(core.NotFound, "token_not_found", c.ID)
 	}
 	must(e.txn.Delete(tableTokens, known))
 	return nil
@@ -60,7 +60,7 @@ func standsFor(t *core.Token, user string) bool { return t.Role == core.TokenUse
 func (e *entry) redeemToken(c core.RedeemToken) (core.Redeemed, error) {
 	known := e.token(c.ID)
 	if known == nil || known.Role == core.TokenUser || known.Hosts != "" || known.Hash != c.Hash || !known.ExpiresAt.After(e.at) {
-		return core.Redeemed{}, core.Errorf(core.Denied, `invalid join token: it was used, revoked or has expired; create one with "rowel join-token"`)
+		return core.Redeemed{}, core.Refuse(core.Denied, "join_token_invalid")
 	}
 	must(e.txn.Delete(tableTokens, known))
 	return core.Redeemed{Role: known.Role, Name: known.Name}, nil

@@ -60,10 +60,10 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 
 func validateChanges(c *core.JobChanges) error {
 	if c.Empty() {
-		return core.Errorf(core.Invalid, "no changes specified")
+		return core.Refuse(core.Invalid, "update_empty")
 	}
 	if c.Priority != nil && *c.Priority == 0 {
-		return core.Errorf(core.Invalid, "invalid priority: the minimum is 1; hold a job to keep it from starting")
+		return core.Refuse(core.Invalid, "priority_invalid")
 	}
 	return nil
 }
@@ -78,13 +78,13 @@ func updatable(job *core.Job, c *core.UpdateJobs) error {
 	switch {
 	case onlyAnnotates(c):
 	case job.State.Terminal():
-		return core.Errorf(core.Conflict, "job %s is %s and can no longer be updated", job.DisplayID(), job.State)
+		return core.Refuse(core.Conflict, "update_job_finished", job.DisplayID(), job.State)
 	case job.State != core.JobPending:
 		return updatableWhileRunning(job, c)
 	case c.Changes.MaxAtOnce != nil && !job.ArrayMaster():
-		return core.Errorf(core.Conflict, "job %s has no pending array elements, so its array limit cannot be changed", job.DisplayID())
+		return core.Refuse(core.Conflict, "array_limit_fixed", job.DisplayID())
 	case c.Changes.Priority != nil && *c.Changes.Priority > job.Priority && c.Owner != nil:
-		return core.Errorf(core.Denied, "permission denied: job %s has priority %d; raising it requires the operator role", job.DisplayID(), job.Priority)
+		return core.Refuse(core.Denied, "priority_raise_denied", job.DisplayID(), job.Priority)
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 			return err
 		}
 		if e.leadsTo(next.On().Dependencies, job, map[core.JobID]bool{}) {
-			return core.Errorf(core.Conflict, "circular dependency: job %s would depend on itself", job.DisplayID())
+			return core.Refuse(core.Conflict, "dependency_circular", job.DisplayID())
 		}
 	}
 	return e.revise(job, next, &c.Changes)

@@ -19,8 +19,7 @@ func updatableWhileRunning(job *core.Job, c *core.UpdateJobs) error {
 		if job.State == core.JobCompleting || c.Changes.TimeLimit != nil && !c.Running {
 			changeable = "name and comment"
 		}
-		return core.Errorf(core.Conflict, "job %s is %s: only its %s can still be changed",
-			job.DisplayID(), job.State, changeable)
+		return core.Refuse(core.Conflict, "update_job_started", job.DisplayID(), job.State, changeable)
 	}
 	if !changesLimit {
 		return nil
@@ -32,13 +31,11 @@ func updatableWhileRunning(job *core.Job, c *core.UpdateJobs) error {
 		return nil
 	}
 	if c.Owner != nil {
-		return core.Errorf(core.Denied,
-			"permission denied: extending the time limit of running job %s requires the operator role", job.DisplayID())
+		return core.Refuse(core.Denied, "time_extension_denied", job.DisplayID())
 	}
 	deadline := next.Spec.On().End
 	if end, limited := next.ExpectedEnd(); !deadline.IsZero() && (!limited || end.After(deadline)) {
-		return core.Errorf(core.Conflict, "job %s would run past its deadline, %s: change the deadline in the same update",
-			job.DisplayID(), deadline.UTC().Format(time.RFC3339))
+		return core.Refuse(core.Conflict, "time_past_deadline", job.DisplayID(), deadline.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

@@ -42,13 +42,13 @@ func ownerKey(owner string) []byte { return append([]byte(owner), 0) }
 // beginUpload makes room for a module.
 func (e *entry) beginUpload(c core.BeginUpload) error {
 	if c.Upload == "" || len(c.Upload) > core.MaxRequestKeyBytes || strings.ContainsRune(c.Upload, 0) {
-		return core.Errorf(core.Invalid, "an upload has a name of 1 to %d bytes", core.MaxRequestKeyBytes)
+		return core.Refuse(core.Invalid, "upload_name_invalid", core.MaxRequestKeyBytes)
 	}
 	if known := e.upload(c.Upload); known != nil && !known.expired(e.at) {
 		if known.sha256 == c.SHA256 && known.packed == c.Packed && known.snapshot == c.Snapshot && known.feed == c.Feed {
 			return nil
 		}
-		return core.Errorf(core.Conflict, "upload %s already exists with different content", c.Upload)
+		return core.Refuse(core.Conflict, "upload_exists", c.Upload)
 	}
 	if c.Snapshot {
 		return e.beginSnapshot(c)
@@ -57,7 +57,7 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 		return e.beginFeed(c)
 	}
 	if c.Packed == 0 || c.Packed > 2*core.MaxPluginBytes {
-		return core.Errorf(core.Exhausted, "a stored module must have 1 to %d bytes, not %d", 2*core.MaxPluginBytes, c.Packed)
+		return core.Refuse(core.Exhausted, "module_size_invalid", 2*core.MaxPluginBytes, c.Packed)
 	}
 	uploads, bytes := 0, c.Packed
 	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
@@ -67,13 +67,13 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 		}
 	}
 	if uploads >= core.MaxUploads {
-		return core.Errorf(core.Exhausted, "too many plugin installations (%d) in progress: try again later", uploads)
+		return core.Refuse(core.Exhausted, "installations_too_many", uploads)
 	}
 	for _, piece := range collect[storedPiece](e.txn, tablePieces, indexID, []byte(moduleOwner(""))) {
 		bytes += uint64(len(piece.data))
 	}
 	if bytes > core.MaxPackedBytes {
-		return core.Errorf(core.Exhausted, "the installed plugins would take %d MiB, the limit is %d: remove some", bytes>>20, core.MaxPackedBytes>>20)
+		return core.Refuse(core.Exhausted, "plugin_storage_full", bytes>>20, core.MaxPackedBytes>>20)
 	}
 	e.expireUploads()
 	must(e.txn.Insert(tableUploads, &storedUpload{name: c.Upload, sha256: c.SHA256, packed: c.Packed, at: e.at}))
@@ -86,15 +86,15 @@ func (e *entry) uploadPiece(c core.UploadPiece) error {
 	end := c.Offset + uint64(len(c.Data))
 	switch {
 	case known == nil:
-		return core.Errorf(core.NotFound, "upload %.80q not found: it never started or has expired", c.Upload)
+		return core.Refuse(core.NotFound, "upload_not_found", c.Upload)
 	case len(c.Data) == 0 || len(c.Data) > core.MaxPieceBytes:
-		return core.Errorf(core.Invalid, "an upload chunk must have 1 to %d bytes, not %d", core.MaxPieceBytes, len(c.Data))
+		return core.Refuse(core.Invalid, "upload_chunk_size", core.MaxPieceBytes, len(c.Data))
 	case end <= known.received:
 		return nil
 	case c.Offset != known.received:
-		return core.Errorf(core.Conflict, "upload %s has %d bytes so far, but the chunk begins at %d", c.Upload, known.received, c.Offset)
+		return core.Refuse(core.Conflict, "upload_chunk_offset", c.Upload, known.received, c.Offset)
 	case end > known.packed:
-		return core.Errorf(core.Invalid, "upload %s declared %d bytes, but the chunk ends at %d", c.Upload, known.packed, end)
+		return core.Refuse(core.Invalid, "upload_chunk_overrun", c.Upload, known.packed, end)
 	}
 	next := *known
 	next.received, next.at = end, e.at

@@ -1,49 +1,31 @@
 package state
 
-import (
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
-)
+import "github.com/rowelhq/rowel/core"
 
-// levelOfWording is the feature level from which the state stores texts in their current wording.
-//
-// Job messages are stored, and so is the error of every refused command that the audit log records. Both are part
-// of the digest, so a controller that replays an old log, or runs beside older controllers, must store the old
-// wording. Rewording such a text again requires a new feature level.
-const levelOfWording = 4
-
-// storedText returns a constant text or format string in the wording of the entry's feature level.
-func (e *entry) storedText(text string) string {
-	if e.level < levelOfWording {
-		for _, pair := range reworded {
-			if pair.current == text {
-				return pair.legacy
-			}
-		}
+// worded returns the two fields in which a record holds a message. The digest covers the code if there is one, and
+// else the text. Below core.CodesLevel there is none, and the text has the wording of that level's release.
+func (e *entry) worded(m core.Message) (string, core.Message) {
+	if e.level < core.CodesLevel || m.Code() == core.CodeOther {
+		return shorten(m.SentenceAt(e.level), maxMessageBytes), core.Message{}
 	}
-	return text
+	m = m.Shortened(maxMessageBytes)
+	return m.String(), m
 }
 
-// templated is an error made by core.Errorf.
-type templated interface {
-	error
-	Template() (format string, args []any)
+// explain sets the reason and the message of a staged record.
+func (e *entry) explain(job *core.Job, reason core.Reason, m core.Message) {
+	job.Reason = core.Reason(shorten(string(reason), maxReasonBytes))
+	job.Message, job.Coded = e.worded(m)
 }
 
-// storedError returns the text of an error, and of the errors that it wraps, in the wording of the entry's feature level.
-func (e *entry) storedError(err error) string {
-	var made templated
-	if e.level >= levelOfWording || !errors.As(err, &made) {
-		return err.Error()
-	}
-	format, args := made.Template()
-	args = slices.Clone(args)
-	for i, arg := range args {
-		if cause, ok := arg.(error); ok {
-			args[i] = errors.New(e.storedError(cause))
-		}
-	}
-	return strings.Replace(err.Error(), made.Error(), fmt.Errorf(e.storedText(format), args...).Error(), 1)
+func clearReason(job *core.Job) {
+	job.Reason, job.Message, job.Coded = core.ReasonNone, "", core.Message{}
 }
+
+// ending is how an attempt has ended, by an agent's report or as the state infers it.
+type ending struct {
+	core.JobReport
+	why core.Message // replaces the report's Message
+}
+
+func endingOf(report core.JobReport) ending { return ending{report, core.Text(report.Message)} }

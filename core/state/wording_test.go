@@ -1,16 +1,15 @@
 package state
 
 import (
+	"bytes"
 	"fmt"
-	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
-	"strconv"
+	"maps"
 	"strings"
 	"testing"
+	_ "unsafe" // for linkname
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestAuditLogKeepsTheOldWordingBelowLevel4(t *testing.T) {
@@ -26,27 +25,28 @@ func TestAuditLogKeepsTheOldWordingBelowLevel4(t *testing.T) {
 			"plugin none@1.0.0 is not installed: see rowel plugin list",
 		},
 	} {
-		for level, stored := range map[uint32]string{levelOfWording - 1: c.legacy, levelOfWording: c.current} {
+		for level, stored := range map[uint32]string{3: c.legacy, 4: c.current, 5: c.current} {
 			r := newReplica(t)
 			r.Reach(level)
-			result := r.apply(core.Audited{Command: c.command, Event: core.AuditEvent{User: "ann"}})[0]
-			want(t, "returned error", fmt.Sprint(result), c.current)
+			r.apply(core.Audited{Command: c.command, Event: core.AuditEvent{User: "ann"}})
 			events := r.View().AuditEvents(1, func(*core.AuditEvent) bool { return true })
 			want(t, "stored error", events[0].Refused, stored)
+			want(t, "stored code", events[0].Coded.Code(), "")
 		}
 	}
 }
 
 func TestWrappedErrorsKeepTheOldWordingBelowLevel4(t *testing.T) {
-	cause := core.Errorf(core.Conflict, "token %.80s already exists", "t1")
+	cause := core.Refuse(core.Conflict, "token_exists", "t1")
 	err := fmt.Errorf("outer: %w", core.Errorf(core.Invalid, "step %d: %w", 2, cause))
-	want(t, "stored error", (&entry{level: levelOfWording - 1}).storedError(err), "outer: step 2: there is a token t1 already")
+	stored, _ := (&entry{level: 3}).worded(core.MessageOf(err))
+	want(t, "stored error", stored, "outer: step 2: there is a token t1 already")
 }
 
 func TestJobMessagesKeepTheOldWordingBelowLevel4(t *testing.T) {
 	for level, message := range map[uint32]string{
-		levelOfWording - 1: "node n1 was started anew while the job ran",
-		levelOfWording:     "node n1 rebooted while the job ran",
+		3: "node n1 was started anew while the job ran",
+		4: "node n1 rebooted while the job ran",
 	} {
 		r := newReplica(t)
 		r.Reach(level)
@@ -59,37 +59,84 @@ func TestJobMessagesKeepTheOldWordingBelowLevel4(t *testing.T) {
 	}
 }
 
-// A text that is reworded again would silently lose its legacy wording, and replicas would diverge.
-func TestEveryRewordedTextIsInUse(t *testing.T) {
-	var source strings.Builder
-	for _, dir := range []string{"..", "."} {
-		files, _ := filepath.Glob(filepath.Join(dir, "*.go"))
-		for _, file := range files {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !strings.HasSuffix(file, "_test.go") && file != "wording_legacy.go" {
-				source.Write(text)
-			}
-		}
-	}
-	for _, pair := range reworded {
-		if !strings.Contains(source.String(), strconv.Quote(pair.current)) &&
-			!strings.Contains(source.String(), "`"+pair.current+"`") {
-			t.Errorf("%q is not in the source: a stored text can change only with a new feature level", pair.current)
+//go:linkname currentFormats github.com/rowelhq/rowel/core.currentFormats
+var currentFormats func() map[core.Code]string
+
+// rewordEverySentence plays a later release until the test ends.
+func rewordEverySentence(t *testing.T) {
+	formats := currentFormats()
+	before := maps.Clone(formats)
+	t.Cleanup(func() { maps.Copy(formats, before) })
+	for code, format := range formats {
+		if format != "%s" && code != "in_text" { // these have no words
+			formats[code] = "REWORDED " + format
 		}
 	}
 }
 
-func TestBothWordingsTakeTheSameArguments(t *testing.T) {
-	verb := regexp.MustCompile(`%[^a-z]*[a-z]`)
-	for _, pair := range reworded {
-		if !slices.Equal(verb.FindAllString(pair.current, -1), verb.FindAllString(pair.legacy, -1)) {
-			t.Errorf("%q and %q have different verbs", pair.current, pair.legacy)
+// auditedLog is a random log in which every command leaves an audit event and, with keyed, a receipt.
+func auditedLog(t *testing.T, log []logEntry, keyed bool) (audited []logEntry) {
+	for i, entry := range log {
+		var commands []core.Command
+		for j, data := range entry.commands {
+			command, err := wire.DecodeCommand(data)
+			if err != nil {
+				t.Fatal(err)
+			}
+			command = core.Audited{Command: command, Event: core.AuditEvent{User: "ann"}}
+			if keyed {
+				command = core.Keyed{Command: command, Key: fmt.Sprint(i, "/", j)}
+			}
+			commands = append(commands, command)
 		}
-		if got := new(entry).storedText(pair.current); got != pair.legacy {
-			t.Errorf("%q has two legacy wordings: %q and %q", pair.current, got, pair.legacy)
-		}
+		audited = append(audited, logEntry{entry.at, encode(t, commands...)})
 	}
+	return audited
+}
+
+func TestRewordingChangesNoDigest(t *testing.T) {
+	random, _ := randomLog(t, 1000)
+	for _, level := range []uint32{3, 5, core.CodesLevel} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			log, earlier, later := auditedLog(t, random, level >= ReceiptsLevel), New(), New()
+			earlier.Reach(level)
+			later.Reach(level)
+			replay(t, earlier, 0, log)
+			saved := snapshot(t, earlier)
+			rewordEverySentence(t)
+			replay(t, later, 0, log)
+			if earlier.View().Digest() != later.View().Digest() || !bytes.Equal(saved, snapshot(t, later)) {
+				t.Fatal("the replicas differ")
+			}
+			restored := New()
+			if err := restored.Restore(bytes.NewReader(saved)); err != nil {
+				t.Fatal(err)
+			}
+			refusals := restored.View().AuditEvents(1000, func(e *core.AuditEvent) bool { return e.Refused != "" })
+			if len(refusals) < 50 {
+				t.Errorf("the log has only %d refusals: it proves little", len(refusals))
+			}
+			for _, event := range refusals {
+				if strings.HasPrefix(event.Refused, "REWORDED") != (level >= core.CodesLevel) {
+					t.Fatalf("the later release shows %q", event.Refused)
+				}
+			}
+		})
+	}
+}
+
+func TestJobMessageIsStoredAsACode(t *testing.T) {
+	r := newReplica(t)
+	r.Reach(core.CodesLevel)
+	id := r.submit(job())[0]
+	one[core.Controlled](r, core.HoldJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, Hold: core.HeldByUser, By: "ann"})
+	want(t, "code", r.View().Job(id).Coded.Code(), "held")
+	rewordEverySentence(t)
+	later := New()
+	if err := later.Restore(bytes.NewReader(snapshot(t, r.Store))); err != nil {
+		t.Fatal(err)
+	}
+	want(t, "message", later.View().Job(id).Message, "REWORDED held by ann")
+	want(t, "holder", holderOf(later.View().Job(id)), "ann")
+	want(t, "digest", later.View().Digest(), r.View().Digest())
 }

@@ -71,16 +71,17 @@ func FromAuditEvent(e *core.AuditEvent) *AuditEvent {
 	return &AuditEvent{
 		Number: e.Number, At: FromTime(e.At), User: ValidText(e.User), From: ValidText(e.From), Call: ValidText(e.Call),
 		Target: ValidText(e.Target), Refused: ValidText(e.Refused), Denied: e.Denied, Times: e.Times,
-		Automatic: e.Automatic,
+		Automatic: e.Automatic, Coded: FromMessage(e.Coded),
 	}
 }
 
 // ToAuditEvent returns the event in m, or an Invalid error.
 func ToAuditEvent(m *AuditEvent) (core.AuditEvent, error) {
 	at, err := ToTime(m.GetAt())
+	refused, coded := toSentence(m.GetRefused(), m.GetCoded())
 	return core.AuditEvent{
 		Number: m.GetNumber(), At: at, User: m.GetUser(), From: m.GetFrom(), Call: m.GetCall(), Target: m.GetTarget(),
-		Refused: m.GetRefused(), Denied: m.GetDenied(), Times: m.GetTimes(), Automatic: m.GetAutomatic(),
+		Refused: refused, Coded: coded, Denied: m.GetDenied(), Times: m.GetTimes(), Automatic: m.GetAutomatic(),
 	}, err
 }
 

@@ -161,6 +161,7 @@ type AuditEvent struct {
 	Denied        bool                   `protobuf:"varint,8,opt,name=denied,proto3" json:"denied,omitempty"`
 	Times         uint32                 `protobuf:"varint,9,opt,name=times,proto3" json:"times,omitempty"`
 	Automatic     bool                   `protobuf:"varint,10,opt,name=automatic,proto3" json:"automatic,omitempty"` // an action of an automation
+	Coded         *CodedMessage          `protobuf:"bytes,11,opt,name=coded,proto3" json:"coded,omitempty"`          // the refusal; not set: free text, or stored below feature level 6
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -263,6 +264,13 @@ func (x *AuditEvent) GetAutomatic() bool {
 		return x.Automatic
 	}
 	return false
+}
+
+func (x *AuditEvent) GetCoded() *CodedMessage {
+	if x != nil {
+		return x.Coded
+	}
+	return nil
 }
 
 type CreateTokenRequest struct {
@@ -909,7 +917,7 @@ var File_core_wire_access_proto protoreflect.FileDescriptor
 
 const file_core_wire_access_proto_rawDesc = "" +
 	"\n" +
-	"\x16core/wire/access.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc8\x02\n" +
+	"\x16core/wire/access.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17core/wire/message.proto\"\xc8\x02\n" +
 	"\x05Token\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x12\n" +
@@ -925,7 +933,7 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"expires_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x14\n" +
 	"\x05hosts\x18\n" +
 	" \x01(\tR\x05hosts\x12\x1a\n" +
-	"\breusable\x18\v \x01(\bR\breusable\"\x8a\x02\n" +
+	"\breusable\x18\v \x01(\bR\breusable\"\xb8\x02\n" +
 	"\n" +
 	"AuditEvent\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12*\n" +
@@ -938,7 +946,8 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\x06denied\x18\b \x01(\bR\x06denied\x12\x14\n" +
 	"\x05times\x18\t \x01(\rR\x05times\x12\x1c\n" +
 	"\tautomatic\x18\n" +
-	" \x01(\bR\tautomatic\"\xa9\x01\n" +
+	" \x01(\bR\tautomatic\x12,\n" +
+	"\x05coded\x18\v \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xa9\x01\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04role\x18\x01 \x01(\tR\x04role\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -1017,6 +1026,7 @@ var (
 		(*RecordEventsRequest)(nil),   // 12: rowel.v1.RecordEventsRequest
 		(*RecordEventsResponse)(nil),  // 13: rowel.v1.RecordEventsResponse
 		(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 15: rowel.v1.CodedMessage
 	}
 )
 
@@ -1024,28 +1034,29 @@ var file_core_wire_access_proto_depIdxs = []int32{
 	14, // 0: rowel.v1.Token.created_at:type_name -> google.protobuf.Timestamp
 	14, // 1: rowel.v1.Token.expires_at:type_name -> google.protobuf.Timestamp
 	14, // 2: rowel.v1.AuditEvent.at:type_name -> google.protobuf.Timestamp
-	0,  // 3: rowel.v1.CreateTokenResponse.token:type_name -> rowel.v1.Token
-	0,  // 4: rowel.v1.ListTokensResponse.tokens:type_name -> rowel.v1.Token
-	14, // 5: rowel.v1.ListEventsRequest.since:type_name -> google.protobuf.Timestamp
-	1,  // 6: rowel.v1.ListEventsResponse.events:type_name -> rowel.v1.AuditEvent
-	1,  // 7: rowel.v1.RecordEventsRequest.events:type_name -> rowel.v1.AuditEvent
-	2,  // 8: rowel.v1.AccessService.CreateToken:input_type -> rowel.v1.CreateTokenRequest
-	4,  // 9: rowel.v1.AccessService.ListTokens:input_type -> rowel.v1.ListTokensRequest
-	6,  // 10: rowel.v1.AccessService.RevokeToken:input_type -> rowel.v1.RevokeTokenRequest
-	8,  // 11: rowel.v1.AccessService.Enrol:input_type -> rowel.v1.EnrolRequest
-	10, // 12: rowel.v1.AccessService.ListEvents:input_type -> rowel.v1.ListEventsRequest
-	12, // 13: rowel.v1.AccessService.RecordEvents:input_type -> rowel.v1.RecordEventsRequest
-	3,  // 14: rowel.v1.AccessService.CreateToken:output_type -> rowel.v1.CreateTokenResponse
-	5,  // 15: rowel.v1.AccessService.ListTokens:output_type -> rowel.v1.ListTokensResponse
-	7,  // 16: rowel.v1.AccessService.RevokeToken:output_type -> rowel.v1.RevokeTokenResponse
-	9,  // 17: rowel.v1.AccessService.Enrol:output_type -> rowel.v1.EnrolResponse
-	11, // 18: rowel.v1.AccessService.ListEvents:output_type -> rowel.v1.ListEventsResponse
-	13, // 19: rowel.v1.AccessService.RecordEvents:output_type -> rowel.v1.RecordEventsResponse
-	14, // [14:20] is the sub-list for method output_type
-	8,  // [8:14] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	15, // 3: rowel.v1.AuditEvent.coded:type_name -> rowel.v1.CodedMessage
+	0,  // 4: rowel.v1.CreateTokenResponse.token:type_name -> rowel.v1.Token
+	0,  // 5: rowel.v1.ListTokensResponse.tokens:type_name -> rowel.v1.Token
+	14, // 6: rowel.v1.ListEventsRequest.since:type_name -> google.protobuf.Timestamp
+	1,  // 7: rowel.v1.ListEventsResponse.events:type_name -> rowel.v1.AuditEvent
+	1,  // 8: rowel.v1.RecordEventsRequest.events:type_name -> rowel.v1.AuditEvent
+	2,  // 9: rowel.v1.AccessService.CreateToken:input_type -> rowel.v1.CreateTokenRequest
+	4,  // 10: rowel.v1.AccessService.ListTokens:input_type -> rowel.v1.ListTokensRequest
+	6,  // 11: rowel.v1.AccessService.RevokeToken:input_type -> rowel.v1.RevokeTokenRequest
+	8,  // 12: rowel.v1.AccessService.Enrol:input_type -> rowel.v1.EnrolRequest
+	10, // 13: rowel.v1.AccessService.ListEvents:input_type -> rowel.v1.ListEventsRequest
+	12, // 14: rowel.v1.AccessService.RecordEvents:input_type -> rowel.v1.RecordEventsRequest
+	3,  // 15: rowel.v1.AccessService.CreateToken:output_type -> rowel.v1.CreateTokenResponse
+	5,  // 16: rowel.v1.AccessService.ListTokens:output_type -> rowel.v1.ListTokensResponse
+	7,  // 17: rowel.v1.AccessService.RevokeToken:output_type -> rowel.v1.RevokeTokenResponse
+	9,  // 18: rowel.v1.AccessService.Enrol:output_type -> rowel.v1.EnrolResponse
+	11, // 19: rowel.v1.AccessService.ListEvents:output_type -> rowel.v1.ListEventsResponse
+	13, // 20: rowel.v1.AccessService.RecordEvents:output_type -> rowel.v1.RecordEventsResponse
+	15, // [15:21] is the sub-list for method output_type
+	9,  // [9:15] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_access_proto_init() }
@@ -1053,6 +1064,7 @@ func file_core_wire_access_proto_init() {
 	if File_core_wire_access_proto != nil {
 		return
 	}
+	file_core_wire_message_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

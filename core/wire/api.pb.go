@@ -299,7 +299,8 @@ type SubmitOutcome struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Response      *SubmitResponse        `protobuf:"bytes,1,opt,name=response,proto3" json:"response,omitempty"` // unset: rejected, or the outcome is unknown
 	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
-	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"` // error kind, as in the header of a failed call
+	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`   // error kind, as in the header of a failed call
+	Coded         *CodedMessage          `protobuf:"bytes,4,opt,name=coded,proto3" json:"coded,omitempty"` // the error
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -353,6 +354,13 @@ func (x *SubmitOutcome) GetKind() string {
 		return x.Kind
 	}
 	return ""
+}
+
+func (x *SubmitOutcome) GetCoded() *CodedMessage {
+	if x != nil {
+		return x.Coded
+	}
+	return nil
 }
 
 type ListJobsRequest struct {
@@ -1204,6 +1212,8 @@ func (x *ControlResponse) GetNotes() []string {
 type CancelOutcome struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Error         string                 `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"` // empty: accepted
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`   // error kind, as in the header of a failed call
+	Coded         *CodedMessage          `protobuf:"bytes,3,opt,name=coded,proto3" json:"coded,omitempty"` // the error
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1243,6 +1253,20 @@ func (x *CancelOutcome) GetError() string {
 		return x.Error
 	}
 	return ""
+}
+
+func (x *CancelOutcome) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *CancelOutcome) GetCoded() *CodedMessage {
+	if x != nil {
+		return x.Coded
+	}
+	return nil
 }
 
 type WaitRequest struct {
@@ -2396,6 +2420,7 @@ type ExplainResponse struct {
 	Free          uint32                 `protobuf:"varint,8,opt,name=free,proto3" json:"free,omitempty"`         // number of nodes that can run the job now
 	Ahead         uint32                 `protobuf:"varint,9,opt,name=ahead,proto3" json:"ahead,omitempty"`       // number of jobs ahead of it
 	Expected      *ExpectedStart         `protobuf:"bytes,10,opt,name=expected,proto3" json:"expected,omitempty"` // not set: not known
+	Coded         *CodedMessage          `protobuf:"bytes,11,opt,name=coded,proto3" json:"coded,omitempty"`       // the message
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2496,6 +2521,13 @@ func (x *ExplainResponse) GetAhead() uint32 {
 func (x *ExplainResponse) GetExpected() *ExpectedStart {
 	if x != nil {
 		return x.Expected
+	}
+	return nil
+}
+
+func (x *ExplainResponse) GetCoded() *CodedMessage {
+	if x != nil {
+		return x.Coded
 	}
 	return nil
 }
@@ -4691,7 +4723,7 @@ var File_core_wire_api_proto protoreflect.FileDescriptor
 
 const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/api.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/agent.proto\x1a\x1bcore/wire/certificate.proto\x1a\x13core/wire/log.proto\x1a\x16core/wire/member.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xa9\x01\n" +
+	"\x13core/wire/api.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/agent.proto\x1a\x1bcore/wire/certificate.proto\x1a\x13core/wire/log.proto\x1a\x16core/wire/member.proto\x1a\x17core/wire/message.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xa9\x01\n" +
 	"\rSubmitRequest\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
 	"requestKey\x12(\n" +
@@ -4708,11 +4740,12 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x11SubmitEachRequest\x123\n" +
 	"\brequests\x18\x01 \x03(\v2\x17.rowel.v1.SubmitRequestR\brequests\"I\n" +
 	"\x12SubmitEachResponse\x123\n" +
-	"\boutcomes\x18\x01 \x03(\v2\x17.rowel.v1.SubmitOutcomeR\boutcomes\"o\n" +
+	"\boutcomes\x18\x01 \x03(\v2\x17.rowel.v1.SubmitOutcomeR\boutcomes\"\x9d\x01\n" +
 	"\rSubmitOutcome\x124\n" +
 	"\bresponse\x18\x01 \x01(\v2\x18.rowel.v1.SubmitResponseR\bresponse\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x12\n" +
-	"\x04kind\x18\x03 \x01(\tR\x04kind\"\xa7\x01\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12,\n" +
+	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xa7\x01\n" +
 	"\x0fListJobsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12*\n" +
 	"\x06states\x18\x02 \x03(\x0e2\x12.rowel.v1.JobStateR\x06states\x12\x14\n" +
@@ -4770,9 +4803,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x0fControlResponse\x123\n" +
 	"\boutcomes\x18\x01 \x03(\v2\x17.rowel.v1.CancelOutcomeR\boutcomes\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\rR\achanged\x12\x14\n" +
-	"\x05notes\x18\x03 \x03(\tR\x05notes\"%\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"g\n" +
 	"\rCancelOutcome\x12\x14\n" +
-	"\x05error\x18\x01 \x01(\tR\x05error\"Z\n" +
+	"\x05error\x18\x01 \x01(\tR\x05error\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12,\n" +
+	"\x05coded\x18\x03 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"Z\n" +
 	"\vWaitRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12'\n" +
 	"\x0ftimeout_seconds\x18\x02 \x01(\rR\x0etimeoutSeconds\"E\n" +
@@ -4871,7 +4906,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\fwait_seconds\x18\a \x01(\x01R\vwaitSeconds\x120\n" +
 	"\x14longest_wait_seconds\x18\b \x01(\x01R\x12longestWaitSeconds\"4\n" +
 	"\x0eExplainRequest\x12\"\n" +
-	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\"\xc3\x02\n" +
+	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\"\xf1\x02\n" +
 	"\x0fExplainResponse\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
@@ -4883,7 +4918,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x04free\x18\b \x01(\rR\x04free\x12\x14\n" +
 	"\x05ahead\x18\t \x01(\rR\x05ahead\x123\n" +
 	"\bexpected\x18\n" +
-	" \x01(\v2\x17.rowel.v1.ExpectedStartR\bexpected\"Q\n" +
+	" \x01(\v2\x17.rowel.v1.ExpectedStartR\bexpected\x12,\n" +
+	"\x05coded\x18\v \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"Q\n" +
 	"\tRuleCount\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x14\n" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12\x1a\n" +
@@ -5215,26 +5251,27 @@ var (
 		nil,                             // 75: rowel.v1.StatusResponse.NodesEntry
 		nil,                             // 76: rowel.v1.ControllerStatistics.JobsEndedEntry
 		(*Submission)(nil),              // 77: rowel.v1.Submission
-		JobState(0),                     // 78: rowel.v1.JobState
-		(*Job)(nil),                     // 79: rowel.v1.Job
-		(*JobRef)(nil),                  // 80: rowel.v1.JobRef
-		(*Payload)(nil),                 // 81: rowel.v1.Payload
-		(*JobFilter)(nil),               // 82: rowel.v1.JobFilter
-		(*JobSelection)(nil),            // 83: rowel.v1.JobSelection
-		(*JobChanges)(nil),              // 84: rowel.v1.JobChanges
-		SignalScope(0),                  // 85: rowel.v1.SignalScope
-		OutputStream(0),                 // 86: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 87: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 88: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 89: google.protobuf.Duration
-		(*Resources)(nil),               // 90: rowel.v1.Resources
-		(*Node)(nil),                    // 91: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 92: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 93: rowel.v1.Outage
-		(*CheckReport)(nil),             // 94: rowel.v1.CheckReport
-		(*MemberStatus)(nil),            // 95: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 96: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 97: rowel.v1.CertificateSummary
+		(*CodedMessage)(nil),            // 78: rowel.v1.CodedMessage
+		JobState(0),                     // 79: rowel.v1.JobState
+		(*Job)(nil),                     // 80: rowel.v1.Job
+		(*JobRef)(nil),                  // 81: rowel.v1.JobRef
+		(*Payload)(nil),                 // 82: rowel.v1.Payload
+		(*JobFilter)(nil),               // 83: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 84: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 85: rowel.v1.JobChanges
+		SignalScope(0),                  // 86: rowel.v1.SignalScope
+		OutputStream(0),                 // 87: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 88: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 89: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 90: google.protobuf.Duration
+		(*Resources)(nil),               // 91: rowel.v1.Resources
+		(*Node)(nil),                    // 92: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 93: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 94: rowel.v1.Outage
+		(*CheckReport)(nil),             // 95: rowel.v1.CheckReport
+		(*MemberStatus)(nil),            // 96: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 97: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 98: rowel.v1.CertificateSummary
 	}
 )
 
@@ -5245,153 +5282,156 @@ var file_core_wire_api_proto_depIdxs = []int32{
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	78,  // 6: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	79,  // 7: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
-	8,   // 8: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	80,  // 9: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	79,  // 10: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	81,  // 11: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	80,  // 12: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	82,  // 13: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
-	21,  // 14: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	83,  // 15: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 16: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 17: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 18: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 19: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	83,  // 20: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 21: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	83,  // 22: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	85,  // 23: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
-	21,  // 24: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	80,  // 25: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	79,  // 26: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	80,  // 27: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	86,  // 28: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	86,  // 29: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	87,  // 30: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	78,  // 31: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	88,  // 32: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	88,  // 33: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	79,  // 34: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	79,  // 35: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	88,  // 36: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	88,  // 37: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	88,  // 38: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	88,  // 39: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
-	36,  // 40: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
-	36,  // 41: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
-	36,  // 42: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
-	36,  // 43: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	79,  // 44: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	89,  // 45: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	35,  // 46: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
-	71,  // 47: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	80,  // 48: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	79,  // 49: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	90,  // 50: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	39,  // 51: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	42,  // 52: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	42,  // 53: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	88,  // 54: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	45,  // 55: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	46,  // 56: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	79,  // 57: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	46,  // 58: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	91,  // 59: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	72,  // 60: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	92,  // 61: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	73,  // 62: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	93,  // 63: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	91,  // 64: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	79,  // 65: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	88,  // 66: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	89,  // 67: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	94,  // 68: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	92,  // 69: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	95,  // 70: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	74,  // 71: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	75,  // 72: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	70,  // 73: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	88,  // 74: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	61,  // 75: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
-	65,  // 76: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	96,  // 77: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	97,  // 78: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	76,  // 79: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	66,  // 80: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	88,  // 81: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	88,  // 82: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	69,  // 83: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	88,  // 84: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	49,  // 85: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 86: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 87: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 88: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 89: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 90: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 91: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 92: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 93: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 94: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 95: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 96: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 97: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 98: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 99: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 100: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 101: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 102: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	31,  // 103: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	33,  // 104: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	37,  // 105: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	40,  // 106: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	43,  // 107: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	47,  // 108: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	50,  // 109: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	52,  // 110: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	56,  // 111: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	58,  // 112: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	54,  // 113: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	60,  // 114: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	67,  // 115: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	63,  // 116: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 117: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 118: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 119: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 120: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 121: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 122: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 123: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 124: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 125: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 126: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 127: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 128: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 129: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 130: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 131: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	87,  // 132: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	30,  // 133: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	32,  // 134: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	34,  // 135: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	38,  // 136: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	41,  // 137: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	44,  // 138: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	48,  // 139: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	51,  // 140: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	53,  // 141: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	57,  // 142: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	59,  // 143: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	55,  // 144: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	62,  // 145: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	68,  // 146: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	64,  // 147: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	117, // [117:148] is the sub-list for method output_type
-	86,  // [86:117] is the sub-list for method input_type
-	86,  // [86:86] is the sub-list for extension type_name
-	86,  // [86:86] is the sub-list for extension extendee
-	0,   // [0:86] is the sub-list for field type_name
+	78,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
+	79,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	80,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	8,   // 9: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
+	81,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	80,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	82,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	81,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	83,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	21,  // 15: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
+	84,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	85,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	84,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	84,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	86,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	21,  // 25: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
+	78,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
+	81,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	80,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	81,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	87,  // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	87,  // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	88,  // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	79,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	89,  // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	89,  // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	80,  // 36: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	80,  // 37: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	89,  // 38: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	89,  // 39: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	89,  // 40: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	89,  // 41: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	36,  // 42: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
+	36,  // 43: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
+	36,  // 44: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
+	36,  // 45: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
+	80,  // 46: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	90,  // 47: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	35,  // 48: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
+	71,  // 49: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	81,  // 50: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	80,  // 51: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	91,  // 52: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	39,  // 53: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	42,  // 54: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	78,  // 55: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
+	42,  // 56: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	89,  // 57: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	45,  // 58: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	46,  // 59: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	80,  // 60: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	46,  // 61: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	92,  // 62: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	72,  // 63: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	93,  // 64: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	73,  // 65: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	94,  // 66: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	92,  // 67: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	80,  // 68: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	89,  // 69: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	90,  // 70: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	95,  // 71: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	93,  // 72: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	96,  // 73: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	74,  // 74: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	75,  // 75: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	70,  // 76: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	89,  // 77: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	61,  // 78: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	65,  // 79: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	97,  // 80: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	98,  // 81: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	76,  // 82: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	66,  // 83: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	89,  // 84: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	89,  // 85: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	69,  // 86: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	89,  // 87: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	49,  // 88: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 89: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 90: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 91: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 92: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 93: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 94: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 95: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 96: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 97: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 98: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 99: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 100: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 101: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 102: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 103: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 104: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 105: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	31,  // 106: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	33,  // 107: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	37,  // 108: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	40,  // 109: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	43,  // 110: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	47,  // 111: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	50,  // 112: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	52,  // 113: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	56,  // 114: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	58,  // 115: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	54,  // 116: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	60,  // 117: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	67,  // 118: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	63,  // 119: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 120: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 121: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 122: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 123: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 124: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 125: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 126: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 127: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 128: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 129: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 130: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 131: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 132: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 133: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 134: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	88,  // 135: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	30,  // 136: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	32,  // 137: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	34,  // 138: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	38,  // 139: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	41,  // 140: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	44,  // 141: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	48,  // 142: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	51,  // 143: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	53,  // 144: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	57,  // 145: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	59,  // 146: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	55,  // 147: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	62,  // 148: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	68,  // 149: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	64,  // 150: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	120, // [120:151] is the sub-list for method output_type
+	89,  // [89:120] is the sub-list for method input_type
+	89,  // [89:89] is the sub-list for extension type_name
+	89,  // [89:89] is the sub-list for extension extendee
+	0,   // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -5403,6 +5443,7 @@ func file_core_wire_api_proto_init() {
 	file_core_wire_certificate_proto_init()
 	file_core_wire_log_proto_init()
 	file_core_wire_member_proto_init()
+	file_core_wire_message_proto_init()
 	file_core_wire_step_proto_init()
 	file_core_wire_types_proto_init()
 	type x struct{}

@@ -88,16 +88,21 @@ func toReboot(m *Reboot) core.Reboot {
 }
 
 func fromAutomationEvent(v *core.AutomationEvent) *AutomationEvent {
+	reason := v.Reason
+	if v.Coded != (core.Message{}) {
+		reason = ""
+	}
 	return &AutomationEvent{
-		Kind: v.Kind, Job: uint64(v.Job), Attempt: v.Attempt, Node: v.Node, Check: v.Check, Reason: v.Reason,
+		Kind: v.Kind, Job: uint64(v.Job), Attempt: v.Attempt, Node: v.Node, Check: v.Check, Reason: reason, Coded: FromMessage(v.Coded),
 		Slot: v.Slot, Tag: v.Tag, Nodes: v.Nodes, ExitCode: v.ExitCode, Output: v.Output, Split: v.Split, RunSeconds: v.RunSeconds,
 	}
 }
 
 func toAutomationEvent(m *AutomationEvent) core.AutomationEvent {
+	reason, coded := toSentence(m.GetReason(), m.GetCoded())
 	return core.AutomationEvent{
 		Kind: m.GetKind(), Job: core.JobID(m.GetJob()), Attempt: m.GetAttempt(), Node: m.GetNode(),
-		Check: m.GetCheck(), Reason: m.GetReason(), Slot: m.GetSlot(), Tag: m.GetTag(), Nodes: m.GetNodes(),
+		Check: m.GetCheck(), Reason: reason, Coded: coded, Slot: m.GetSlot(), Tag: m.GetTag(), Nodes: m.GetNodes(),
 		ExitCode: m.GetExitCode(), Output: m.GetOutput(), Split: m.GetSplit(), RunSeconds: m.GetRunSeconds(),
 	}
 }

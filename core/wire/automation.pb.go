@@ -40,6 +40,7 @@ type AutomationEvent struct {
 	Output        string                 `protobuf:"bytes,11,opt,name=output,proto3" json:"output,omitempty"`
 	Split         bool                   `protobuf:"varint,12,opt,name=split,proto3" json:"split,omitempty"`
 	RunSeconds    uint64                 `protobuf:"varint,13,opt,name=run_seconds,json=runSeconds,proto3" json:"run_seconds,omitempty"`
+	Coded         *CodedMessage          `protobuf:"bytes,14,opt,name=coded,proto3" json:"coded,omitempty"` // instead of the reason
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -163,6 +164,13 @@ func (x *AutomationEvent) GetRunSeconds() uint64 {
 		return x.RunSeconds
 	}
 	return 0
+}
+
+func (x *AutomationEvent) GetCoded() *CodedMessage {
+	if x != nil {
+		return x.Coded
+	}
+	return nil
 }
 
 type EventBatch struct {
@@ -961,7 +969,7 @@ var File_core_wire_automation_proto protoreflect.FileDescriptor
 
 const file_core_wire_automation_proto_rawDesc = "" +
 	"\n" +
-	"\x1acore/wire/automation.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14core/wire/data.proto\x1a\x15core/wire/types.proto\"\xbb\x02\n" +
+	"\x1acore/wire/automation.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14core/wire/data.proto\x1a\x17core/wire/message.proto\x1a\x15core/wire/types.proto\"\xe9\x02\n" +
 	"\x0fAutomationEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -977,7 +985,8 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x06output\x18\v \x01(\tR\x06output\x12\x14\n" +
 	"\x05split\x18\f \x01(\bR\x05split\x12\x1f\n" +
 	"\vrun_seconds\x18\r \x01(\x04R\n" +
-	"runSeconds\"\x97\x01\n" +
+	"runSeconds\x12,\n" +
+	"\x05coded\x18\x0e \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\x97\x01\n" +
 	"\n" +
 	"EventBatch\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x14\n" +
@@ -1074,24 +1083,26 @@ var (
 		(*Allowance)(nil),             // 8: rowel.v1.Allowance
 		(*RebootNodes)(nil),           // 9: rowel.v1.RebootNodes
 		(*WantNodes)(nil),             // 10: rowel.v1.WantNodes
-		(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
-		(*StateChange)(nil),           // 12: rowel.v1.StateChange
-		(*Reboot)(nil),                // 13: rowel.v1.Reboot
+		(*CodedMessage)(nil),          // 11: rowel.v1.CodedMessage
+		(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
+		(*StateChange)(nil),           // 13: rowel.v1.StateChange
+		(*Reboot)(nil),                // 14: rowel.v1.Reboot
 	}
 )
 
 var file_core_wire_automation_proto_depIdxs = []int32{
-	11, // 0: rowel.v1.EventBatch.at:type_name -> google.protobuf.Timestamp
-	0,  // 1: rowel.v1.EventBatch.events:type_name -> rowel.v1.AutomationEvent
-	12, // 2: rowel.v1.ApplyActions.state:type_name -> rowel.v1.StateChange
-	3,  // 3: rowel.v1.ApplyActions.actions:type_name -> rowel.v1.Action
-	6,  // 4: rowel.v1.FinishCalls.outcomes:type_name -> rowel.v1.CommandOutcome
-	13, // 5: rowel.v1.RebootNodes.reboot:type_name -> rowel.v1.Reboot
-	6,  // [6:6] is the sub-list for method output_type
-	6,  // [6:6] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	11, // 0: rowel.v1.AutomationEvent.coded:type_name -> rowel.v1.CodedMessage
+	12, // 1: rowel.v1.EventBatch.at:type_name -> google.protobuf.Timestamp
+	0,  // 2: rowel.v1.EventBatch.events:type_name -> rowel.v1.AutomationEvent
+	13, // 3: rowel.v1.ApplyActions.state:type_name -> rowel.v1.StateChange
+	3,  // 4: rowel.v1.ApplyActions.actions:type_name -> rowel.v1.Action
+	6,  // 5: rowel.v1.FinishCalls.outcomes:type_name -> rowel.v1.CommandOutcome
+	14, // 6: rowel.v1.RebootNodes.reboot:type_name -> rowel.v1.Reboot
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_automation_proto_init() }
@@ -1100,6 +1111,7 @@ func file_core_wire_automation_proto_init() {
 		return
 	}
 	file_core_wire_data_proto_init()
+	file_core_wire_message_proto_init()
 	file_core_wire_types_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -55,7 +55,7 @@ func fromApplyPlan(c core.ApplyPlan) *ApplyPlan {
 		m.Preempts = append(m.Preempts, preempt)
 	}
 	for _, w := range c.Plan.Waits {
-		m.Waits = append(m.Waits, &Wait{Job: uint64(w.Job), Reason: string(w.Reason), Message: w.Message})
+		m.Waits = append(m.Waits, &Wait{Job: uint64(w.Job), Reason: string(w.Reason), Message: w.Message, Coded: FromMessage(w.Coded)})
 	}
 	for _, id := range c.Plan.Expired {
 		m.Expired = append(m.Expired, uint64(id))
@@ -81,7 +81,7 @@ func toApplyPlan(m *ApplyPlan) (_ core.Command, err error) {
 	}
 	for _, w := range m.GetWaits() {
 		c.Plan.Waits = append(c.Plan.Waits, core.Wait{
-			Job: core.JobID(w.GetJob()), Reason: core.Reason(w.GetReason()), Message: w.GetMessage(),
+			Job: core.JobID(w.GetJob()), Reason: core.Reason(w.GetReason()), Message: w.GetMessage(), Coded: ToMessage(w.GetCoded()),
 		})
 	}
 	for _, id := range m.GetExpired() {

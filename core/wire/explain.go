@@ -6,7 +6,7 @@ import "github.com/rowelhq/rowel/core"
 func FromExplanation(e *core.Explanation) *ExplainResponse {
 	m := &ExplainResponse{
 		Job: FromJob(e.Job), Reason: string(e.Reason), Message: e.Message, Nodes: e.Nodes, Need: FromResources(e.Need),
-		Total: e.Total, Free: e.Free, Ahead: e.Ahead,
+		Total: e.Total, Free: e.Free, Ahead: e.Ahead, Coded: FromMessage(e.Coded),
 	}
 	for _, r := range e.Rules {
 		m.Rules = append(m.Rules, &RuleCount{Rule: r.Rule, Nodes: r.Nodes, Examples: r.Examples})
@@ -25,7 +25,7 @@ func ToExplanation(m *ExplainResponse) (core.Explanation, error) {
 	}
 	e := core.Explanation{
 		Job: job, Reason: core.Reason(m.GetReason()), Message: m.GetMessage(), Nodes: m.GetNodes(), Need: ToResources(m.GetNeed()),
-		Total: m.GetTotal(), Free: m.GetFree(), Ahead: m.GetAhead(),
+		Total: m.GetTotal(), Free: m.GetFree(), Ahead: m.GetAhead(), Coded: ToMessage(m.GetCoded()),
 	}
 	for _, r := range m.GetRules() {
 		e.Rules = append(e.Rules, core.RuleCount{Rule: r.GetRule(), Nodes: r.GetNodes(), Examples: r.GetExamples()})

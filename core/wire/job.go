@@ -33,6 +33,7 @@ func setJob(m *Job, j *core.Job, spec *JobSpec) *Job {
 		State:        FromState(j.State),
 		Reason:       string(j.Reason),
 		Message:      j.Message,
+		Coded:        FromMessage(j.Coded),
 		Priority:     j.Priority,
 		Attempt:      j.Attempt,
 		ArrayId:      uint64(j.ArrayID),
@@ -126,7 +127,6 @@ func ToJobSharing(m *Job, spec *core.JobSpec) (*core.Job, error) {
 		Spec:         spec,
 		State:        state,
 		Reason:       core.Reason(m.GetReason()),
-		Message:      m.GetMessage(),
 		Priority:     m.GetPriority(),
 		Attempt:      m.GetAttempt(),
 		ArrayID:      core.JobID(m.GetArrayId()),
@@ -146,6 +146,7 @@ func ToJobSharing(m *Job, spec *core.JobSpec) (*core.Job, error) {
 		Awaits:       awaits,
 		Usage:        toUsage(m.GetUsage()),
 	}
+	job.Message, job.Coded = toSentence(m.GetMessage(), m.GetCoded())
 	placer := core.Placer{
 		Policy: m.GetPolicy(), Cycle: m.GetCycle(), Billing: m.GetBilling(), Weighted: m.GetWeighted(),
 		JobsPerCPU: m.GetJobsPerCpu(),

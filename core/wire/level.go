@@ -72,6 +72,9 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.JobReport.ran_nanoseconds": true,
 	"rowel.v1.NodeMark.heard_at":         true,
 
+	"rowel.v1.Wait.coded":       true, // without these two, the sentence is stored
+	"rowel.v1.AuditEvent.coded": true,
+
 	"rowel.v1.RegisterNode.spooled": true, // a reboot ends all jobs of the node
 
 	"rowel.v1.ApplyPlan.promises": true, // each leader makes its own
@@ -88,6 +91,11 @@ func EncodeCommandFor(command core.Command, level uint32) ([]byte, error) {
 	}
 	if level >= levelOfRepeatedVariables {
 		omitRepeatedVariables(message.GetSubmitJobs())
+	}
+	for _, wait := range message.GetApplyPlan().GetWaits() {
+		if level >= core.CodesLevel && wait.GetCoded() != nil {
+			wait.Message = ""
+		}
 	}
 	if level < FeatureLevel {
 		if err := reduce(message.ProtoReflect(), released()[max(level, 1)-1]); err != nil {
@@ -160,5 +168,5 @@ func (s *schema) checkConfigSize(size int) error {
 func valueNotKnown(name, value string) error { return notKnown(fmt.Sprintf("%s = %.80q", name, value)) }
 
 func notKnown(name string) error {
-	return core.Errorf(core.Conflict, "not all controllers support %s yet: upgrade all of them first", strings.TrimPrefix(name, "rowel.v1."))
+	return core.Refuse(core.Conflict, "feature_level_too_low", strings.TrimPrefix(name, "rowel.v1."))
 }

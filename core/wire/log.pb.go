@@ -2529,6 +2529,7 @@ type Wait struct {
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	Coded         *CodedMessage          `protobuf:"bytes,4,opt,name=coded,proto3" json:"coded,omitempty"` // instead of the message
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2582,6 +2583,13 @@ func (x *Wait) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *Wait) GetCoded() *CodedMessage {
+	if x != nil {
+		return x.Coded
+	}
+	return nil
 }
 
 type ReportJobs struct {
@@ -5224,7 +5232,7 @@ var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x17core/wire/receipt.proto\x1a\x14core/wire/spec.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
+	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x17core/wire/message.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x17core/wire/receipt.proto\x1a\x14core/wire/spec.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
 	"\x05Entry\x12$\n" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
@@ -5421,11 +5429,12 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x06device\x18\x02 \x01(\rR\x06device\"5\n" +
 	"\tNodeShare\x12\x14\n" +
 	"\x05tasks\x18\x01 \x01(\rR\x05tasks\x12\x12\n" +
-	"\x04gres\x18\x02 \x01(\rR\x04gres\"J\n" +
+	"\x04gres\x18\x02 \x01(\rR\x04gres\"x\n" +
 	"\x04Wait\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\";\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12,\n" +
+	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xe7\x03\n" +
@@ -5740,30 +5749,31 @@ var (
 		(*JobSelection)(nil),          // 87: rowel.v1.JobSelection
 		(*JobChanges)(nil),            // 88: rowel.v1.JobChanges
 		(*timestamppb.Timestamp)(nil), // 89: google.protobuf.Timestamp
-		JobState(0),                   // 90: rowel.v1.JobState
-		(*Usage)(nil),                 // 91: rowel.v1.Usage
-		(*StepRecord)(nil),            // 92: rowel.v1.StepRecord
-		(*Resources)(nil),             // 93: rowel.v1.Resources
-		(*Member)(nil),                // 94: rowel.v1.Member
-		(*Node)(nil),                  // 95: rowel.v1.Node
-		(*Job)(nil),                   // 96: rowel.v1.Job
-		(*Plugin)(nil),                // 97: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 98: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 99: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 100: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 101: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 102: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 103: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 104: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 105: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 106: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 107: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 108: rowel.v1.Allowance
-		(*Outage)(nil),                // 109: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 110: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 111: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 112: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 113: rowel.v1.EditedBlock
+		(*CodedMessage)(nil),          // 90: rowel.v1.CodedMessage
+		JobState(0),                   // 91: rowel.v1.JobState
+		(*Usage)(nil),                 // 92: rowel.v1.Usage
+		(*StepRecord)(nil),            // 93: rowel.v1.StepRecord
+		(*Resources)(nil),             // 94: rowel.v1.Resources
+		(*Member)(nil),                // 95: rowel.v1.Member
+		(*Node)(nil),                  // 96: rowel.v1.Node
+		(*Job)(nil),                   // 97: rowel.v1.Job
+		(*Plugin)(nil),                // 98: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 99: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 100: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 101: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 102: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 103: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 104: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 105: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 106: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 107: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 108: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 109: rowel.v1.Allowance
+		(*Outage)(nil),                // 110: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 111: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 112: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 113: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 114: rowel.v1.EditedBlock
 	}
 )
 
@@ -5849,64 +5859,65 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	24,  // 78: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
 	26,  // 79: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
 	25,  // 80: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	29,  // 81: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	90,  // 82: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	89,  // 83: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	91,  // 84: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	92,  // 85: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	32,  // 86: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	91,  // 87: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	60,  // 88: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	93,  // 89: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	34,  // 90: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	37,  // 91: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	89,  // 92: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	39,  // 93: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	89,  // 94: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	94,  // 95: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	47,  // 96: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	94,  // 97: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	48,  // 98: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	52,  // 99: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	95,  // 100: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	96,  // 101: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	96,  // 102: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	53,  // 103: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	55,  // 104: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	97,  // 105: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	98,  // 106: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	99,  // 107: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	100, // 108: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	101, // 109: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	79,  // 110: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	77,  // 111: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	22,  // 112: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	102, // 113: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	103, // 114: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	104, // 115: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	51,  // 116: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	49,  // 117: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	81,  // 118: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	50,  // 119: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	105, // 120: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	106, // 121: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	107, // 122: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	108, // 123: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	58,  // 124: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	109, // 125: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	110, // 126: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	56,  // 127: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	80,  // 128: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	111, // 129: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	83,  // 130: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	54,  // 131: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	112, // 132: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	113, // 133: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	134, // [134:134] is the sub-list for method output_type
-	134, // [134:134] is the sub-list for method input_type
-	134, // [134:134] is the sub-list for extension type_name
-	134, // [134:134] is the sub-list for extension extendee
-	0,   // [0:134] is the sub-list for field type_name
+	90,  // 81: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	29,  // 82: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	91,  // 83: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	89,  // 84: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	92,  // 85: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	93,  // 86: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	32,  // 87: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	92,  // 88: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	60,  // 89: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	94,  // 90: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	34,  // 91: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	37,  // 92: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	89,  // 93: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	39,  // 94: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	89,  // 95: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	95,  // 96: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	47,  // 97: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	95,  // 98: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	48,  // 99: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	52,  // 100: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	96,  // 101: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	97,  // 102: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	97,  // 103: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	53,  // 104: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	55,  // 105: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	98,  // 106: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	99,  // 107: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	100, // 108: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	101, // 109: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	102, // 110: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	79,  // 111: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	77,  // 112: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	22,  // 113: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	103, // 114: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	104, // 115: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	105, // 116: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	51,  // 117: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	49,  // 118: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	81,  // 119: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	50,  // 120: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	106, // 121: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	107, // 122: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	108, // 123: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	109, // 124: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	58,  // 125: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	110, // 126: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	111, // 127: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	56,  // 128: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	80,  // 129: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	112, // 130: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	83,  // 131: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	54,  // 132: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	113, // 133: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	114, // 134: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	135, // [135:135] is the sub-list for method output_type
+	135, // [135:135] is the sub-list for method input_type
+	135, // [135:135] is the sub-list for extension type_name
+	135, // [135:135] is the sub-list for extension extendee
+	0,   // [0:135] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5918,6 +5929,7 @@ func file_core_wire_log_proto_init() {
 	file_core_wire_automation_proto_init()
 	file_core_wire_certificate_proto_init()
 	file_core_wire_data_proto_init()
+	file_core_wire_message_proto_init()
 	file_core_wire_plugin_types_proto_init()
 	file_core_wire_receipt_proto_init()
 	file_core_wire_spec_proto_init()

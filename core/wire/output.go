@@ -1,14 +1,12 @@
 package wire
 
-import "strings"
+import "github.com/rowelhq/rowel/core"
 
-// OutputNotStored ends the error about a stream that a job sends to a device or a pipe. No output is lost then.
+// OutputNotStored ends an agent's error about a stream that a job sends to a device or a pipe. No output is lost then.
 const OutputNotStored = "is not a regular file: the job's output was not stored"
 
-// IsNotStored reports whether an error in reading output ends with OutputNotStored.
-func IsNotStored(err error) bool {
-	return err != nil && strings.HasSuffix(err.Error(), OutputNotStored)
-}
+// IsNotStored reports whether an error in reading output is that refusal.
+func IsNotStored(err error) bool { return core.CodeOf(err) == "output_not_stored" }
 
 // Advance moves the request past a chunk of its response, so that repeating it resumes there.
 func (q *LogsRequest) Advance(chunk *LogsResponse) {

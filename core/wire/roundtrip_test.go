@@ -47,6 +47,24 @@ func TestRandomValuesComeBackWhole(t *testing.T) {
 	}
 }
 
+func TestMessagesComeBackWhole(t *testing.T) {
+	why := core.NewMessage("requeue_delay", 3, core.NewMessage("begin_time", "noon"))
+	job := core.Job{Spec: &core.JobSpec{}, State: core.JobPending, Message: "as another release words it", Coded: why}
+	check(t, &job, func() (*core.Job, error) { return ToJob(FromJob(&job)) })
+
+	plan := core.ApplyPlan{Plan: core.Plan{Waits: []core.Wait{{Job: 1, Message: why.String(), Coded: why}}}}
+	for level, want := range map[uint32]core.Wait{5: {Job: 1, Message: why.String()}, 6: {Job: 1, Coded: why}} {
+		data, err := EncodeCommandFor(plan, level)
+		if err != nil {
+			t.Fatal(err)
+		}
+		check(t, []core.Wait{want}, func() ([]core.Wait, error) {
+			command, err := DecodeCommand(data)
+			return command.(core.ApplyPlan).Plan.Waits, err
+		})
+	}
+}
+
 func check[T any](t *testing.T, want T, back func() (T, error)) {
 	t.Helper()
 	got, err := back()
@@ -90,6 +108,9 @@ func fill(r *rand.Rand, v reflect.Value) {
 		return
 	case json.RawMessage:
 		v.SetBytes([]byte(`{"n":` + strconv.Itoa(r.Int()) + `}`))
+		return
+	case core.Message:
+		v.Set(reflect.ValueOf(core.Message{})) // see TestMessagesComeBackWhole
 		return
 	case core.IndexSet:
 		v.Set(reflect.ValueOf(randomSet(r)))

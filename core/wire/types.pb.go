@@ -1463,6 +1463,7 @@ type Job struct {
 	QuickRequeues        uint32                 `protobuf:"varint,69,opt,name=quick_requeues,json=quickRequeues,proto3" json:"quick_requeues,omitempty"` // in a row, without a long run in between
 	DelayedUntil         *timestamppb.Timestamp `protobuf:"bytes,70,opt,name=delayed_until,json=delayedUntil,proto3" json:"delayed_until,omitempty"`     // the end of the delay after its last requeue
 	FreedAt              *timestamppb.Timestamp `protobuf:"bytes,71,opt,name=freed_at,json=freedAt,proto3" json:"freed_at,omitempty"`                    // when a job that it preempted last exited
+	Coded                *CodedMessage          `protobuf:"bytes,72,opt,name=coded,proto3" json:"coded,omitempty"`                                       // the message; not set: free text, or stored below feature level 6
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1773,6 +1774,13 @@ func (x *Job) GetDelayedUntil() *timestamppb.Timestamp {
 func (x *Job) GetFreedAt() *timestamppb.Timestamp {
 	if x != nil {
 		return x.FreedAt
+	}
+	return nil
+}
+
+func (x *Job) GetCoded() *CodedMessage {
+	if x != nil {
+		return x.Coded
 	}
 	return nil
 }
@@ -3564,7 +3572,7 @@ var File_core_wire_types_proto protoreflect.FileDescriptor
 
 const file_core_wire_types_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/types.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"j\n" +
+	"\x15core/wire/types.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17core/wire/message.proto\"j\n" +
 	"\tResources\x12\x12\n" +
 	"\x04cpus\x18\x01 \x01(\rR\x04cpus\x12\x1d\n" +
 	"\n" +
@@ -3711,7 +3719,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\x90\f\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xbe\f\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -3760,7 +3768,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\x12%\n" +
 	"\x0equick_requeues\x18E \x01(\rR\rquickRequeues\x12?\n" +
 	"\rdelayed_until\x18F \x01(\v2\x1a.google.protobuf.TimestampR\fdelayedUntil\x125\n" +
-	"\bfreed_at\x18G \x01(\v2\x1a.google.protobuf.TimestampR\afreedAt\"\xa2\x01\n" +
+	"\bfreed_at\x18G \x01(\v2\x1a.google.protobuf.TimestampR\afreedAt\x12,\n" +
+	"\x05coded\x18H \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xa2\x01\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
@@ -4059,7 +4068,8 @@ var (
 		nil,                           // 35: rowel.v1.CheckValues.NodeEntry
 		nil,                           // 36: rowel.v1.JobValues.ValuesEntry
 		(*timestamppb.Timestamp)(nil), // 37: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),   // 38: google.protobuf.Duration
+		(*CodedMessage)(nil),          // 38: rowel.v1.CodedMessage
+		(*durationpb.Duration)(nil),   // 39: google.protobuf.Duration
 	}
 )
 
@@ -4093,40 +4103,41 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	19, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
 	37, // 27: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
 	37, // 28: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
-	15, // 29: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	34, // 30: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 31: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 32: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	37, // 33: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	37, // 34: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	20, // 35: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	21, // 36: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	17, // 37: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	37, // 38: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	18, // 39: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	37, // 40: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	37, // 41: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	37, // 42: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	38, // 43: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	38, // 44: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	23, // 45: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	35, // 46: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	24, // 47: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	36, // 48: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 49: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	26, // 50: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	27, // 51: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 52: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	29, // 53: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	31, // 54: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	37, // 55: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	37, // 56: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 57: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	58, // [58:58] is the sub-list for method output_type
-	58, // [58:58] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	38, // 29: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
+	15, // 30: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	34, // 31: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 32: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 33: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	37, // 34: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	37, // 35: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	20, // 36: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	21, // 37: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	17, // 38: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	37, // 39: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	18, // 40: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	37, // 41: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	37, // 42: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	37, // 43: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	39, // 44: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	39, // 45: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	23, // 46: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	35, // 47: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	24, // 48: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	36, // 49: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 50: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	26, // 51: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	27, // 52: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 53: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	29, // 54: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	31, // 55: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	37, // 56: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	37, // 57: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 58: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	59, // [59:59] is the sub-list for method output_type
+	59, // [59:59] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -4134,6 +4145,7 @@ func file_core_wire_types_proto_init() {
 	if File_core_wire_types_proto != nil {
 		return
 	}
+	file_core_wire_message_proto_init()
 	file_core_wire_types_proto_msgTypes[25].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[27].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[29].OneofWrappers = []any{}

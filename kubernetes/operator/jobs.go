@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -220,9 +219,7 @@ func (r *Jobs) cancel(ctx context.Context, job *v1alpha1.RowelJob) error {
 	return err
 }
 
-func queueIsFull(err error) bool {
-	return core.KindOf(err) == core.Exhausted && strings.Contains(err.Error(), "queue limit exceeded")
-}
+func queueIsFull(err error) bool { return core.CodeOf(err) == core.CodeQueueFull }
 
 // temporary reports whether a retry can succeed.
 func temporary(err error) bool {

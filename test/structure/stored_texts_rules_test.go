@@ -65,13 +65,18 @@ func TestOnlyAnUnreleasedLevelCanChangeItsTexts(t *testing.T) {
 		{"new at the next level", 5, "a b c", false, []string{"only from level 5 on"}},
 		{"new at the next level, with -update", 5, "a b c", true, nil},
 		{"reworded at the next level, with -update", 5, "a c", true, []string{"texts-4.txt lists b"}},
+		{"a code at level 6", 6, `a b "new_code"`, true, nil},
+		{"a sentence at level 6", 6, `a b "new+text"`, true, []string{"give it a code"}},
 	} {
 		dir, found := t.TempDir(), texts{}
 		writeList(t, filepath.Join(dir, "core/wire/levels/4.txt"))
 		writeList(t, filepath.Join(dir, fmt.Sprintf(textsFile, 4)), "a", "b")
 		writeList(t, filepath.Join(dir, fmt.Sprintf(textsFile, 5)), "a", "b")
+		if c.level == 6 {
+			writeList(t, filepath.Join(dir, "core/wire/levels/5.txt"))
+		}
 		for text := range strings.FieldsSeq(c.source) {
-			found[text] = token.Position{}
+			found[strings.ReplaceAll(text, "+", " ")] = token.Position{}
 		}
 		if got := checkTexts(t, dir, c.level, found, c.rewrite); !slices.EqualFunc(got, c.want, strings.Contains) {
 			t.Errorf("%s: problems %q, want %q", c.name, got, c.want)

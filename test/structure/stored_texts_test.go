@@ -28,8 +28,11 @@ const foreignErrors = "errors of "
 // texts maps each line of a list to one place in the source.
 type texts map[string]token.Position
 
-// TestStoredTextsArePinned guards the error texts and job messages in the replicated state. The digest covers them, so
-// a controller that words one differently diverges during a rolling upgrade, or when it replays an older log.
+// levelOfCodes is the first feature level that adds no sentence to its list, only codes and other single words.
+const levelOfCodes = 6
+
+// TestStoredTextsArePinned guards the strings in the replicated state. The digest covers them, so a controller that
+// words one differently diverges during a rolling upgrade, or when it replays an older log.
 func TestStoredTextsArePinned(t *testing.T) {
 	const state = module + "/core/state"
 	places := token.NewFileSet()
@@ -50,12 +53,15 @@ func TestStoredTextsArePinned(t *testing.T) {
 // its commands. With rewrite, it first writes the list of the current level, unless that is released.
 func checkTexts(t *testing.T, dir string, current int, found texts, rewrite bool) (problems []string) {
 	t.Helper()
+	frozen, _ := os.ReadFile(filepath.Join(dir, "core/sentences_released.txt")) // the rules' own test has none
+	sentences := string(frozen)
+	var earlier []string
 	for level := 4; level <= current; level++ {
 		file := fmt.Sprintf(textsFile, level)
 		_, err := os.Stat(filepath.Join(dir, fmt.Sprintf("core/wire/levels/%d.txt", level)))
 		released := err == nil
 		missing := fmt.Sprintf("restore it: controllers at level %d store it", level)
-		added := fmt.Sprintf("level %d is released. Refuse the request in core/api instead, or see \"Stored texts\" in CONTRIBUTING.md", level)
+		added := fmt.Sprintf("level %d is released. See \"Refusals and stored texts\" in CONTRIBUTING.md", level)
 		if !released {
 			added = fmt.Sprintf("check that it is stored only from level %d on, then run: go test ./test/structure -update", level)
 			missing = "run: go test ./test/structure -update"
@@ -69,7 +75,7 @@ func checkTexts(t *testing.T, dir string, current int, found texts, rewrite bool
 		}
 		listed := strings.Split(strings.TrimSuffix(string(content), "\n"), "\n")
 		for _, text := range listed {
-			if _, kept := found[text]; !kept && !strings.HasPrefix(text, foreignErrors) {
+			if _, kept := found[text]; !kept && !strings.HasPrefix(text, foreignErrors) && !isPartOf(sentences, text) {
 				problems = append(problems, fmt.Sprintf("%s lists %s, which was reworded or removed; %s", file, text, missing))
 			}
 		}
@@ -77,9 +83,31 @@ func checkTexts(t *testing.T, dir string, current int, found texts, rewrite bool
 			if level == current && !slices.Contains(listed, text) {
 				problems = append(problems, fmt.Sprintf("%v: Apply can store %s, which is not in %s; %s", found[text], text, file, added))
 			}
+			if level == current && level >= levelOfCodes && strings.Contains(text, " ") && text[0] == '"' && !slices.Contains(earlier, text) {
+				problems = append(problems, fmt.Sprintf("%v: Apply can store the new text %s: give it a code in core/sentences.txt", found[text], text))
+			}
 		}
+		earlier = listed
 	}
 	return problems
+}
+
+var formatVerb = regexp.MustCompile(`%(\[\d\])?(\.\d+)?[a-z]`)
+
+// isPartOf reports whether a listed text has become a part of one of the released sentences, which cannot change.
+func isPartOf(sentences, listed string) bool {
+	text, _ := strconv.Unquote(listed)
+	words := formatVerb.Split(text, -1)
+	for line := range strings.Lines(sentences) {
+		_, rest, found := strings.Cut(line, "\t")
+		for i := 0; found && i < len(words); i++ {
+			_, rest, found = strings.Cut(rest, words[i])
+		}
+		if found {
+			return true
+		}
+	}
+	return false
 }
 
 func writeList(t *testing.T, path string, lines ...string) {

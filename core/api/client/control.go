@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 
 	"connectrpc.com/connect"
 
@@ -125,11 +124,7 @@ func control(ctx context.Context, c *Client, repeatable bool, send func(context.
 		}
 		controlled = core.Controlled{Changed: response.GetChanged(), Notes: response.GetNotes()}
 		for _, outcome := range response.GetOutcomes() {
-			var jobErr error
-			if outcome.GetError() != "" {
-				jobErr = errors.New(outcome.GetError())
-			}
-			controlled.Errors = append(controlled.Errors, jobErr)
+			controlled.Errors = append(controlled.Errors, wire.ToOutcome(outcome))
 		}
 		return nil
 	})

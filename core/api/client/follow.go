@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -94,5 +93,5 @@ func (w *jobWatch) resumes(ctx context.Context, err error) bool {
 			return retry.Sleep(ctx, maxRetryDelay)
 		}
 	}
-	return core.KindOf(err) == core.Exhausted && strings.HasPrefix(err.Error(), "rate limit exceeded") && retry.Sleep(ctx, time.Second)
+	return core.CodeOf(err) == core.CodeRateLimit && retry.Sleep(ctx, time.Second)
 }

@@ -77,7 +77,7 @@ func (c *Client) Jobs(ctx context.Context, f JobFilter) ([]*core.Job, error) {
 	return c.listJobs(ctx, f, false)
 }
 
-// JobSummaries is [Client.Jobs], but much faster for a long queue. Pending jobs may lack Message, Awaits, ModifyIndex,
+// JobSummaries is [Client.Jobs], but much faster for a long queue. Pending jobs may lack Message, Coded, Awaits, ModifyIndex,
 // RequeuedBy and, in their Spec, Comment, WorkDir, Output, Error, Origin and all Terms but Partitions. Jobs may share a
 // Spec, so do not modify it.
 func (c *Client) JobSummaries(ctx context.Context, f JobFilter) ([]*core.Job, error) {

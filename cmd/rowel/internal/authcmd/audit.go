@@ -19,20 +19,21 @@ import (
 
 // auditEventOutput is one line of the JSON output of audit. Events are newest first.
 type auditEventOutput struct {
-	At      *time.Time `json:"at"`      // time of the request
-	User    string     `json:"user"`    // authenticated user or machine
-	From    string     `json:"from"`    // client address, or "socket"
-	Call    string     `json:"call"`    // API method
-	Target  *string    `json:"target"`  // object of the call; null: none
-	Allowed bool       `json:"allowed"` // the request was authorized
-	Refused *string    `json:"refused"` // error message; null on success
-	Times   uint32     `json:"times"`   // number of identical denials merged into this event
+	At      *time.Time  `json:"at"`      // time of the request
+	User    string      `json:"user"`    // authenticated user or machine
+	From    string      `json:"from"`    // client address, or "socket"
+	Call    string      `json:"call"`    // API method
+	Target  *string     `json:"target"`  // object of the call; null: none
+	Allowed bool        `json:"allowed"` // the request was authorized
+	Refused *string     `json:"refused"` // error message; null on success
+	Coded   *view.Coded `json:"coded"`   // the error for programs; null on success
+	Times   uint32      `json:"times"`   // number of identical denials merged into this event
 }
 
 func toAuditEventOutput(e core.AuditEvent) auditEventOutput {
 	return auditEventOutput{
 		At: view.TimeOrNull(e.At), User: e.User, From: e.From, Call: e.Call, Target: view.OrNull(e.Target), Allowed: !e.Denied,
-		Refused: view.OrNull(e.Refused), Times: max(1, e.Times),
+		Refused: view.OrNull(e.Refused), Coded: view.CodedOf(e.Coded, e.Refused), Times: max(1, e.Times),
 	}
 }
 

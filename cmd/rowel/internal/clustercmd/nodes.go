@@ -72,7 +72,7 @@ func selectNodes(list []*core.Node, names []string) (selected []*core.Node, _ er
 	for _, name := range names {
 		i, found := slices.BinarySearchFunc(list, name, func(n *core.Node, name string) int { return cmp.Compare(n.Name, name) })
 		if !found {
-			return nil, core.Errorf(core.NotFound, "node %q does not exist", name)
+			return nil, core.Refuse(core.NotFound, "node_not_found", name)
 		}
 		selected = append(selected, list[i])
 	}

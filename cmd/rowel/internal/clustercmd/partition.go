@@ -70,7 +70,7 @@ func setPartitionState(c *cli.Context, client *api.Client) error {
 		for _, name := range c.Args().Tail() {
 			at := slices.IndexFunc(spec.Partitions, func(p core.Partition) bool { return p.Name == name })
 			if at < 0 {
-				return core.Errorf(core.NotFound, "partition %.80q not found in the specification: see rowel export", name)
+				return core.Refuse(core.NotFound, "partition_not_specified", name)
 			}
 			spec.Partitions[at].State = strings.ToLower(c.Args().First())
 		}

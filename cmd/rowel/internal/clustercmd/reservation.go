@@ -55,7 +55,7 @@ func showReservations(c *cli.Context, now time.Time) error {
 		for _, name := range c.Args().Slice() {
 			at := slices.IndexFunc(spec.Reservations, func(r core.Reservation) bool { return r.Name == name })
 			if at < 0 {
-				return core.Errorf(core.NotFound, "reservation %.80q does not exist", name)
+				return core.Refuse(core.NotFound, "reservation_not_found", name)
 			}
 			output.Reservations = append(output.Reservations, spec.Reservations[at])
 		}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -45,12 +46,19 @@ func reportError(stderr io.Writer, err error) int {
 	if err == nil {
 		return core.ExitOK
 	}
+	failed, asJSON := err.(jsonError)
+	if asJSON {
+		err = failed.error
+	}
 	code, silent := core.KindOf(err).ExitCode(), false
 	if exit := (*ExitError)(nil); errors.As(err, &exit) {
 		code, silent = exit.Code, exit.Err == nil
 	}
 	if !silent {
 		Warn(stderr, err.Error())
+		if asJSON {
+			failed.write(stderr)
+		}
 		return code
 	}
 	// Errors joined to a silent exit must still be printed.
@@ -60,6 +68,22 @@ func reportError(stderr io.Writer, err error) int {
 		}
 	}
 	return code
+}
+
+// jsonError is the error of a command that was asked for JSON.
+type jsonError struct{ error }
+
+func (e jsonError) Unwrap() error { return e.error }
+
+// write prints a refusal as one line of JSON. Standard output stays empty, as scripts expect of a failed command.
+func (e jsonError) write(stderr io.Writer) {
+	m := core.MessageOf(e.error).Specific()
+	if m.Code() == core.CodeOther {
+		return
+	}
+	arguments, _ := m.Parts()
+	coded := map[string]any{"code": m.Code(), "arguments": append([]string{}, arguments...)}
+	_ = json.NewEncoder(stderr).Encode(map[string]any{"error": e.Error(), "kind": core.KindOf(e.error).String(), "coded": coded})
 }
 
 // Warn prints text with the prefix "rowel: " on each line.

@@ -32,7 +32,11 @@ func (l *Line) run(app *cli.App) error {
 			return err
 		}
 	}
-	return leaf.Action(c)
+	err = leaf.Action(c)
+	if err != nil && c.Bool("json") {
+		return jsonError{err}
+	}
+	return err
 }
 
 func flagSet(flags []cli.Flag) (*flag.FlagSet, error) {

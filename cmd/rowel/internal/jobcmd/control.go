@@ -23,8 +23,9 @@ type controlOutput struct {
 }
 
 type controlResult struct {
-	Job   string  `json:"job"`   // job ID, such as "7" or "7_3"
-	Error *string `json:"error"` // error message; null: accepted
+	Job   string      `json:"job"`   // job ID, such as "7" or "7_3"
+	Error *string     `json:"error"` // error message; null: accepted
+	Coded *view.Coded `json:"coded"` // the error for programs; null: accepted
 }
 
 // selectionHelp is the help text on job selection.
@@ -178,7 +179,7 @@ func WriteControlled[R fmt.Stringer](c *cli.Context, refs []R, done core.Control
 		if i < len(done.Errors) && done.Errors[i] != nil {
 			failed = true
 			text := done.Errors[i].Error()
-			result.Error = &text
+			result.Error, result.Coded = &text, view.CodedOf(core.MessageOf(done.Errors[i]), text)
 			command.Warn(c.App.ErrWriter, text)
 		}
 		output.Results = append(output.Results, result)

@@ -3,7 +3,6 @@ package runcmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -95,5 +94,5 @@ func (p progress) failPending(job *core.Job) error {
 	if job.State == core.JobCancelled {
 		p.report(stageCancelled, job.ID)
 	}
-	return slurmcli.SubmissionError{Err: errors.New(cmp.Or(endMessage(job), errJobFinished.Error()))}
+	return slurmcli.SubmissionError{Err: core.Refuse(core.Conflict, "job_ended_pending", cmp.Or(endMessage(job), errJobFinished.Error()))}
 }

@@ -45,7 +45,7 @@ func strictText(words []string, f *command.Failure) string {
 		if refusal.TestOnly {
 			lead = "allocation failure"
 		}
-		return text + lead + ": " + cmp.Or(slurmerr.OfSubmission(refusal), slurmerr.Unspecified).Name + "\n"
+		return text + lead + ": " + cmp.Or(slurmerr.Of(refusal), slurmerr.Unspecified).Name + "\n"
 	}
 	if missing, ok := errors.AsType[slurmcli.AllocationError](f.Err); ok {
 		return text + prefix + allocationText(missing) + "\n"

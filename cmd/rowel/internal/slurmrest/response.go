@@ -40,7 +40,7 @@ func codeOf(err error) slurmerr.Code {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return slurmerr.TimedOut
 	}
-	return cmp.Or(slurmerr.OfJob(err), map[core.Kind]slurmerr.Code{
+	return cmp.Or(slurmerr.Of(err), map[core.Kind]slurmerr.Code{
 		core.Invalid: slurmerr.InvalidQuery, core.NotFound: slurmerr.InvalidJob, core.Denied: slurmerr.AccessDenied,
 		core.NotLeader: slurmerr.Unreachable, core.Unavailable: slurmerr.Unreachable, core.Unknown: slurmerr.TimedOut,
 		core.Exhausted: slurmerr.RateLimited,

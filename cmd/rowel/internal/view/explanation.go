@@ -11,6 +11,7 @@ type Explanation struct {
 	Job             string       `json:"job"`               // job ID, as squeue shows it
 	Reason          string       `json:"reason"`            // pending reason; see docs/states.md
 	Message         string       `json:"message"`           // details of the reason
+	Coded           *Coded       `json:"coded"`             // the message for programs; null: none
 	Nodes           uint32       `json:"nodes"`             // number of nodes requested
 	CPUs            uint32       `json:"cpus"`              // CPUs per node
 	MemoryMiB       uint64       `json:"memory_mib"`        // memory per node
@@ -32,7 +33,7 @@ type ruleOutput struct {
 // ToExplanation converts an explanation to its JSON form.
 func ToExplanation(e *core.Explanation) Explanation {
 	out := Explanation{
-		Job: e.Job.DisplayID(), Reason: e.Reason.String(), Message: e.Message, Nodes: e.Nodes,
+		Job: e.Job.DisplayID(), Reason: e.Reason.String(), Message: e.Message, Coded: CodedOf(e.Coded, e.Message), Nodes: e.Nodes,
 		CPUs: e.Need.CPUs, MemoryMiB: e.Need.MemoryMiB, Gres: string(e.Need.Gres), TotalNodes: e.Total, FreeNodes: e.Free,
 		Rules: []ruleOutput{}, JobsAhead: e.Ahead, ExpectedStartAt: TimeOrNull(e.Expected.At),
 		ExpectedNodes: append([]string{}, e.Expected.Nodes...),

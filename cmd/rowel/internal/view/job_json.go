@@ -28,6 +28,7 @@ type Job struct {
 	State       core.JobState `json:"state"`        // job state; see docs/states.md
 	Reason      string        `json:"reason"`       // reason for the state; "None" if there is none
 	Message     string        `json:"message"`      // details of the reason
+	Coded       *Coded        `json:"coded"`        // the message for programs; null: none
 	Priority    uint32        `json:"priority"`     // higher starts first
 	Nice        uint32        `json:"nice"`         // value of --nice
 	Attempt     uint32        `json:"attempt"`      // number of the attempt; 0: not started yet
@@ -86,7 +87,7 @@ func ToJob(j *core.Job, now time.Time) Job {
 	out := Job{
 		ID: j.DisplayID(), JobID: j.ID, Name: s.Name, User: s.User, UID: s.UID, GID: s.GID,
 		Partition: s.Partition, Comment: s.Comment,
-		State: j.State, Reason: j.Reason.String(), Message: j.Message,
+		State: j.State, Reason: j.Reason.String(), Message: j.Message, Coded: CodedOf(j.Coded, j.Message),
 		Priority: j.Priority, Nice: s.Nice, Attempt: j.Attempt, CancelledBy: OrNull(j.CancelledBy),
 		RequeuedBy: OrNull(j.RequeuedBy), PreemptedBy: OrNull(j.Paused().PreemptedBy), Held: heldText(j.Held),
 		NodeCount: s.Nodes, Tasks: s.Tasks, CPUsPerTask: s.CPUsPerTask, MemoryMiB: s.MemoryMiB, MemPerCPU: s.MemPerCPU,

@@ -80,7 +80,7 @@ func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Clie
 		c.keepalive(body)
 		return c, nil
 	}
-	kind, known := rpc.ParseKind(response.Header.Get(rpc.KindHeader))
+	kind, known := core.ParseKind(response.Header.Get(rpc.KindHeader))
 	var status struct{ Message string }
 	if !known || json.NewDecoder(io.LimitReader(response.Body, maxResponseBytes)).Decode(&status) != nil {
 		return nil, ErrUnsupported

@@ -91,7 +91,7 @@ func decodeEnding(body []byte) error {
 	if err := json.Unmarshal(body, &end); err != nil {
 		return fmt.Errorf("decode why the controller ended the stream: %w", err)
 	}
-	kind, _ := rpc.ParseKind(end.Kind)
+	kind, _ := core.ParseKind(end.Kind)
 	return core.Errorf(kind, "%s", end.Message)
 }
 

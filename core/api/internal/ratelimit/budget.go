@@ -73,8 +73,7 @@ func (b *chargedBody) Read(p []byte) (int, error) {
 	b.release() // at once, so that one of several large requests gets through
 	// An HTTP/1.1 client that is still sending would see a broken connection instead of the refusal.
 	_, _ = io.CopyN(io.Discard, b.ReadCloser, rpc.MaxMessageBytes)
-	b.refusal = rpc.ToStatus(core.Errorf(core.Exhausted,
-		"in-flight submission size limit exceeded (%d MiB for %s): retry, send less at once, or give the controllers more memory", b.limit>>20, b.whose))
+	b.refusal = rpc.ToStatus(core.Refuse(core.Exhausted, "submission_bytes_limit", b.limit>>20, b.whose))
 	return 0, b.refusal
 }
 

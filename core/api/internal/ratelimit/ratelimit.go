@@ -77,11 +77,11 @@ func (l *Limiter) Begin(name string, limits Limits, admit func(closed func())) (
 func (c *caller) exceeded(newConn bool) error {
 	switch {
 	case !c.bucket.Allow():
-		return core.Errorf(core.Exhausted, "rate limit exceeded for %s (%v requests/s): slow down or batch requests", c.name, c.limits.Rate)
+		return core.Refuse(core.Exhausted, "rate_limit", c.name, c.limits.Rate)
 	case c.used.Requests > c.limits.Requests:
-		return core.Errorf(core.Exhausted, "concurrent request limit exceeded for %s (%d): wait for some to finish", c.name, c.limits.Requests)
+		return core.Refuse(core.Exhausted, "concurrent_request_limit", c.name, c.limits.Requests)
 	case newConn && c.used.Connections >= c.limits.Connections:
-		return core.Errorf(core.Exhausted, "connection limit exceeded for %s (%d): close or reuse connections", c.name, c.limits.Connections)
+		return core.Refuse(core.Exhausted, "connection_limit", c.name, c.limits.Connections)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (q *Request) addBytes(n int) error {
 	q.bytes += n
 	q.caller.used.Bytes += n
 	if q.caller.used.Bytes > q.caller.limits.Bytes {
-		return rpc.ToStatus(core.Errorf(core.Exhausted, "in-flight request size limit exceeded for %s (%d MiB): send less at once", q.caller.name, q.caller.limits.Bytes>>20))
+		return rpc.ToStatus(core.Refuse(core.Exhausted, "request_bytes_limit", q.caller.name, q.caller.limits.Bytes>>20))
 	}
 	return nil
 }

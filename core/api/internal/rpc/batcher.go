@@ -164,11 +164,11 @@ func fromOutcome(o *wire.SubmitOutcome) (*wire.SubmitResponse, error) {
 	if o.GetResponse() != nil {
 		return o.GetResponse(), nil
 	}
-	kind, known := ParseKind(o.GetKind())
+	kind, known := core.ParseKind(o.GetKind())
 	if !known {
 		kind = core.Unknown
 	}
-	return nil, core.Errorf(kind, "%s", o.GetError())
+	return nil, core.Relay(kind, o.GetError(), wire.ToMessage(o.GetCoded()))
 }
 
 // batchContext returns a context that ends when the contexts of all submissions have ended.

@@ -8,8 +8,10 @@ import (
 	"strings"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 var codes = map[core.Kind]connect.Code{
@@ -39,10 +41,15 @@ func ToStatus(err error) error {
 	}
 	status := connect.NewError(codes[kind], errors.New(strings.ToValidUTF8(err.Error(), "\uFFFD")))
 	status.Meta().Set(KindHeader, kind.String())
+	coded := wire.FromRefusal(err)
+	status.Meta().Set(CodeHeader, coded.GetCode())
+	if detail, err := connect.NewErrorDetail(coded); err == nil {
+		status.AddDetail(detail)
+	}
 	return status
 }
 
-// FromStatus converts a status to an error with the original kind and message. A lost connection has the kind
+// FromStatus converts a status to an error with the original kind, code and text. A lost connection has the kind
 // Unknown, because the request may have been applied.
 func FromStatus(err error) error {
 	var status *connect.Error
@@ -55,6 +62,12 @@ func FromStatus(err error) error {
 	kind := KindOfStatus(status)
 	if kind == core.Internal && status.Message() == "" {
 		return core.Errorf(kind, "the controller answered %s", status.Code())
+	}
+	var coded wire.CodedMessage
+	for _, detail := range status.Details() {
+		if detail.Type() == string(proto.MessageName(&coded)) && proto.Unmarshal(detail.Bytes(), &coded) == nil {
+			return core.Relay(kind, status.Message(), wire.ToMessage(&coded))
+		}
 	}
 	return core.Errorf(kind, "%s", status.Message())
 }
@@ -70,19 +83,9 @@ func isConnectionLost(status *connect.Error) bool {
 		!connect.IsWireError(status) && !IsDialError(status)
 }
 
-// ParseKind is the inverse of core.Kind.String.
-func ParseKind(name string) (core.Kind, bool) {
-	for kind := range codes {
-		if kind.String() == name {
-			return kind, true
-		}
-	}
-	return 0, false
-}
-
 // KindOfStatus returns the kind in a status's metadata, or else the closest match for its code.
 func KindOfStatus(status *connect.Error) core.Kind {
-	if kind, known := ParseKind(status.Meta().Get(KindHeader)); known {
+	if kind, known := core.ParseKind(status.Meta().Get(KindHeader)); known {
 		return kind
 	}
 	switch status.Code() {

@@ -25,3 +25,6 @@ const LeaderHeader = "Rowel-Leader"
 // KindHeader carries the core.Kind of an error. Several kinds share a status code, and a client must distinguish "not
 // applied" from "outcome unknown".
 const KindHeader = "Rowel-Error-Kind"
+
+// CodeHeader carries the core.Code of an error. The error's detail has its arguments too.
+const CodeHeader = "Rowel-Error-Code"

@@ -16,10 +16,6 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// prefix starts the message of every refusal. The Kubernetes operator takes it as proof that an idempotency key has
-// not been accepted.
-const prefix = "queue limit exceeded: "
-
 // Replica is the write path.
 type Replica interface {
 	ProposeEach(ctx context.Context, commands []core.Command) []core.Result
@@ -173,7 +169,7 @@ func (l *Limiter) judge(requests []request) (taken amount, refusals map[int]erro
 			if refusals == nil {
 				refusals = map[int]error{}
 			}
-			refusals[r.place] = core.Errorf(core.Exhausted, "%s%s", prefix, problem)
+			refusals[r.place] = core.Refuse(core.Exhausted, core.CodeQueueFull, problem)
 		}
 	}
 	l.reserved = l.reserved.plus(taken)

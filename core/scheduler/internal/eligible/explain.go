@@ -15,7 +15,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	var a Assessor
 	a.begin(scope)
 	a.resetCaches()
-	e := core.Explanation{Job: job, Total: uint32(len(a.Nodes.List)), Reason: job.Reason, Message: job.Message}
+	e := core.Explanation{Job: job, Total: uint32(len(a.Nodes.List)), Reason: job.Reason, Message: job.Message, Coded: job.Coded}
 	var assessed cohort
 	ready := checkReady(job, scope.Now, &arrayCounts{source: scope.Source})
 	if assessed.refusal = ready.reason; ready.starts > 0 {
@@ -23,7 +23,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	}
 	r := &assessed.request
 	if reason := assessed.reason(); r.Count == 0 && refused(reason) {
-		e.Reason, e.Message = reason.Reason, reason.Message
+		e.Reason, e.Message, e.Coded = reason.Reason, reason.Message, reason.Coded
 	}
 	if partition := a.Limits.class(job.Spec).Partition; partition != nil {
 		ground, _ := a.Limits.Rules.Ground(job.Spec, scope.Now)

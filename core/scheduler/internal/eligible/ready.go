@@ -16,7 +16,7 @@ type readiness struct {
 }
 
 func checkReady(job *core.Job, now time.Time, arrays *arrayCounts) (r readiness) {
-	stored := cluster.Verdict{Reason: job.Reason, Message: job.Message}
+	stored := cluster.Verdict{Reason: job.Reason, Message: job.Message, Coded: job.Coded}
 	if latest, limited := job.Latest(); limited {
 		if now.After(latest) {
 			return readiness{reason: stored, expired: true}
@@ -29,7 +29,8 @@ func checkReady(job *core.Job, now time.Time, arrays *arrayCounts) (r readiness)
 		r.reason = stored // the state sets these reasons
 		return r
 	case from.After(now):
-		if r.reason.Reason, r.reason.Message = job.TooEarly(); r.until.IsZero() || from.Before(r.until) {
+		r.reason = cluster.VerdictOf(job.TooEarly())
+		if r.until.IsZero() || from.Before(r.until) {
 			r.until = from
 		}
 		return r
@@ -42,7 +43,7 @@ func checkReady(job *core.Job, now time.Time, arrays *arrayCounts) (r readiness)
 	if job.Spec.Array != nil {
 		limit = job.Spec.Array.MaxAtOnce
 	}
-	r.reason = cluster.Because(core.ReasonJobArrayTaskLimit, "the array has reached its limit of %%%d running jobs", limit)
+	r.reason = cluster.Why(core.ReasonJobArrayTaskLimit, "array_throttled", limit)
 	return r
 }
 

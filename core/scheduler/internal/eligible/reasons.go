@@ -1,7 +1,7 @@
 package eligible
 
 import (
-	"strings"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -17,14 +17,14 @@ func (q *Queue) SetReason(job *core.Job, reason cluster.Verdict) (added bool) {
 	if !q.hasPartition(job.Spec.Partition) || job.Reason == reason.Reason && job.Message == reason.Message {
 		return false
 	}
-	q.Waits = append(q.Waits, core.Wait{Job: job.ID, Reason: reason.Reason, Message: reason.Message})
+	q.Waits = append(q.Waits, core.Wait{Job: job.ID, Reason: reason.Reason, Message: reason.Message, Coded: reason.Coded})
 	return true
 }
 
 // HasQueueReason reports whether a job's reason is one that an eligible job can have.
 func HasQueueReason(job *core.Job) bool {
 	return job.Reason == core.ReasonPriority ||
-		job.Reason == core.ReasonResources && !strings.HasPrefix(job.Message, match.NoNodes)
+		job.Reason == core.ReasonResources && !slices.Contains(match.NoNodes, job.CodedMessage().Specific().Code())
 }
 
 // SetBacklogReasons sets the reasons of ready jobs outside the window, newest first, and reports whether it stopped

@@ -170,5 +170,5 @@ func (v *verdict) finding() core.ShadowFinding {
 }
 
 func because(message string) cluster.Verdict {
-	return cluster.Verdict{Reason: core.ReasonPolicy, Message: message}
+	return cluster.Why(core.ReasonPolicy, "gate_deferred", message)
 }

@@ -75,7 +75,8 @@ func (b *bench) run(wantCalls, wantJobs string, gates ...Gate) {
 
 func (b *bench) wantReason(id core.JobID, message string) {
 	b.t.Helper()
-	if !slices.Contains(b.queue.Waits, core.Wait{Job: id, Reason: core.ReasonPolicy, Message: message}) {
+	want := core.Wait{Job: id, Reason: core.ReasonPolicy, Message: message, Coded: core.NewMessage("gate_deferred", message)}
+	if !slices.Contains(b.queue.Waits, want) {
 		b.t.Errorf("job %d does not wait with %q: %+v", id, message, b.queue.Waits)
 	}
 }

@@ -19,8 +19,8 @@ const (
 	maxQuotedBytes = 120
 )
 
-// NoNodes begins the message of a job whose cluster or partition has no nodes.
-const NoNodes = "no node has registered yet"
+// NoNodes are the codes of a job that waits for the first node of its cluster or partition.
+var NoNodes = []core.Code{"no_nodes", "partition_has_no_nodes"}
 
 // reasons caches why shapes are impossible. No message has a figure that changes as jobs start and end, because each
 // change is a log entry.
@@ -50,40 +50,39 @@ func (m *Matcher) WhyImpossible(s Shape) cluster.Verdict {
 func (r *reasons) explain(q query) cluster.Verdict {
 	const bad, unavailable = core.ReasonBadConstraints, core.ReasonNodesNotAvailable
 	if len(r.nodes.List) == 0 {
-		return cluster.Because(core.ReasonResources, NoNodes)
+		return cluster.Why(core.ReasonResources, "no_nodes")
 	}
 	in := &r.regions.all[q.region]
 	if in.constraint != nil {
 		for _, name := range in.constraint.Listed() {
 			if _, known := r.nodes.Rows[name]; !known {
-				return cluster.Because(bad, "requests node %s, which does not exist", name)
+				return cluster.Why(bad, "requested_node_not_found", name)
 			}
 		}
 	}
 	c, nodes := r.census(q.request), Plural(q.nodes, "node")
 	switch {
 	case c.all == 0 && in.constraint != nil:
-		return cluster.Because(bad, "there is no node in %s", in)
+		return cluster.Why(bad, "no_matching_node", in)
 	case c.all == 0:
-		return cluster.Because(core.ReasonResources, NoNodes+" in %s", in)
+		return cluster.Why(core.ReasonResources, "partition_has_no_nodes", in)
 	case c.large >= q.nodes && len(c.reserved) > 0:
 		by := r.regions.rules.Shuts(in.ground, c.reserved[0].Name)
 		until := by.End.Format(time.RFC3339)
 		if by.Repeat > 0 {
 			until += ", and again every " + by.Repeat.String()
 		}
-		return cluster.Because(unavailable, "the suitable nodes are reserved: %s from %s until %s",
-			by.Name, by.Start.Format(time.RFC3339), until)
+		return cluster.Why(unavailable, "nodes_reserved", by.Name, by.Start.Format(time.RFC3339), until)
 	case c.large >= q.nodes && len(c.outOfService) == 0:
-		return cluster.Because(bad, "no set of %s in %s satisfies the job's constraints", nodes, in)
+		return cluster.Why(bad, "no_node_set", nodes, in)
 	case c.large >= q.nodes:
-		return cluster.Because(unavailable, "the suitable nodes are out of service: %s", listStates(c.outOfService))
+		return cluster.Why(unavailable, "nodes_out_of_service", listStates(c.outOfService))
 	case c.large == 0:
-		return cluster.Because(bad, "%s", tooLarge(q.need, c.most))
+		return cluster.VerdictOf(bad, tooLarge(q.need, c.most))
 	case c.large == c.all:
-		return cluster.Because(bad, "requests %s; %s has %d", nodes, in, c.large)
+		return cluster.Why(bad, "nodes_too_few", nodes, in, c.large)
 	}
-	return cluster.Because(bad, "requests %s with %v each; %s has %d of that size", nodes, q.need, in, c.large)
+	return cluster.Why(bad, "large_nodes_too_few", nodes, q.need, in, c.large)
 }
 
 // census counts the nodes of a region for one request, including those that other users have reserved.
@@ -131,14 +130,14 @@ func (r *reasons) census(of request) *census {
 }
 
 // tooLarge explains why no node, in service or not, could hold the need.
-func tooLarge(need, most core.Resources) string {
+func tooLarge(need, most core.Resources) core.Message {
 	switch {
 	case need.CPUs > most.CPUs:
-		return fmt.Sprintf("requests %s on one node; the largest node has %d", Plural(need.CPUs, "CPU"), most.CPUs)
+		return core.NewMessage("node_cpus_too_few", Plural(need.CPUs, "CPU"), most.CPUs)
 	case need.MemoryMiB > most.MemoryMiB:
-		return fmt.Sprintf("requests %d MiB of memory on one node; the largest node has %d MiB", need.MemoryMiB, most.MemoryMiB)
+		return core.NewMessage("node_memory_too_small", need.MemoryMiB, most.MemoryMiB)
 	}
-	return fmt.Sprintf("requests %v on one node; no node has both", need)
+	return core.NewMessage("node_resources_too_few", need)
 }
 
 // listStates names nodes and says why each accepts no jobs.

@@ -32,11 +32,11 @@ func (v *Validator) SetReasons(policy string, stranded []uint32) {
 		case isStranded:
 			q.SetReason(c.Job, deferredBy(policy, "no reason given, although the job fits on idle nodes"))
 		case reason == core.ReasonResources:
-			q.SetReason(c.Job, cluster.Because(reason, "waiting until %s are free", describeNeed(c)))
+			q.SetReason(c.Job, cluster.Why(reason, "waiting_for_resources", describeNeed(c)))
 		case reason != core.ReasonNone:
 			q.SetReason(c.Job, cluster.Verdict{Reason: reason})
 		case !eligible.HasQueueReason(c.Job):
-			q.SetReason(c.Job, cluster.Because(core.ReasonPriority, "the policy did not start it and gave no reason"))
+			q.SetReason(c.Job, cluster.Why(core.ReasonPriority, "policy_gave_no_reason"))
 		}
 	}
 }
@@ -45,7 +45,7 @@ func (v *Validator) SetReasons(policy string, stranded []uint32) {
 func deferredBy(policy, text string) cluster.Verdict {
 	words := strings.FieldsFunc(strings.ToValidUTF8(text, "?"), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
 	name, _, _ := strings.Cut(policy, "@")
-	return cluster.Because(core.ReasonPolicy, "%s: %s", name, cmp.Or(strings.Join(words, " "), "no reason given"))
+	return cluster.Why(core.ReasonPolicy, "policy_deferred", name, cmp.Or(strings.Join(words, " "), "no reason given"))
 }
 
 // correctHeads gives the reason Resources to a job that does not fit and has no job waiting ahead of it for any

@@ -103,7 +103,7 @@ func (v *inventory) hosts(list string) ([]string, error) {
 	}
 	names, err := core.ExpandHosts(list)
 	if at := slices.IndexFunc(names, func(name string) bool { return !known[name] }); at >= 0 {
-		return nil, refusal("Invalid node name specified", "node %.80q does not exist; start its agent first", names[at])
+		return nil, refusal("Invalid node name specified", "%w; start its agent first", core.Refuse(core.NotFound, "node_not_found", names[at]))
 	}
 	return names, err
 }

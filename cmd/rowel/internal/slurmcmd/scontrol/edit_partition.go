@@ -22,7 +22,7 @@ const (
 func (v *inventory) findPartition(name string) (int, error) {
 	at := slices.IndexFunc(v.spec.Partitions, func(p core.Partition) bool { return p.Name == name })
 	if at < 0 {
-		return at, refusal(invalidPartition, "partition %.80q does not exist", name)
+		return at, refusal(invalidPartition, "%w", core.Refuse(core.NotFound, "partition_unknown", name))
 	}
 	return at, nil
 }

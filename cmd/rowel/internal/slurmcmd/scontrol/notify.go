@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -29,8 +30,9 @@ func notify(s *session, args []string) error {
 		case core.Denied:
 			cause = "Invalid user id"
 		case core.Conflict:
-			if cause = "Requested operation is presently disabled"; strings.HasSuffix(err.Error(), "has finished") {
-				cause = "Job/step already completing or completed"
+			cause = "Requested operation is presently disabled"
+			if core.CodeOf(err) == core.CodeJobFinished {
+				cause = slurmerr.AlreadyDone.Name
 			}
 		default:
 			return err

@@ -2,8 +2,9 @@
 package slurmerr
 
 import (
-	"cmp"
-	"regexp"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 // Code is an error of Slurm 24.11. The zero value is none.
@@ -29,70 +30,96 @@ var (
 	Unparsable    = Code{9001, "Failure during parsing"}
 )
 
-// pattern matches errors of Rowel. The API has only the text of a refusal; most of these are stored texts, which
-// cannot change.
-type pattern struct {
-	expression string
-	code       Code
-}
+var (
+	invalidPartition = Code{2000, "Invalid partition name specified"}
+	invalidNode      = Code{2018, "Invalid node name specified"}
+	partitionInUse   = Code{2075, "Partition is in use"}
+	reservationInUse = Code{2055, "Requested reservation is in use"}
+)
 
-var submissionErrors = []pattern{
-	{`^partition ".*" does not exist`, Code{2000, "Invalid partition name specified"}},
-	{`^partition \S+ does not accept new jobs`, Code{2070, "Required partition not available (inactive or drain)"}},
-	{`^partition \S+ has a maximum time limit|^Requested time limit`, Code{2051, "Requested time limit is invalid (missing or exceeds some limit)"}},
-	{`^partition \S+ (allows at most|requires at least) \d+ nodes`, Code{2006, "Node count specification invalid"}},
-	{`^QOS ".*" does not exist|^\w+ \S+ (is not allowed to use|does not allow) QOS`, Code{2066, "Invalid qos specification"}},
-	{
-		`^user \S+ (has no|cannot use|is not a member of) account|^account ".*" does not exist|^partition \S+ does not allow account`,
-		Code{2045, "Invalid account or account/partition combination specified"},
+// refusals has the codes for which Slurm has an error. testdata/none.txt lists the others.
+var refusals = map[Code][]core.Code{
+	{11, "Resource temporarily unavailable"}: {core.CodeQueueFull},
+	invalidPartition:                         {"partition_not_found", "partition_not_specified", "partition_unknown"},
+	AccessDenied: {
+		"admin_comment_denied", "agent_certificate_mismatch", "attend_denied", "call_for_controllers", "call_has_no_rule",
+		"call_not_for_agents", "edit_denied", "feed_denied", "feed_writer_needed", "grant_missing", "job_held_by_operator",
+		"job_history_private", "job_of_other_user", "join_token_needs_admin", "join_token_scope", "login_token_too_long",
+		"node_not_for_admins", "output_denied", "owner_unverifiable", "permission_denied", "priority_needs_operator",
+		"priority_raise_denied", "renewal_forward_denied", "role_required", "step_history_private", "steps_denied",
+		"submit_for_other_needs_admin", "submit_for_superuser", "submit_group_denied", "submit_uid_denied",
+		"suspend_needs_operator", "time_extension_denied", "token_for_other_needs_admin", "token_from_token",
+		"token_through_node",
 	},
-	{`^partition \S+ does not allow`, Code{2003, "User's group not permitted to use this partition"}},
-	{`^reservation \S+ does not allow`, Code{2052, "Access denied to requested reservation"}},
-	{`^reservation .* (does not exist|has ended)`, Code{2053, "Requested reservation is invalid"}},
-	{`^license ".*" does not exist|^the cluster has \d+ of license`, Code{2048, "Invalid license specification"}},
-	{`^dependency `, Code{2038, "Job dependency problem"}},
-	{`^permission denied`, AccessDenied},
-	{`^job \S+ ended as`, AlreadyDone},
-	{`^Invalid feature spec`, Code{2029, "Invalid feature specification"}},
-	{`^Invalid node name`, Code{2018, "Invalid node name specified"}},
-	{`^Requested node configuration|^Memory specification`, Code{2014, "Requested node configuration is not available"}},
-	{`jobs\.max_queued`, Code{11, "Resource temporarily unavailable"}},
-	{
-		`has a maximum time limit|(allows at most|requires at least) .* per job|at the limit of|running and waiting jobs`,
-		Code{2050, "Job violates accounting/QOS policy (job submit limit, user's size and/or time limits)"},
+	{2003, "User's group not permitted to use this partition"}: {"partition_denies_user", "partition_lacks_user"},
+	{2006, "Node count specification invalid"}:                 {"partition_max_nodes", "partition_min_nodes"},
+	{2014, "Requested node configuration is not available"}: {
+		"infeasible_alternative", "infeasible_cpus", "infeasible_gres", "infeasible_memory", "infeasible_node_count",
+		"infeasible_resources", "infeasible_shards", "partition_memory_limit",
 	},
+	InvalidJob: {
+		"array_element_not_found", "job_has_no_steps", "job_not_array", "job_not_found", "job_private", "step_not_running",
+		"steps_need_upgrade",
+	},
+	invalidNode:                             {"infeasible_node_name", "node_not_found", "node_not_registered"},
+	AlreadyDone:                             {"job_ended_pending"},
+	{2029, "Invalid feature specification"}: {"constraint_invalid", "infeasible_feature"},
+	{2038, "Job dependency problem"}:        {"dependency_invalid", "dependency_job_missing"},
+	{2045, "Invalid account or account/partition combination specified"}: {
+		"account_not_found", "account_not_in_partition", "partition_denies_account", "partition_lacks_account", "user_has_no_account",
+		"user_not_in_account",
+	},
+	{2048, "Invalid license specification"}: {"license_not_found", "licenses_in_use", "licenses_too_few"},
+	{2050, "Job violates accounting/QOS policy (job submit limit, user's size and/or time limits)"}: {
+		"job_size_limit", "job_size_limit_cores", "job_size_limit_exclusive", "job_size_limit_memory", "job_time_limit", "limit_reached",
+		"qos_minimum", "submit_limit_reached",
+	},
+	{2051, "Requested time limit is invalid (missing or exceeds some limit)"}: {"deadline_too_early", "partition_time_limit"},
+	{2052, "Access denied to requested reservation"}:                          {"reservation_denied"},
+	{2053, "Requested reservation is invalid"}:                                {"reservation_ended", "reservation_not_found"},
+	reservationInUse: {"reservation_in_use"},
+	{2066, "Invalid qos specification"}: {
+		"partition_denies_qos", "partition_lacks_qos", "qos_denied_to_account", "qos_denied_to_user", "qos_not_found",
+	},
+	{2070, "Required partition not available (inactive or drain)"}: {"partition_closed"},
+	{2072, "Invalid generic resource (gres) specification"}:        {"gpus_and_shards", "gres_count_invalid", "gres_invalid"},
+	partitionInUse:                     {"partition_in_use"},
+	{2084, "Job has already finished"}: {"update_job_finished"},
 }
 
-var updateErrors = []pattern{
-	{`node ".*" does not exist`, Code{2018, "Invalid node name specified"}},
-	{`partition ".*" (does not exist|not found)`, Code{2000, "Invalid partition name specified"}},
-	{`^cannot remove partition \S+ unfinished jobs`, Code{2075, "Partition is in use"}},
-	{`^cannot remove reservation`, Code{2055, "Requested reservation is in use"}},
-	{`^permission denied`, InvalidUser},
+// aboutState has the refusals whose error depends on their second argument, the job's state.
+var aboutState = []core.Code{
+	"job_not_pending", "job_transition_invalid", "not_pending", "requeue_not_running", "requeue_of_allocation",
+	"requeue_of_finished_forbidden", "requeue_of_unstarted", "requeue_without_script", "resume_not_suspended",
+	"suspend_not_running", "update_job_started", "victim_state",
 }
 
-var jobErrors = []pattern{
-	{`^job \S+ (not found|has no steps|is not an array)|^step \S+ is not running`, InvalidJob},
-	{`^permission denied: job .* jobs are private`, InvalidJob},
-	{`^job \S+ is \S+ and can no longer be updated`, Code{2084, "Job has already finished"}},
-	{`^job \S+ is (RUNNING|SUSPENDED|COMPLETING)`, Code{2073, "Job is no longer pending execution"}},
-	{`^job \S+ is PENDING`, Code{2024, "Job is pending execution"}},
-}
-
-// OfSubmission returns the code for a refused submission.
-func OfSubmission(err error) Code { return firstMatch(submissionErrors, err) }
-
-// OfJob returns the code for a refused submission or change of a job.
-func OfJob(err error) Code { return cmp.Or(firstMatch(jobErrors, err), OfSubmission(err)) }
-
-// OfUpdate returns the code for a refused change of a node, partition or reservation.
-func OfUpdate(err error) Code { return firstMatch(updateErrors, err) }
-
-func firstMatch(patterns []pattern, err error) Code {
-	for _, p := range patterns {
-		if regexp.MustCompile(p.expression).MatchString(err.Error()) {
-			return p.code
+// Of returns Slurm's error for a refused submission or change of a job.
+func Of(err error) Code {
+	m := core.MessageOf(err).Specific()
+	if arguments, _ := m.Parts(); len(arguments) > 1 && slices.Contains(aboutState, m.Code()) {
+		switch state, _ := core.ParseJobState(arguments[1]); {
+		case state == core.JobPending:
+			return Code{2024, "Job is pending execution"}
+		case state.Allocated():
+			return Code{2073, "Job is no longer pending execution"}
 		}
+	}
+	for slurms, codes := range refusals {
+		if slices.Contains(codes, m.Code()) {
+			return slurms
+		}
+	}
+	return Code{}
+}
+
+// OfUpdate returns Slurm's error for a refused change of a node, partition or reservation.
+func OfUpdate(err error) Code {
+	switch code := Of(err); code {
+	case AccessDenied:
+		return InvalidUser
+	case invalidPartition, invalidNode, partitionInUse, reservationInUse:
+		return code
 	}
 	return Code{}
 }

@@ -159,9 +159,9 @@ func changeJob(r *request, action string) (string, error) {
 	default:
 		err = errNoPage
 	}
-	if refusal := cmp.Or(result.Errors...); refusal != nil { // the API has only its text
+	if refusal := cmp.Or(result.Errors...); refusal != nil { // older controllers send no kind
 		kinds := map[slurmerr.Code]core.Kind{slurmerr.AccessDenied: core.Denied, slurmerr.InvalidJob: core.NotFound}
-		err = core.Errorf(cmp.Or(kinds[slurmerr.OfJob(refusal)], core.Conflict), "%s", refusal)
+		err = core.Errorf(cmp.Or(kinds[slurmerr.Of(refusal)], core.Conflict), "%s", refusal)
 	}
 	return "/jobs/" + url.PathEscape(r.http.PathValue("id")), err
 }
