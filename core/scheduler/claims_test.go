@@ -1,6 +1,8 @@
 package scheduler_test
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -153,4 +155,26 @@ func TestLicenseClaimBindsOtherPolicies(t *testing.T) {
 	c.runCycles(s)
 	c.wants(first, core.JobRunning)
 	c.wants(later, core.JobPending)
+}
+
+func TestRequeuedJobsThatSharedANodeBothReturnToIt(t *testing.T) {
+	c := newCluster(t, size(4, 0), size(4, 0))
+	module := core.Plugin{Name: "mender", Version: "1.0.0", Kind: core.PluginAutomation, SHA256: strings.Repeat("a", 64), Size: 1}
+	c.must(core.BeginUpload{Upload: "u", SHA256: module.SHA256, Packed: 1})
+	c.must(core.UploadPiece{Upload: "u", Data: []byte{0}})
+	c.must(core.InstallPlugin{Upload: "u", Plugin: module})
+	c.must(core.ActivatePlugin{Plugin: module.Ref(), Grants: []string{core.ActionRequeue}, By: "root"})
+	c.specify(func(s *core.ClusterSpec) { s.Jobs.RecoveryGrace = new(core.Duration(time.Hour)) })
+	requeues := func(s *core.JobSpec) { s.Requeue = true }
+	shared, alone := []core.JobID{c.occupy("n1", 1, requeues), c.occupy("n1", 1, requeues)}, c.occupy("n2", 4, requeues)
+	later := c.submit(1)
+	for _, id := range append(shared, alone) {
+		c.must(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobNodeFail}}})
+	}
+	c.runCycles(c.sharing(backfill.Options{}))
+	for id, node := range map[core.JobID]string{shared[0]: "n1", shared[1]: "n1", alone: "n2", later: "n1"} {
+		if got := c.nodesOf(id); !slices.Equal(got, []string{node}) {
+			t.Errorf("job %d runs on %v, want %s", id, got, node)
+		}
+	}
 }

@@ -13,6 +13,9 @@ import (
 // maxClaims bounds the claims that one cycle enforces, so that a set of them fits in a word.
 const maxClaims = 64
 
+// keepPriority ranks the claim of a requeued job on its earlier nodes before every job of its tier.
+const keepPriority = math.MaxUint32
+
 // Claim is a backfill reservation that the cycle's policy cannot see: that of another policy, or of a job that is
 // waiting for licenses. Jobs that rank behind the claimant and may still run at its start time are kept off its nodes.
 type Claim struct {
@@ -62,14 +65,25 @@ func newClaims(lists ...[]Claim) claims {
 
 // avoid removes from a candidate's set the nodes on which it could delay a claim.
 func (cs *claims) avoid(a *Assessor, c *Candidate) {
-	var binding uint64
+	var binding, kept, own uint64
 	for i := range cs.list {
 		claim := &cs.list[i]
-		if claim.Job != c.ID && claim.Rank.compare(c.Rank()) < 0 && a.outlasts(c.TimeLimit, claim.at()) {
+		if claim.Rank.Priority == keepPriority {
+			kept |= 1 << i
+		}
+		if claim.Job == c.ID {
+			own |= 1 << i
+		} else if claim.Rank.compare(c.Rank()) < 0 && a.outlasts(c.TimeLimit, claim.at()) {
 			binding |= 1 << i
 		}
 	}
 	if binding == 0 {
+		return
+	}
+	if own&kept != 0 { // jobs that shared a node all keep it, and must not keep it from each other
+		claimed := cs.nodesOf(a, binding&^kept)
+		claimed.AddExcept(cs.nodesOf(a, binding&kept), cs.nodesOf(a, own&kept))
+		c.Set = a.without(c.Set, claimed)
 		return
 	}
 	key := [2]uint64{uint64(c.Set), binding}

@@ -1,7 +1,6 @@
 package eligible
 
 import (
-	"math"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -156,7 +155,7 @@ func (q *Queue) entryOf(record uint32) Entry {
 		q.licenses.takers = append(q.licenses.takers, record)
 	}
 	if r.recovering {
-		q.keepNodes(r.job, Rank{c.request.Tier, math.MaxUint32, r.id})
+		q.keepNodes(r.job, Rank{c.request.Tier, keepPriority, r.id})
 	}
 	return e
 }
