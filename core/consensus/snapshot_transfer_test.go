@@ -61,6 +61,7 @@ func TestServerOutlivesALeaderThatFallsSilentWithinASnapshot(t *testing.T) {
 		joining.Peers, joining.JoinOnly = []string{leader.cfg.Advertise}, true
 		follower := open(t, joining)
 		eventually(t, "the snapshot stops half-way", func() bool { return left.Load() < 0 })
+		follower.awaitReady(ReadyRestoring) // it could not answer a write that it forwards
 		time.Sleep(2 * quick.Stall)
 		if death, dead := follower.Death(); dead {
 			t.Errorf("the server that waited for the rest died: %v", death)

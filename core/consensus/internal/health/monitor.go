@@ -120,7 +120,7 @@ func (mon *Monitor) readiness(r *raft.Raft, l Leadership) string {
 		return local.ReadyDead
 	case mon.Server.Fenced() != nil:
 		return local.ReadySplitBrain
-	case mon.Stalls.Ops.IsRestoring():
+	case mon.Stalls.Ops.IsRestoring() || mon.Server.Installing.Load():
 		return local.ReadyRestoring
 	case r == nil:
 		return local.ReadyJoining

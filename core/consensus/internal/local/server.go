@@ -31,6 +31,8 @@ type Server struct {
 	Readiness atomic.Pointer[string] // the monitor's last verdict
 	WaitsFor  atomic.Pointer[string] // why the server has no cluster yet, or ""
 
+	Installing atomic.Bool // a snapshot is arriving from the leader, so no entry is applied
+
 	Ctx   context.Context // done when the member closes
 	Tasks sync.WaitGroup  // the goroutines that Close waits for
 

@@ -214,20 +214,29 @@ func (t *Transport) drainInBackground(rpc raft.RPC) raft.RPC {
 	go func() {
 		select {
 		case reply := <-replies:
+			t.Server.Installing.Store(false)
 			_, _ = io.Copy(io.Discard, rpc.Reader) // a broken connection fails the reply too
 			rpc.Respond(reply.Response, reply.Error)
 		case <-t.closed:
 		}
 	}()
-	return raft.RPC{Command: rpc.Command, Reader: undiscardable{rpc.Reader}, RespChan: replies}
+	return raft.RPC{Command: rpc.Command, Reader: snapshotBody{rpc.Reader, &t.Server.Installing}, RespChan: replies}
 }
 
-// undiscardable is a reader of which io.Copy to io.Discard reads nothing.
-type undiscardable struct{ io.Reader }
+// snapshotBody is a snapshot as raft receives it. raft reads one that it accepts, and copies any other to io.Discard.
+type snapshotBody struct {
+	from       io.Reader
+	installing *atomic.Bool
+}
 
-func (u undiscardable) WriteTo(w io.Writer) (int64, error) {
+func (b snapshotBody) Read(p []byte) (int, error) {
+	b.installing.Store(true)
+	return b.from.Read(p)
+}
+
+func (b snapshotBody) WriteTo(w io.Writer) (int64, error) {
 	if w == io.Discard {
 		return 0, nil
 	}
-	return io.Copy(w, u.Reader)
+	return io.Copy(w, struct{ io.Reader }{b})
 }
