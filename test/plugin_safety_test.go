@@ -46,6 +46,7 @@ func TestOutdatedRuleIsShadowedAndUpgraded(t *testing.T) {
 	c.rowel("plugin", "data", "put", "blocked", writeFile(t, c.dir, "blocked", "n1\n", 0o644))
 	c.rowel("plugin", "shadow", check.String(), "--interval", "1s", "--fail-after", "1")
 	eventually(t, hangTimeout, "both shadows report", func() bool {
+		c.rowel("submit", "--wrap", "true", "--hold") // no submission waits for a shadow rule to load
 		report := c.rowel("plugin", "shadow", "report")
 		return strings.Contains(report, "sets time_seconds") && strings.Contains(report, "drain node n1")
 	})
