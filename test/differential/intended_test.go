@@ -34,15 +34,10 @@ var intended = []exception{
 	{
 		"backfill",
 		"A job may start beside a waiting one if it leaves that job enough. Slurm reserves whole nodes for it.",
-		func(_ *scenario, d *difference) bool {
-			for name, other := range d.rowel.Jobs {
-				if name != d.job && other.State == "PENDING" && other.Reason == "Resources" {
-					return d.slurm.Jobs[d.job].State == "PENDING" && d.rowel.Jobs[d.job].State == "RUNNING" &&
-						(slices.Contains([]string{"Priority", "Resources", "None"}, d.slurm.Jobs[d.job].Reason) ||
-							strings.Contains(d.slurm.Jobs[d.job].Reason, "UnavailableNodes"))
-				}
-			}
-			return false
+		func(s *scenario, d *difference) bool {
+			j := d.slurm.Jobs[d.job]
+			return j.State == "PENDING" && d.rowel.Jobs[d.job].State == "RUNNING" && d.backfilled(s) &&
+				(slices.Contains([]string{"Priority", "Resources", "None"}, j.Reason) || strings.Contains(j.Reason, "UnavailableNodes"))
 		},
 	},
 	{

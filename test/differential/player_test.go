@@ -18,6 +18,15 @@ import (
 type outcome struct {
 	Refusal string         `json:",omitempty"`
 	Jobs    map[string]job // those of the round, by name
+
+	Shares map[string][]share `json:",omitempty"` // of the running jobs, by name; Rowel only
+}
+
+// share is a job's allocation on one node.
+type share struct {
+	Node      string
+	CPUs      float64
+	MemoryMiB float64 `json:"memory_mib"`
 }
 
 // job is a line of squeue.
@@ -32,7 +41,7 @@ type transcript struct {
 	Final  map[string]string // states in sacct, by job
 }
 
-// player runs inside a cluster's namespaces, and uses only Slurm's commands.
+// player runs inside a cluster's namespaces, and uses only Slurm's commands, except to read Rowel's shares.
 type player struct {
 	slurm bool
 	ids   map[string]string   // of the round's jobs
@@ -78,6 +87,9 @@ func (p *player) round(steps []step) (outcomes []outcome, err error) {
 		}
 		if o.Jobs, err = p.settle(); err != nil {
 			return nil, fmt.Errorf("after %v: %w", s, err)
+		}
+		if o.Shares, err = p.shares(o.Jobs); err != nil {
+			return nil, err
 		}
 		outcomes = append(outcomes, o)
 		// Slurm keeps a requeued job from starting for two minutes, so it cannot be compared further.
@@ -217,6 +229,29 @@ func (p *player) queue() (map[string]job, error) {
 		}
 	}
 	return jobs, err
+}
+
+// shares returns the allocations of Rowel's running jobs, if a job waits for them.
+func (p *player) shares(jobs map[string]job) (map[string][]share, error) {
+	if p.slurm || !slices.ContainsFunc(slices.Collect(maps.Values(jobs)), func(j job) bool { return j.Reason == "Resources" }) {
+		return nil, nil
+	}
+	out, err := run("root", "rowel", "queue", "--json")
+	if err != nil {
+		return nil, err
+	}
+	var queue struct {
+		Jobs []struct {
+			Name  string
+			Nodes []share
+		}
+	}
+	err = json.Unmarshal([]byte(out), &queue)
+	shares := map[string][]share{}
+	for _, j := range queue.Jobs {
+		shares[j.Name] = j.Nodes
+	}
+	return shares, err
 }
 
 func (p *player) finalStates() (states map[string]string, err error) {
