@@ -217,7 +217,6 @@ func mountSpool(t *testing.T, dir string) {
 
 func (c *chaos) fillSpool(f chaosFault) func() {
 	m := c.hosts[f.host]
-	c.spoolFull = true
 	c.fillers.Add(1)
 	filler, err := os.CreateTemp(m.data, "filler")
 	if err != nil {

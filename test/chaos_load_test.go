@@ -91,8 +91,8 @@ func (l *chaosLoad) submitThrough(ctx context.Context, i int, client *api.Client
 			nodes, work = 2, fmt.Sprintf("%s; %s run %s > %s/%s-$SLURM_RESTART_COUNT || exit %d",
 				work, rowel, strings.Join(stepCommand, " "), l.marks, job.name, stepFailed)
 		}
-		submission := l.script(job.name, fmt.Sprintf("echo $SLURM_JOB_ID/$SLURM_RESTART_COUNT >> %s/%s; %s; %s; %s; exit %d",
-			l.marks, job.name, l.markCommand(job.name, scriptBegan), work, l.markCommand(job.name, scriptEnded), job.exitCode))
+		submission := l.script(job.name, fmt.Sprintf("echo %s$SLURM_RESTART_COUNT; echo $SLURM_JOB_ID/$SLURM_RESTART_COUNT >> %s/%s; %s; %s; %s; exit %d",
+			attemptHeading, l.marks, job.name, l.markCommand(job.name, scriptBegan), work, l.markCommand(job.name, scriptEnded), job.exitCode))
 		submission.Spec.Terms = &core.Terms{Append: true}
 		submission.Spec.MemoryMiB, submission.Spec.Requeue = 64, random.IntN(2) == 0
 		submission.Spec.Nodes, submission.Spec.Tasks, submission.Spec.Output = nodes, nodes, filepath.Join(l.marks, job.name+".log")
@@ -190,6 +190,7 @@ func (l *chaosLoad) awaitEmptyQueue() {
 
 func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 	text, _ := os.ReadFile(filepath.Join(l.marks, want.name)) // missing if it never ran
+	log, _ := os.ReadFile(filepath.Join(l.marks, want.name+".log"))
 	starts := strings.Fields(string(text))
 	slices.Sort(starts)
 	problem, restarts := l.checkSuccess(want, job), core.RestartCount(job.Attempt)
@@ -201,7 +202,7 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 		problem = "it ran under a second ID"
 	case len(slices.Compact(slices.Clone(starts))) != len(starts):
 		problem = "an attempt ran twice"
-	case len(starts) > 1 && !job.Spec.Requeue && !(l.spoolFull && job.Spec.Nodes > 1): // a launch failure on its second node
+	case len(starts) > 1 && !job.Spec.Requeue && !rerunsFollowLaunchFailures(job.ID, starts, l.history(), string(log)):
 		problem = "it ran again without --requeue"
 	case len(starts) > 1 && !l.lostItsNode(nil, want.submitted):
 		problem = "it was requeued from a healthy node"
@@ -218,7 +219,6 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 		}
 	}
 	if problem != "" {
-		log, _ := os.ReadFile(filepath.Join(l.marks, want.name+".log"))
 		problem += fmt.Sprintf(" (output %q)", log)
 		l.t.Errorf("job %d (%s): %s; it is %s with %d (%s: %s) on %v from %s to %s, starts %v", job.ID, want.name, problem,
 			job.State, job.ExitCode, job.Reason, job.Message, job.Placements, job.StartedAt, job.EndedAt, starts)

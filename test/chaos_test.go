@@ -63,7 +63,6 @@ type chaos struct {
 	random    *rand.Rand
 	clusterID string
 	grown     bool // the first controller founded the cluster and still has no peers
-	spoolFull bool // in any round so far
 
 	hosts    []*chaosHost
 	operator sync.WaitGroup // requests in flight
