@@ -101,11 +101,8 @@ test-install: ## test `go install` and the Debian package
 	go run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM) --version >/dev/null
 	go $(GOTEST) $(TAGS),install ./test/install
 
-# The controller compiles the one plugin that the demo runs.
-demo: ## run examples/hello.sh as a job on a temporary single-process cluster
-	@echo "Compiling a controller and an agent. The first time, this takes about a minute on two cores."
-	@GOGC=off GOMEMLIMIT=1GiB go build -trimpath $(TAGS),rowel_demo '-gcflags=all=$(QUICK)' -ldflags=-s -o bin/demo/rowel ./cmd/rowel/internal/demo
-	bin/demo/rowel dev --port 0 --wasm -- examples/hello.sh
+demo: build ## run examples/hello.sh as a job on a temporary single-process cluster
+	bin/rowel dev --port 0 --wasm -- examples/hello.sh
 
 # The race detector looks at the core's goroutines: at packages that have some, and in them at our code. Compiling guests
 # under it takes six times as long, and hashicorp/raft reads the ID of a server without its lock while an address of that

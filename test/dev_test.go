@@ -12,19 +12,13 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/network"
-	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // dev runs `rowel dev args…` to its end.
 func dev(t *testing.T, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
-	return devOf(t, rowel, args...)
-}
-
-func devOf(t *testing.T, binary string, args ...string) (stdout, stderr string, code int) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), binary, append([]string{"dev"}, args...)...)
+	cmd := exec.CommandContext(t.Context(), rowel, append([]string{"dev"}, args...)...)
 	cmd.Dir, cmd.Env = "..", append(os.Environ(), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
 	var out, errors bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errors
@@ -50,11 +44,7 @@ func TestDevRunsACommandAndExitsAsItDid(t *testing.T) {
 // TestDemo runs what `make demo` runs once it has built.
 func TestDemo(t *testing.T) {
 	t.Parallel()
-	demo, err := testenv.Build("demo", nil, "-tags=urfave_cli_no_docs,rowel_demo", "./cmd/rowel/internal/demo")
-	if err != nil {
-		t.Fatal(err)
-	}
-	stdout, stderr, code := devOf(t, demo, "--port", "0", "--wasm", "--", "examples/hello.sh")
+	stdout, stderr, code := dev(t, "--port", "0", "--wasm", "--", "examples/hello.sh")
 	if code != core.ExitOK || !strings.Contains(stderr, "policy runtime: WebAssembly") || !strings.Contains(stdout, "Hello from job 1") {
 		t.Errorf("exit %d\n%s\n%s", code, stdout, stderr)
 	}

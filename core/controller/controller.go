@@ -21,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/history/postgres"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/pki"
@@ -64,7 +65,7 @@ type Controller struct {
 	store     *state.Store
 	member    *consensus.Member
 	history   *history.History
-	archive   archive // nil: none
+	archive   *postgres.Archive // nil: none
 	plugins   *plugin.Host
 	room      *activation.Room
 	loaded    []*plugin.Plugin
@@ -149,7 +150,7 @@ func (c *Controller) openHistory(context.Context) (err error) {
 	}
 	c.history.Keeps(minimumStay(c.config.Jobs.Retention))
 	if dsn := c.config.Accounting.Postgres.DSN; dsn != "" {
-		err = c.openArchive(dsn)
+		c.archive, err = postgres.Open(postgres.Config{DSN: dsn, Cluster: c.config.Cluster, Logger: c.log.Named("postgres")})
 	}
 	return err
 }
@@ -268,7 +269,7 @@ func (c *Controller) openRooms(context.Context) error {
 		ShadowFindings: c.room.ShadowFindings,
 		Forecast:       c.scheduler,
 		History:        past{c.history},
-		Archive:        c.archive,
+		Archive:        c.archived(),
 		Ended:          c.history.Ended,
 		Steps:          c.stepConfig(),
 		Heard:          c.health.LastHeard,

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/oidc"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -37,7 +38,7 @@ func (c *Controller) idToken() func(context.Context, string) (string, error) {
 	if settings.Issuer == "" || !c.config.TLS.Enabled() {
 		return nil
 	}
-	return c.idTokenVerifier()
+	return oidc.New(oidc.Config{Issuer: settings.Issuer, Audience: settings.Audience, UserClaim: settings.UserClaim}).User
 }
 
 func certificateExpiry(c *Controller) map[string]float64 {

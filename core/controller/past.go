@@ -25,18 +25,20 @@ func (p past) Each(ctx context.Context, filter history.Filter, each func(*core.J
 	return p.history.Each(filter, each)
 }
 
-// archive is a database that keeps the job history.
-type archive interface {
-	api.Past
-	api.PastSteps
-	Mark(ctx context.Context, clusterID string) (history.Mark, error)
-	Trouble() string
-	Close()
-	follow(ctx context.Context, clusterID string, source *history.History) error
+// archived returns the PostgreSQL archive, or nil.
+func (c *Controller) archived() api.Past {
+	if c.archive == nil {
+		return nil
+	}
+	return c.archive
 }
 
 func (c *Controller) stepConfig() *api.StepConfig {
-	return &api.StepConfig{Managers: c.dispatch, History: c.history, Ended: c.history.EndedSteps, Archive: c.archive}
+	steps := &api.StepConfig{Managers: c.dispatch, History: c.history, Ended: c.history.EndedSteps}
+	if c.archive != nil {
+		steps.Archive = c.archive
+	}
+	return steps
 }
 
 // retention is what the configuration bounds the embedded history by. What the database is
@@ -54,7 +56,7 @@ func (c *Controller) retention() history.Retention {
 
 // keepInDatabase copies the history to the database while this controller leads.
 func (c *Controller) keepInDatabase(ctx context.Context) error {
-	return c.archive.follow(ctx, c.member.Status().ClusterID, c.history)
+	return c.archive.Run(ctx, c.member.Status().ClusterID, c.history)
 }
 
 // otherHistory is that of another controller, asked at its API.

@@ -35,7 +35,7 @@ const defaultDevPort = 6817
 // Console serves the web console until ctx is done, and returns a link that signs the client's user in.
 type Console func(ctx context.Context, c *config.Config, owner *api.Client, logger hclog.Logger) (link string, wait func(), err error)
 
-// Dev returns the command "rowel dev". With a nil console, it requires a command.
+// Dev returns the command "rowel dev".
 func Dev(console Console) *cli.Command {
 	return &cli.Command{
 		Name:      "dev",
@@ -80,14 +80,11 @@ func runDev(c *cli.Context, console Console) error {
 	if len(argv) > 0 && argv[0] == "--" {
 		argv = argv[1:]
 	}
-	switch {
-	case console == nil && len(argv) == 0:
-		return command.UsageErrorf("dev: give a command")
-	case c.IsSet("data"):
+	if c.IsSet("data") {
 		if loaded.DataDir, err = filepath.Abs(c.String("data")); err != nil {
 			return command.UsageErrorf("--data: %w", err)
 		}
-	default:
+	} else {
 		if loaded.DataDir, err = os.MkdirTemp("", "rowel-dev-"); err != nil {
 			return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 		}
