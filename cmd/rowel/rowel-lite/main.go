@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	_ "github.com/rowelhq/rowel/cmd/rowel/internal/lite/prefault" // speeds up initialization
 	"github.com/rowelhq/rowel/cmd/rowel/internal/litecmds"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
