@@ -189,9 +189,9 @@ func TestLeadershipGoesToTheServerThatIsNamed(t *testing.T) {
 		nodes := trio(t)
 		leader := leaderOf(t, nodes)
 		for _, target := range append(without(nodes, leader), leader) {
-			now := leaderOf(t, nodes)
-			eventually(t, "leadership to be handed over", func() bool { return now.TransferLeadership(t.Context(), target.cfg.Name) == nil })
+			eventually(t, "leadership to be handed over", func() bool { return leader.TransferLeadership(t.Context(), target.cfg.Name) == nil })
 			eventually(t, target.cfg.Name+" to lead", func() bool { l, _ := target.Leadership(); return l.Leading })
+			leader = target // the previous one may not have noticed yet that it no longer leads
 		}
 		if err := leader.TransferLeadership(t.Context(), leader.cfg.Name); core.KindOf(err) != core.Conflict {
 			t.Errorf("to itself: %v", err)
