@@ -34,8 +34,8 @@ func TestProbesAnswerOnBothPorts(t *testing.T) {
 	}
 }
 
-// TestDeadCoreExits70 takes the log store's file away from under a running controller.
-func TestDeadCoreExits70(t *testing.T) {
+// TestSmokeDeadCoreExits70 takes the log store's file away from under a running controller.
+func TestSmokeDeadCoreExits70(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
 	r := c.replicas[0]

@@ -41,8 +41,8 @@ func TestDevRunsACommandAndExitsAsItDid(t *testing.T) {
 	}
 }
 
-// TestDemo runs what `make demo` runs once it has built.
-func TestDemo(t *testing.T) {
+// TestSmokeDemo runs what `make demo` runs once it has built.
+func TestSmokeDemo(t *testing.T) {
 	t.Parallel()
 	stdout, stderr, code := dev(t, "--port", "0", "--wasm", "--", "examples/hello.sh")
 	if code != core.ExitOK || !strings.Contains(stderr, "policy runtime: WebAssembly") || !strings.Contains(stdout, "Hello from job 1") {

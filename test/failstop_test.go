@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // fileCheck is the interval at which a controller checks that its store's files exist.
@@ -17,6 +18,7 @@ const fileCheck = 250 * time.Millisecond
 // TestTimedFailStop requires 503 and exit 70 promptly after each fault that a controller sees at once or at its next
 // write. The faults of the store's files need no privileges.
 func TestTimedFailStop(t *testing.T) {
+	testenv.Timed(t)
 	for _, test := range []struct {
 		name, fault string
 		disk        bool          // it needs a disk of its own, and so root
@@ -53,6 +55,7 @@ func TestTimedFailStop(t *testing.T) {
 
 // TestTimedCrashExits70 has no 503 to wait for: the guard exits as soon as the process has.
 func TestTimedCrashExits70(t *testing.T) {
+	testenv.Timed(t)
 	r := newTimedCluster(t, 1, "", "").replicas[0]
 	seen := r.watchDeparture()
 	r.signal(syscall.SIGABRT)
@@ -63,6 +66,7 @@ func TestTimedCrashExits70(t *testing.T) {
 // TestTimedStalledDisk freezes the disk of the leader of three. It leaves service long before it exits, and does not
 // exit before raft.stall_timeout.
 func TestTimedStalledDisk(t *testing.T) {
+	testenv.Timed(t)
 	disks := []*disk{newDisk(t, 64), newDisk(t, 64), newDisk(t, 64)}
 	c := newTimedCluster(t, 3, "", "", disks...)
 	leader := c.leader()
@@ -80,6 +84,7 @@ func TestTimedStalledDisk(t *testing.T) {
 }
 
 func TestTimedPausedControllerIsNotReady(t *testing.T) {
+	testenv.Timed(t)
 	r := newTimedCluster(t, 1, "", "").replicas[0]
 	seen := r.watchDeparture()
 	r.signal(syscall.SIGSTOP)
@@ -90,6 +95,7 @@ func TestTimedPausedControllerIsNotReady(t *testing.T) {
 
 // TestTimedLostQuorum kills two of three: the survivor lives, and takes no traffic.
 func TestTimedLostQuorum(t *testing.T) {
+	testenv.Timed(t)
 	c := newTimedCluster(t, 3, "", "")
 	at := c.indexOf(c.leader())
 	leader, other, survivor := c.replicas[at], c.replicas[(at+1)%3], c.replicas[(at+2)%3]

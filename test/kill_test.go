@@ -146,10 +146,9 @@ func TestKilledControllerForgetsNothingAcknowledged(t *testing.T) {
 	}
 }
 
-// TestKilledLeaderLosesNothingAcknowledged kills the leader of three while clients that
-// know all three go on submitting. No client may see an error that its own retry with
-// the same request key does not cure.
-func TestKilledLeaderLosesNothingAcknowledged(t *testing.T) {
+// TestSmokeKilledLeaderLosesNothingAcknowledged kills the leader of three while clients that know all three go on
+// submitting. No client may see an error that a retry with the same idempotency key does not resolve.
+func TestSmokeKilledLeaderLosesNothingAcknowledged(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, "")
 	c.addAgent("n1", 4)

@@ -1,6 +1,7 @@
 package test
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"testing"
@@ -29,5 +30,16 @@ func TestMain(m *testing.M) {
 			os.Exit(1)
 		}
 	}
+	parseFlags()
 	m.Run()
+}
+
+// parseFlags changes two defaults of `go test`. These tests mostly wait, so two at a time on two cores would exceed its
+// timeout. With -short, only the tests named TestSmoke… run; `make test-cluster` runs the others.
+func parseFlags() {
+	_ = flag.Set("test.parallel", "8")
+	flag.Parse()
+	if testing.Short() && flag.Lookup("test.run").Value.String() == "" {
+		_ = flag.Set("test.run", "^TestSmoke")
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -48,6 +49,7 @@ func TestFaultyPolicyNeverStopsAJob(t *testing.T) {
 // TestTimedFaultyPolicyStallsNoCommit submits and polls /readyz while a policy fails until its circuit breaker opens.
 // The policy that loops takes longer over each call than a commit may.
 func TestTimedFaultyPolicyStallsNoCommit(t *testing.T) {
+	testenv.Timed(t)
 	for _, policy := range []string{"trap", "loop", "lie"} {
 		t.Run(policy, func(t *testing.T) {
 			c := newTimedCluster(t, 1, "", fmt.Sprintf("plugins {\n  policy = %q\n  deadline = %q\n  strikes = 2\n}\n",

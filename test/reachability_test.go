@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/network"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 const (
@@ -77,6 +78,7 @@ func (b *busyLAN) checkJobSurvives(fault time.Time, repair func()) {
 // TestTimedReachability damages the network around the leader. The cases mostly wait, so several run at the same time,
 // once all their clusters have started.
 func TestTimedReachability(t *testing.T) {
+	testenv.Timed(t)
 	both := func(f linkFault) []linkFault {
 		back := f
 		back.replies = true

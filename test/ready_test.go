@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // readiness follows what a load balancer sees of every controller. One that does not answer within a fifth of a second
@@ -61,6 +62,7 @@ func (r *readiness) count() {
 // brings it back: whoever sends requests to ready controllers always has one, and every
 // request is answered.
 func TestTimedSomeControllerStaysReady(t *testing.T) {
+	testenv.Timed(t)
 	ways := map[string]struct{ lose, restore func(*replica) }{
 		"kill -9": {func(r *replica) { r.kill() }, func(r *replica) { r.start() }},
 		"SIGTERM": {func(r *replica) { r.stop() }, func(r *replica) { r.start() }},

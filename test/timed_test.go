@@ -1,8 +1,9 @@
 package test
 
-// A test whose name begins with TestTimed asserts how long something takes. `make test` runs these tests last and one
-// at a time, with no compiler or other test running. Such a test does not call t.Parallel, builds its plugins before it
-// starts a cluster, and derives its bounds from the constants below. Add its watcher to mutation_test.go.
+// A test whose name begins with TestTimed asserts how long something takes. `make test-all` runs these tests last and
+// one at a time, with no compiler or other test running. Such a test calls testenv.Timed and not t.Parallel, builds its
+// plugins before it starts a cluster, and derives its bounds from the constants below. Add its watcher to
+// mutation_test.go.
 
 import (
 	"context"

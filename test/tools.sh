@@ -47,7 +47,7 @@ install_sshd() {
 			dpkg -x openssh-server_*.deb openssh && rm openssh-server_*.deb)
 }
 
-# install_basic_tools installs what `make test` uses of the ecosystem.
+# install_basic_tools installs what `make test-all` uses of the ecosystem.
 install_basic_tools() {
 	# gcc alone has no C headers when recommended packages are left out.
 	install_debian gcc=gcc libc6-dev ip=iproute2 python3=python3 pkg-config=pkgconf mpirun.openmpi=openmpi-bin \

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 const siteSpec = `partition "main" {}
@@ -66,6 +67,7 @@ func TestEmptySpecificationRemovesNothing(t *testing.T) {
 }
 
 func TestTruncatedExportRemovesNothing(t *testing.T) {
+	testenv.Slow(t)
 	s := newSite(t, 6)
 	for size := range strings.LastIndex(s.exported, "}") {
 		s.refuses(s.exported[:size], "spec.hcl")

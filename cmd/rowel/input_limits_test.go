@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestEndlessInputIsRefused(t *testing.T) {
@@ -41,6 +42,7 @@ func TestEndlessInputIsRefused(t *testing.T) {
 }
 
 func TestHostFileCannotExpandWithoutLimit(t *testing.T) {
+	testenv.Slow(t)
 	path := writeFile(t, filepath.Join(t.TempDir(), "hosts"), strings.Repeat("n[1-65536]\n", 50_000))
 	if r := newFakeAPI(t).run(t, "scontrol", "show", "hostlist", path); r.code == 0 || !strings.Contains(r.stderr, "the limit") {
 		t.Errorf("got code %d, %.200q", r.code, r.stderr)

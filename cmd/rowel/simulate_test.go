@@ -82,6 +82,7 @@ func TestCodeCacheVariableNamesTheCacheDirectory(t *testing.T) {
 }
 
 func TestSimulateRunsAndPacksAPodList(t *testing.T) {
+	testenv.Slow(t)
 	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
 	args := []string{"simulate", "--trace", "internal/podfile/testdata/pods.csv", "--inventory", "internal/podfile/testdata/nodes.csv"}
 	// Best fit puts the first pod on the only T4, which the other two require.

@@ -26,7 +26,6 @@ func (c *cluster) weigh(change func(*core.ClusterSpec)) {
 // TestFairShareConvergesToTheShares has everybody submit more than fits for ever, in jobs of all
 // sizes, and compares what each got in the end with what they have shares of.
 func TestFairShareConvergesToTheShares(t *testing.T) {
-	testenv.Sequential(t)
 	testenv.Slow(t)
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

@@ -98,7 +98,7 @@ func TestSuspendedJobResumesOnSharedCPUs(t *testing.T) {
 }
 
 func TestEveryWaitEndsAmongSharingJobs(t *testing.T) {
-	testenv.Sequential(t)
+	testenv.Slow(t)
 	for seed := range uint64(8) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		c := newCluster(t, size(4, 100_000), size(4, 100_000))

@@ -21,7 +21,7 @@ import (
 // TestPicturesStandFromCycleToCycle lets a cluster live at random, and has every picture that a policy is shown drawn
 // from scratch as well: what is kept from one to the next must make no difference.
 func TestPicturesStandFromCycleToCycle(t *testing.T) {
-	testenv.Sequential(t)
+	testenv.Slow(t)
 	for i := range *lives {
 		seed := cmp.Or(*lifeSeed, rand.Uint64()/4*4+uint64(i%4))
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { newLife(t, seed).live(100) })

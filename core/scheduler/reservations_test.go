@@ -29,7 +29,6 @@ func conservative(placement backfill.Placement) *policy {
 // they must or would rather have, neighbours. Now and then another controller begins to lead. None may start later than it
 // was ever promised.
 func TestConservativeBackfillKeepsItsPromises(t *testing.T) {
-	testenv.Sequential(t)
 	testenv.Slow(t)
 	for name, early := range map[string]int{"all run to their limits": 0, "some end early": 30, "most end early": 90} {
 		t.Run(name, func(t *testing.T) {

@@ -157,7 +157,7 @@ func TestPreemptionClearsOneGPU(t *testing.T) {
 
 // The SDK and the controller each have the rule for choosing a GPU.
 func TestPolicyAndControllerAgreeOnShards(t *testing.T) {
-	testenv.Sequential(t)
+	testenv.Slow(t)
 	requests := []core.Gres{"shard:1", "shard:2", "shard:3", "shard:a:2", "shard:b:5", "gpu:1", "gpu:2", "gpu:b:1", "gpu:c:1", "nic:1,shard:1"}
 	for seed := range uint64(12) {
 		random, mode := rand.New(rand.NewPCG(seed, 0)), backfill.Mode(seed%3)

@@ -270,7 +270,7 @@ func checkAllocation(t *testing.T, job *core.Job) {
 // On random clusters, every job that the nodes could hold starts, although small jobs keep arriving, and holds what it
 // requested.
 func TestEveryFeasibleJobStartsAndHoldsItsRequest(t *testing.T) {
-	testenv.Sequential(t)
+	testenv.Slow(t)
 	for seed := range uint64(60) {
 		r, c := rand.New(rand.NewPCG(seed, 36)), newCluster(t)
 		for i := range 3 + r.IntN(3) {

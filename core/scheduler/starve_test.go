@@ -14,7 +14,7 @@ import (
 // TestNobodyStarvesUnderBackfill keeps a cluster full of narrow jobs that could always take what
 // becomes free, and has wide ones among them that need all of it.
 func TestNobodyStarvesUnderBackfill(t *testing.T) {
-	testenv.Sequential(t)
+	testenv.Slow(t)
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))

@@ -99,7 +99,7 @@ func (c *cluster) cycleUntilQuiet(s *scheduler.Scheduler) {
 }
 
 func TestRunnableJobStartsInTheMiddleOfABlockedQueue(t *testing.T) {
-	testenv.Sequential(t)
+	testenv.Slow(t)
 	for _, b := range backlogs() {
 		t.Run(b.name, func(t *testing.T) {
 			c := newBackloggedCluster(t)
@@ -124,7 +124,6 @@ func TestRunnableJobStartsInTheMiddleOfABlockedQueue(t *testing.T) {
 }
 
 func TestWindowDoesNotChangeAStrictSchedule(t *testing.T) {
-	testenv.Sequential(t)
 	testenv.Slow(t)
 	for name, order := range map[string]func(*sdk.Cycle, uint32) int64{
 		"priority": nil,
@@ -213,7 +212,7 @@ func TestWindowIncludesAJobThatCouldPreempt(t *testing.T) {
 }
 
 func TestLimitsOfVeryManyUsersStayApart(t *testing.T) {
-	testenv.Sequential(t)
+	testenv.Slow(t)
 	c := newCluster(t, size(1, 0))
 	c.specify(func(s *core.ClusterSpec) {
 		s.QOS = []core.QOS{{Name: "debug", Limits: core.Limits{PerUser: core.Bounds{CPUs: bound(1)}}}}

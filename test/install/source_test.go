@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -66,11 +65,9 @@ func offlineShell(t *testing.T) shell {
 		}
 	}
 	modules := goEnv(t, "GOMODCACHE")
-	// Only the flags that decide whether the build cache applies are kept.
-	flags := strings.Join(regexp.MustCompile(`-trimpath|'-gcflags.*?'|-gcflags\S+`).FindAllString(os.Getenv("GOFLAGS"), -1), " ")
 	return shell{t, t.TempDir(), append(env,
 		"GIT_CONFIG_GLOBAL="+os.DevNull, "GIT_CONFIG_NOSYSTEM=1", "GIT_ALLOW_PROTOCOL=file", "MAKEFLAGS=",
-		"GOENV=off", "GOFLAGS="+flags, "GOWORK=off", "GOTOOLCHAIN=local", "GOSUMDB=off", "GONOPROXY="+module,
+		"GOENV=off", "GOFLAGS=-trimpath", "GOWORK=off", "GOTOOLCHAIN=local", "GOSUMDB=off", "GONOPROXY="+module,
 		"GOCACHE="+goEnv(t, "GOCACHE"), "GOMODCACHE="+modules, "GOPROXY=file://"+filepath.Join(modules, "cache", "download"))}
 }
 

@@ -18,6 +18,7 @@ func (o *outcome) Skip(args ...any)  { o.text = "skip: " + fmt.Sprint(args...) }
 func (o *outcome) Fatal(args ...any) { o.text = "fail: " + fmt.Sprint(args...) }
 
 func TestMissingRequirementSkipsLocallyAndFailsInCI(t *testing.T) {
+	setFlag(t, "test.short", "false")
 	t.Setenv("ROWEL_SKIP_LOG", "")
 	for ci, want := range map[string]string{"": "skip", "false": "skip", "0": "skip", "true": "fail", "1": "fail"} {
 		t.Setenv("CI", ci)
@@ -33,6 +34,7 @@ func TestMissingRequirementSkipsLocallyAndFailsInCI(t *testing.T) {
 }
 
 func TestSkipsAreListed(t *testing.T) {
+	setFlag(t, "test.short", "false")
 	log := filepath.Join(t.TempDir(), "skips")
 	t.Setenv("ROWEL_SKIP_LOG", log)
 	t.Setenv("CI", "")

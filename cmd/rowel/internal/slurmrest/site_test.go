@@ -29,6 +29,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) site {
+	testenv.Slow(t)
 	s := site{T: t, dir: t.TempDir()}
 	s.write("config.hcl", "name = \"n1\"\nagent {\ncpus = 8\nmemory = \"8GiB\"\ngres = \"gpu:a100:2\"\nkill_wait = \"1s\"\n}\n")
 	dev := s.command("dev", "--port=0", "--config=config.hcl", "--data="+filepath.Join(s.dir, "d"))

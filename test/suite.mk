@@ -1,0 +1,96 @@
+# The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
+
+.PHONY: test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
+.PHONY: compat test-mutations test-ecosystem test-differential test-kubelet torture fuzz bench bench-peers soak
+
+test-rest: plugins ## after make test, run the rest of test-all
+	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 test-parallel test-timed
+
+test-parallel:
+	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-slow test-race test-kubernetes
+
+test-cluster: plugins
+	@go $(GOTEST) -skip '^Test(Smoke|Timed)' ./test
+
+# Each line of the file is a package and a test.
+test-slow: plugins
+	@test -s $(SLOW_TESTS) || { echo "$(SLOW_TESTS) lists no tests: run make test first" >&2; exit 1; }
+	@go $(GOTEST) -run "^($$(cut -d' ' -f2 $(SLOW_TESTS) | sort -u | paste -sd'|'))$$" $$(cut -d' ' -f1 $(SLOW_TESTS) | sort -u)
+
+# The race detector repeats the core's packages that start goroutines. The scheduler's slow tests start none.
+UNRACED = core core/cluster core/config core/plugin/meter core/scaffold core/scheduler core/scheduler/internal/% core/state \
+	core/trial core/wire
+
+# Compiling plugins takes six times as long under the detector, and hashicorp/raft's updateLastAppended reads a server's
+# ID while its address changes. The linker may take generic code such as sync.Map's from these packages, so their atomic
+# operations must remain calls: otherwise the detector reports false races anywhere in the program.
+UNWATCHED = github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODULE)/core/plugin/meter
+RACETEST  = $(GOTEST) -race $(UNWATCHED:%='-gcflags=%=-race=false -d=ssa/intrinsics/off')
+
+# By default, every process built with -race sleeps for a second when it exits.
+test-race: export GORACE = atexit_sleep_ms=0
+test-race: plugins
+	@go $(RACETEST) $(filter-out $(UNRACED:%=$(MODULE)/%),$(shell go list ./core/...))
+	@go $(RACETEST) -short ./core/scheduler
+
+test-kubernetes: plugins
+	@go -C kubernetes/test $(GOTEST) ../...
+
+# Data that the earlier stages left unwritten would delay the controllers' fsync.
+test-timed: plugins ## run the tests that assert a duration, one at a time; the machine must be idle
+	@sync --file-system "$${TMPDIR:-/tmp}"
+	@go $(GOTEST) -parallel 1 -run '^TestTimed' ./test
+
+test-short: test
+
+test-packages: plugins
+	@go $(GOTEST) $(filter-out $(MODULE)/test $(MODULE)/test/ecosystem,$(shell go list ./...))
+
+test-slurm: plugins
+	@go $(GOTEST) ./test/ecosystem
+
+# apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
+compat: plugins ## check compatibility with every release; needs the git history
+	CI=true go $(GOTEST) $(TAGS),compat -parallel 4 ./test/compat -buf '$(RUN_BUF)'
+	CI=true go $(GOTEST) $(TAGS),compat -run '^TestRollingUpgrade' ./test
+
+test-mutations: plugins ## check that each timed test fails when its watcher is disabled; some require root
+	go $(GOTEST) -v -run '^TestMutations$$' ./test -mutate
+
+test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them in both modes; requires root
+	CI=true test/tools.sh go $(GOTEST) -parallel 2 $(TAGS),ecosystem ./test/ecosystem -both-modes
+
+SEEDS ?= 1-300
+
+# None of these packages starts a service that listens on the network. Most of a seed's time is spent waiting.
+test-differential: plugins ## install Debian's Slurm and compare its decisions with Rowel's for SEEDS=1-300; requires root
+	bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core ip=iproute2'
+	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^Test(Seeds|Administration)$$' ./test/differential -seeds $(SEEDS) $(TESTFLAGS)
+
+test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
+	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)
+
+torture: plugins ## inject power cuts, network partitions and process kills for up to two hours; requires root
+	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
+	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
+
+FUZZTIME  ?= 1m
+BENCHTIME ?= 1s
+
+# Each is DIRECTORY:TEST.
+FUZZED = core/api:FuzzStrangersRequest core/api/internal/rpc:FuzzParseToken core/pki:FuzzReadCertificates core/consensus/internal/transport:FuzzReadFrame core/oidc:FuzzIDToken
+
+fuzz: ## fuzz the parsers that unauthenticated clients can reach; FUZZTIME=10m runs longer
+	for test in $(FUZZED); do \
+		go test -run '^$$' -fuzz "^$${test#*:}\$$" -fuzztime $(FUZZTIME) -parallel 1 ./$${test%:*} || exit; \
+	done
+
+bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
+	go test -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) \
+		$$(grep -rl --include='*_test.go' '^func Benchmark' . | xargs -r -n1 dirname | sort -u)
+
+bench-peers: build ## compare Rowel's commands with Slurm's, as root; for options, PEERSFLAGS=-h
+	go run ./test/peers $(PEERSFLAGS)
+
+soak: build ## load three controllers with 10,000 nodes and a million jobs for over an hour, as root; for options, SOAKFLAGS=-h
+	go run ./test/soak $(SOAKFLAGS)
