@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -14,7 +15,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
@@ -104,15 +104,11 @@ func lendMachineCode(t testing.TB, data string) {
 	t.Helper()
 	testguest.LinkCodeCache(t, filepath.Join(data, "cache"))
 	compileDefaultPolicy.Do(func() {
-		host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
-		if err != nil {
-			t.Fatal(err)
+		simulate := exec.CommandContext(t.Context(), rowel, "simulate", "--jobs", "1")
+		simulate.Env = append(os.Environ(), "ROWEL_ADDR=unix:"+filepath.Join(data, "none.sock"), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
+		if out, err := simulate.CombinedOutput(); err != nil {
+			t.Fatalf("compile the default policy: %v\n%s", err, out)
 		}
-		policy, err := host.Load(t.Context(), "backfill", plugin.Embedded(), plugin.Limits{})
-		if err != nil {
-			t.Fatalf("%v; run make plugins", err)
-		}
-		_ = policy.Close(t.Context())
 	})
 }
 

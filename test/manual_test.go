@@ -37,10 +37,14 @@ func TestFirstPolicyPageCanBeFollowed(t *testing.T) {
 	}
 }
 
-// TestQuickstartCanBeFollowed types docs/quickstart.md in a checkout, which is ours.
+// TestQuickstartCanBeFollowed types docs/quickstart.md, with the binary under test in place of the one that make builds.
 func TestQuickstartCanBeFollowed(t *testing.T) {
 	t.Parallel()
-	said := follow(t, "../docs/quickstart.md", "..", "TMPDIR="+t.TempDir(), "ROWEL_ADDR=")
+	checkout := t.TempDir()
+	if err := os.Symlink(filepath.Dir(rowel), filepath.Join(checkout, "bin")); err != nil {
+		t.Fatal(err)
+	}
+	said := follow(t, "../docs/quickstart.md", checkout, "TMPDIR="+t.TempDir(), "ROWEL_ADDR=")
 	for _, want := range []string{
 		"Submitted batch job 2", "168 primes up to 1000", "550 primes up to 4000", "must not start before", "still here",
 	} {
@@ -50,8 +54,8 @@ func TestQuickstartCanBeFollowed(t *testing.T) {
 	}
 }
 
-// besideOtherRuns changes a page's commands so that several test runs can follow it at once, also in one checkout.
-var besideOtherRuns = strings.NewReplacer("rowel dev ", "rowel dev --port 0 ", "make\n", "flock Makefile make\n")
+// besideOtherRuns changes a page's commands so that several test runs can follow it at once, without building.
+var besideOtherRuns = strings.NewReplacer("rowel dev ", "rowel dev --port 0 ", "make\n", "")
 
 // follow does what a page says in a directory, and returns what that printed.
 func follow(t *testing.T, page, directory string, environment ...string) string {

@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 var screenshots = flag.String("screenshots", "", "directory for screenshots of the console, taken after five minutes of load")
@@ -50,9 +51,8 @@ func busyConsole(t *testing.T) *cluster {
 			n.Name, n.Capacity.Gres = fmt.Sprintf("g%02d", i-191), "gpu:h100:8"
 		}
 	})
-	shipped, _ := filepath.Abs("../bin/plugins")
-	for _, name := range []string{"priority", "predict", "budget", "memory"} {
-		c.admin("plugin", "install", filepath.Join(shipped, name+".wasm"))
+	for _, dir := range []string{"policy/priority", "policy/predict", "automation/budget", "check/memory"} {
+		c.admin("plugin", "install", testguest.File(t, "plugins/"+dir))
 	}
 	c.admin("plugin", "activate", "priority")
 	c.admin("plugin", "shadow", "predict")

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -51,7 +53,11 @@ var codeCache = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	dir := filepath.Join(root, "machine-code")
+	name, err := codeCacheName()
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(root, name)
 	entries, _ := os.ReadDir(dir) // absent in the first run
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > maxCodeAge {
@@ -60,6 +66,18 @@ var codeCache = sync.OnceValues(func() (string, error) {
 	}
 	return dir, os.MkdirAll(dir, 0o700)
 })
+
+// codeCacheName gives the tests below core/, which run plugins in their own process, a cache of their own. Their
+// binaries do not know wazero's version, so wazero would neither find the code that rowel compiled nor notice an upgrade.
+func codeCacheName() (string, error) {
+	if !strings.HasPrefix(testenv.PackageDir(), "core/") {
+		return "machine-code", nil
+	}
+	source, _ := testenv.SourceDir() // PackageDir has found it
+	modules, err := os.ReadFile(filepath.Join(source, "go.mod"))
+	wazero := regexp.MustCompile(`wazero v\S+`).FindString(string(modules))
+	return "machine-code-" + strings.ReplaceAll(wazero, " ", "-"), err
+}
 
 // CodeCache returns the shared directory for plugin.Config.CacheDir. Tests of compilation or of the cache itself use
 // a directory of their own. So do agents, which delete the code of all modules but their own.
