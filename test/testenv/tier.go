@@ -32,3 +32,8 @@ func Timed(t testing.TB) {
 		t.Skip("requires an idle machine: run make test-timed, or pass -run TestTimed")
 	}
 }
+
+// Sequential does nothing.
+//
+// Deprecated: the race detector's tests are selected by package. Use Slow for a long test.
+func Sequential(testing.TB) {}
