@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -96,7 +98,29 @@ func TestConsoleInChromium(t *testing.T) {
 	w.browse("busy.js", variables...)
 	c.replicas[0].kill()
 	c.replicas[1].kill()
-	w.browse("no_quorum.js", variables...)
+	overview := w.pagesWithoutQuorum(token)
+	w.browse("no_quorum.js", append(variables, "PAGE="+writeFile(t, c.dir, "overview.html", overview, 0o644))...)
+}
+
+// pagesWithoutQuorum checks the pages that the last controller serves, and returns the overview. It uses no browser,
+// which on a busy machine needs longer than the controller trusts the token.
+func (w *webServer) pagesWithoutQuorum(token string) (overview string) {
+	await := func(path string, patterns ...string) (page string) {
+		eventually(w.t, hangTimeout, fmt.Sprint(path, " shows ", patterns), func() bool {
+			_, page, _ = w.do("GET "+path, "Authorization: Bearer "+token)
+			return !slices.ContainsFunc(patterns, func(p string) bool { return !regexp.MustCompile(p).MatchString(page) })
+		})
+		return page
+	}
+	const banner = "The cluster has no leader"
+	for path, pattern := range map[string]string{
+		"/jobs": "lattice-", "/jobs/3": "sweep", "/nodes": "power supply", "/usage": "physics",
+		"/nodes/n1": `Verdicts appear|>healthy<`, // the latter if the survivor was the leader
+		"/plugins":  "not available without a leader",
+	} {
+		await(path, banner, pattern)
+	}
+	return await("/", banner, "There is no quorum", "unreachable", "4 unavailable", "Allocated CPUs")
 }
 
 // BenchmarkConsole has 10,000 simulated nodes and 100,000 jobs. It reports the time until Chromium has drawn each page

@@ -1,14 +1,8 @@
-import { finish, inspect, page, see, signIn } from "./browser.js";
+// Inspects the overview of a cluster without a quorum. It is a saved copy, because the console shows it for only 20 s.
+import { finish, inspect, page, see } from "./browser.js";
 
-await signIn("/");
-for (const text of ["The cluster has no leader", "There is no quorum", "unreachable", "4 unavailable", "Allocated CPUs"]) await see(text);
+await page.route("/", (route) => route.fulfill({ path: process.env.PAGE }));
+await page.goto("/");
+await see("There is no quorum");
 await inspect("no-quorum");
-for (const [path, text] of [
-  ["/jobs", "lattice-"], ["/jobs/3", "sweep"], ["/nodes", "power supply"], ["/usage", "physics"],
-  ["/nodes/n1", /Verdicts appear|memory\s+healthy/], // the latter if the survivor was the leader
-  ["/plugins", "not available without a leader"],
-]) {
-  await page.goto(path);
-  await see(text);
-}
 await finish();
