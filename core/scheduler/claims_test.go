@@ -163,7 +163,7 @@ func TestRequeuedJobsThatSharedANodeBothReturnToIt(t *testing.T) {
 	c.must(core.BeginUpload{Upload: "u", SHA256: module.SHA256, Packed: 1})
 	c.must(core.UploadPiece{Upload: "u", Data: []byte{0}})
 	c.must(core.InstallPlugin{Upload: "u", Plugin: module})
-	c.must(core.ActivatePlugin{Plugin: module.Ref(), Grants: []string{core.ActionRequeue}, By: "root"})
+	c.must(core.ActivatePlugin{Plugin: module.Ref(), Grants: []string{"action:" + core.ActionRequeue}, By: "root"})
 	c.specify(func(s *core.ClusterSpec) { s.Jobs.RecoveryGrace = new(core.Duration(time.Hour)) })
 	requeues := func(s *core.JobSpec) { s.Requeue = true }
 	shared, alone := []core.JobID{c.occupy("n1", 1, requeues), c.occupy("n1", 1, requeues)}, c.occupy("n2", 4, requeues)
