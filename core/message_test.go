@@ -13,18 +13,18 @@ import (
 )
 
 func TestRefusalKeepsItsCodeInAnyContext(t *testing.T) {
-	refusal := Refuse(NotFound, "node_not_found", "n1")
+	refusal := Refuse(NotFound, "job_unknown", 1)
 	for text, err := range map[string]error{
-		`node "n1" does not exist`:                    refusal,
-		`submission 2 of 3: node "n1" does not exist`: Refuse(NotFound, "in_submission", 2, 3, refusal),
-		`drain: node "n1" does not exist; sorry`:      fmt.Errorf("drain: %w; sorry", refusal),
-		`late: node "n1" does not exist`:              Errorf(Unavailable, "late: %w", refusal),
-		"node \"n1\" does not exist\nEOF":             errors.Join(refusal, io.EOF),
-		`job 7: node "n1" does not exist`:             errors.New(`job 7: node "n1" does not exist`), // from an older controller
+		`job 1 does not exist`:                    refusal,
+		`submission 2 of 3: job 1 does not exist`: Refuse(NotFound, "in_submission", 2, 3, refusal),
+		`drain: job 1 does not exist; sorry`:      fmt.Errorf("drain: %w; sorry", refusal),
+		`late: job 1 does not exist`:              Errorf(Unavailable, "late: %w", refusal),
+		"job 1 does not exist\nEOF":               errors.Join(refusal, io.EOF),
+		`job 7: job 1 does not exist`:             errors.New(`job 7: job 1 does not exist`), // from an older controller
 	} {
 		m := MessageOf(err)
 		arguments, _ := m.Specific().Parts()
-		if err.Error() != text || m.String() != text || CodeOf(err) != "node_not_found" || !slices.Equal(arguments, []string{"n1"}) {
+		if err.Error() != text || m.String() != text || CodeOf(err) != "job_unknown" || !slices.Equal(arguments, []string{"1"}) {
 			t.Errorf("%q: error %q, message %q, code %s %q", text, err, m, CodeOf(err), arguments)
 		}
 	}
@@ -56,7 +56,12 @@ func sample(code Code, file string) Message {
 			operands = append(operands, fmt.Sprint("x", len(operands)))
 		}
 	}
-	return NewMessage(Code(strings.TrimSuffix(string(code), "@3")), operands...)
+	return NewMessage(withoutVariant(code), operands...)
+}
+
+func withoutVariant(code Code) Code {
+	name, _, _ := strings.Cut(string(code), "@")
+	return Code(name)
 }
 
 func TestEverySentenceTakesTheOperandsOfItsReleasedWordings(t *testing.T) {
@@ -75,21 +80,24 @@ func TestEverySentenceTakesTheOperandsOfItsReleasedWordings(t *testing.T) {
 		}
 	}
 	for code := range releasedFormats() {
-		if !slices.Contains(listed, Code(strings.TrimSuffix(string(code), "@3"))) {
+		if !slices.Contains(listed, withoutVariant(code)) {
 			t.Errorf("the released code %s is missing in sentences.txt", code)
 		}
 	}
 }
 
 func TestReleasedSentencesNeverChange(t *testing.T) {
-	if sum := fmt.Sprintf("%x", sha256.Sum256([]byte(releasedSentences))); sum != "8e67aa64d92b33033982082d12ca985881aac667811c48f48dd9eb2104db5db9" {
+	if sum := fmt.Sprintf("%x", sha256.Sum256([]byte(releasedSentences))); sum != "3b18ead6d3555127675d3c2d605e96efd3ea871e209a9a946a1282ea4e579658" {
 		t.Errorf("sentences_released.txt has the checksum %s: restore it, and reword sentences.txt instead", sum)
 	}
 }
 
 func TestSentencesOfOlderReleasesAreRecognized(t *testing.T) {
 	// These have too few fixed words, or the same ones as another code.
-	ambiguous := []Code{"held", "automation_notice", "policy_deferred", "node_state_conflict", "plugin_not_installed", "node_range_too_long"}
+	ambiguous := []Code{"held", "automation_notice", "policy_deferred", "node_state_conflict", "node_range_too_long"}
+	if got := Text("node \"n1\" does not exist: `rowel nodes` lists the registered nodes").Specific().Code(); got != "node_not_found" {
+		t.Errorf("the API's variant of node_not_found is taken for %s", got)
+	}
 	for code := range releasedFormats() {
 		m, level := sample(code, releasedSentences), uint32(5)
 		if strings.HasSuffix(string(code), "@3") {

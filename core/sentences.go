@@ -101,7 +101,8 @@ var templates = sync.OnceValue(func() (all []template) {
 			for i := range words {
 				words[i] = strings.ReplaceAll(words[i], "\x00", "%")
 			}
-			all = append(all, template{Code(strings.TrimSuffix(code, "@3")), words, strings.HasSuffix(format, "%w")})
+			code, _, _ = strings.Cut(code, "@") // a variant: that of level 3, or one that only the API sent
+			all = append(all, template{Code(code), words, strings.HasSuffix(format, "%w")})
 		}
 	}
 	return all

@@ -160,5 +160,5 @@ func (s *Server) setDrain(ctx context.Context, names []string, command core.Drai
 }
 
 func noSuchNode(name string) error {
-	return core.Refuse(core.NotFound, "node_not_registered", name)
+	return core.Refuse(core.NotFound, "node_not_found", name)
 }

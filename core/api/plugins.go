@@ -79,7 +79,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 		if q.GetVersion() != "" {
 			ref += "@" + q.GetVersion()
 		}
-		return nil, core.Refuse(core.NotFound, "plugin_name_not_installed", ref)
+		return nil, core.Refuse(core.NotFound, "plugin_not_installed", ref)
 	}
 	for _, kind := range core.PluginKinds() {
 		for _, slot := range view.PluginSlots(kind) {

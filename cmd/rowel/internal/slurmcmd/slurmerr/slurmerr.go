@@ -61,7 +61,7 @@ var refusals = map[Code][]core.Code{
 		"array_element_not_found", "job_has_no_steps", "job_not_array", "job_not_found", "job_private", "step_not_running",
 		"steps_need_upgrade",
 	},
-	invalidNode:                             {"infeasible_node_name", "node_not_found", "node_not_registered"},
+	invalidNode:                             {"infeasible_node_name", "node_not_found"},
 	AlreadyDone:                             {"job_ended_pending"},
 	{2029, "Invalid feature specification"}: {"constraint_invalid", "infeasible_feature"},
 	{2038, "Job dependency problem"}:        {"dependency_invalid", "dependency_job_missing"},
