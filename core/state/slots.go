@@ -198,10 +198,17 @@ func (e *entry) fill(slot *core.PluginSlot, a core.Activation, by string) {
 	slot.Active = &a
 }
 
+// levelOfShadowEvents is the feature level from which a shadow automation has a position in the events. Without one,
+// it is never called.
+const levelOfShadowEvents = 6
+
 // place inserts a slot, and the neighbours that move: those of admissions and checks
 // that are active count from 1 without gaps. Position 0 stays where the slot is, or goes
 // to the end if it was empty.
 func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
+	if slot.Kind == core.PluginAutomation && (slot.Name != core.ShadowSlot || e.level >= levelOfShadowEvents) {
+		e.followAutomation(slot)
+	}
 	if slot.Kind == core.PluginPolicy || slot.Name == core.ShadowSlot {
 		must(e.txn.Insert(tableSlots, slot))
 		return
@@ -235,9 +242,6 @@ func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
 		}
 		other.Position = uint32(i + 1)
 		must(e.txn.Insert(tableSlots, other))
-	}
-	if slot.Kind == core.PluginAutomation {
-		e.followAutomation(slot)
 	}
 	if slot.Kind == core.PluginCheck {
 		e.forgetChecks()
