@@ -120,6 +120,8 @@ func violation(file, imported string) string {
 		return "production code imports no test helper"
 	case !ours, testFile && isTestPackage(target), pkg == target:
 		return ""
+	case from.name == "plugins" && (within(target, "plugins/internal") || target == "plugins/luascript"):
+		return ""
 	case sandboxed && to.name != "sdk" && !within(target, pkg+"/internal"):
 		return "code that is compiled into plugins imports only the SDK and its own internal packages"
 	case isTestPackage(target), from.name == "", from == to:
