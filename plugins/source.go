@@ -5,5 +5,5 @@ import "embed"
 
 // Source is this directory. A rowel binary builds a shipped plugin from it when it has no prebuilt module.
 //
-//go:embed guest.mod guest.sum admission automation check internal policy
+//go:embed guest.mod guest.sum admission automation check internal luascript policy
 var Source embed.FS

@@ -31,7 +31,7 @@ type Module struct {
 	Name string // of the plugin, and the last part of the module's path
 	SDK  string // a checkout of Rowel to build on; empty: a copy of the SDK in the module
 
-	Language string // "go" or "rust"; empty: Go
+	Language string // "go", "rust" or "lua"; empty: Go
 }
 
 //go:embed all:template
@@ -59,8 +59,10 @@ func New(dir string, m Module) error {
 	case "", "go":
 	case "rust":
 		render, copySDK = m.renderRust, rustSDK
+	case "lua":
+		return newLua(dir, m)
 	default:
-		return core.Errorf(core.Invalid, "unknown language %.80q: choose go or rust", m.Language)
+		return core.Errorf(core.Invalid, "unknown language %.80q: choose go, rust or lua", m.Language)
 	}
 	files, err := render()
 	if err != nil {

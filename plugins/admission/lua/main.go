@@ -1,4 +1,5 @@
-// Lua is an admission rule that runs a Slurm job_submit.lua script.
+// Lua is an admission rule that runs a Slurm job_submit.lua script. Its module is also the interpreter of the
+// plugins that package luascript makes.
 package main
 
 import (
@@ -14,6 +15,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"github.com/rowelhq/rowel/plugins/internal/interp"
+	"github.com/rowelhq/rowel/plugins/luascript"
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
@@ -42,7 +44,7 @@ var rule = sdk.Admission{
 	Configure: configure, OnFailure: abi.OnFailureDeny, Judge: judge,
 }
 
-func init() { sdk.Register(rule) }
+func init() { sdk.Register(luascript.StampedOr(rule)) }
 
 func main() {}
 

@@ -136,6 +136,13 @@ func (s *State) exists(l *lua.LState) int {
 }
 
 func (s *State) read(l *lua.LState) int {
+	if s.host.Read != nil {
+		text, err := s.host.Read(l.CheckString(1))
+		if err != nil {
+			return Return(l, lua.LNil, lua.LString(err.Error()))
+		}
+		return Return(l, lua.LString(text))
+	}
 	if name := s.files.Find(l.CheckString(1)); name != "" {
 		return Return(l, lua.LString(s.files.text[name]))
 	}

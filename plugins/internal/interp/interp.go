@@ -3,6 +3,7 @@
 package interp
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -28,6 +29,8 @@ type Host struct {
 	Print   func(text string) // output of print and of files opened for writing
 	Warn    func(text string)
 	Command func(line string) (output string, ok bool) // answers io.popen
+	Read    func(path string) (string, error)          // answers io.open; nil: the Files do
+	Steps   int                                        // the instruction limit; 0: the default
 }
 
 // State is one interpreter with its own globals.
@@ -41,7 +44,8 @@ type State struct {
 
 // New returns an interpreter with the standard libraries.
 func New(files *Files, host Host) *State {
-	s := &State{files: files, host: host, budget: budget{context.Background(), maxSteps}}
+	steps := cmp.Or(host.Steps, maxSteps)
+	s := &State{files: files, host: host, budget: budget{context.Background(), steps, steps}}
 	s.LState = lua.NewState(lua.Options{
 		SkipOpenLibs: true, CallStackSize: maxDepth, MinimizeStackMemory: true,
 		RegistrySize: 256, RegistryGrowStep: 4096, RegistryMaxSize: 1 << 18,
@@ -73,7 +77,12 @@ func New(files *Files, host Host) *State {
 
 // Run calls a global function and returns its first result. An error starts with the file and line.
 func (s *State) Run(function string, args ...lua.LValue) (lua.LValue, error) {
-	err := s.CallByParam(lua.P{Fn: s.GetGlobal(function), NRet: 1, Protect: true}, args...)
+	return s.Invoke(s.GetGlobal(function), args...)
+}
+
+// Invoke is Run for a function value.
+func (s *State) Invoke(function lua.LValue, args ...lua.LValue) (lua.LValue, error) {
+	err := s.CallByParam(lua.P{Fn: function, NRet: 1, Protect: true}, args...)
 	if failure, ok := errors.AsType[*lua.ApiError](err); ok {
 		return nil, errors.New(s.locate(failure))
 	}
@@ -149,7 +158,7 @@ func (s *State) command(l *lua.LState) int {
 // budget counts instructions: gopher-lua calls Done before each one.
 type budget struct {
 	context.Context
-	steps int
+	steps, limit int
 }
 
 // Done implements context.Context.
@@ -167,5 +176,5 @@ func (b *budget) Err() error {
 	if b.steps >= 0 {
 		return nil
 	}
-	return fmt.Errorf("instruction limit exceeded (%d): look for an endless loop", maxSteps)
+	return fmt.Errorf("instruction limit exceeded (%d): look for an endless loop", b.limit)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/scripts"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -26,7 +27,7 @@ func pluginActivateCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "activate",
 		Usage:     "activate an installed plugin",
-		ArgsUsage: "NAME@VERSION",
+		ArgsUsage: "NAME@VERSION|FILE.lua",
 		Description: command.Manual(`The leader loads and configures the plugin, and tests it on the current jobs and
 nodes. If the test fails, nothing changes. Otherwise a policy takes effect in the next cycle, and a health check
 runs on every node within seconds. The activation survives failovers; rowel plugin rollback undoes it.
@@ -86,6 +87,11 @@ func pluginActivate(c *cli.Context) error {
 
 // activate completes a command with a version and with the settings to keep, and sends it.
 func activate(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) (*core.Activation, bool, error) {
+	if path := c.Args().First(); scripts.Is(path) {
+		if err := useScript(c, client, path, &cmd); err != nil {
+			return nil, false, err
+		}
+	}
 	list, err := client.Plugins(c.Context)
 	if err != nil {
 		return nil, false, err

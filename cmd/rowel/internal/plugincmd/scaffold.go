@@ -24,13 +24,13 @@ func pluginNewCommand() *cli.Command {
 		Usage:     "create the source code of a new plugin",
 		ArgsUsage: "policy|check|admission|gate|automation NAME",
 		Description: command.Manual(`Creates a directory with a small Go or Rust plugin, its configuration schema and a
-test. The SDK is copied into rowel-sdk, so the plugin builds offline.`,
+test. The SDK is copied into rowel-sdk, so the plugin builds offline. With --lang lua, it holds a script and its test.`,
 			`rowel plugin new policy patience
 			cd patience && go test . && rowel plugin build`,
 			command.ExitDone, "1 the directory is not empty", command.ExitUsage,
 			"65 invalid kind, name, language or --sdk directory"),
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "lang", Usage: "`LANGUAGE` go or rust (default: go)"},
+			&cli.StringFlag{Name: "lang", Usage: "`LANGUAGE` go, rust or lua (default: go)"},
 			&cli.StringFlag{Name: "dir", Usage: "`DIR` directory to create (default: NAME)"},
 			&cli.StringFlag{Name: "sdk", Usage: "`DIR` use the SDK in this Rowel checkout (default: copy the SDK)"},
 			command.JSONFlag(),
@@ -43,9 +43,12 @@ test. The SDK is copied into rowel-sdk, so the plugin builds offline.`,
 func pluginNew(c *cli.Context) error {
 	m := scaffold.Module{Kind: core.PluginKind(c.Args().Get(0)), Name: c.Args().Get(1), SDK: c.String("sdk")}
 	m.Language = strings.ToLower(c.String("lang"))
-	test := "go test ."
-	if m.Language == "rust" {
-		test = "cargo test"
+	next := "go test . there, then rowel plugin build"
+	switch m.Language {
+	case "rust":
+		next = "cargo test there, then rowel plugin build"
+	case "lua":
+		next = "rowel plugin test there, then rowel plugin shadow " + m.Name + ".lua"
 	}
 	dir := c.String("dir")
 	if dir == "" {
@@ -55,7 +58,7 @@ func pluginNew(c *cli.Context) error {
 		return err
 	}
 	return command.Printf(c, pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir},
-		"Wrote %s %s to %s: %s there, then rowel plugin build\n", m.Kind, m.Name, dir, test)
+		"Wrote %s %s to %s: %s\n", m.Kind, m.Name, dir, next)
 }
 
 // pluginBuildOutput is the JSON output of plugin build.
@@ -70,7 +73,7 @@ func pluginBuildCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "build",
 		Usage:     "compile a plugin to WebAssembly",
-		ArgsUsage: "[DIR|NAME]",
+		ArgsUsage: "[DIR|FILE.lua|NAME]",
 		Description: command.Manual(`Builds the Go module or Rust crate in DIR (default: the current directory), with
 the Go on PATH or in /usr/local/go, or with cargo. Go builds are reproducible.
 NAME is a shipped plugin: see rowel plugin install --help.`,
@@ -99,7 +102,7 @@ func pluginBuild(c *cli.Context) error {
 		if err != nil {
 			return core.Errorf(core.Invalid, "find the module: %w", err)
 		}
-		file = filepath.Base(whole) + ".wasm"
+		file = strings.TrimSuffix(filepath.Base(whole), ".lua") + ".wasm"
 	}
 	built, err := buildModule(c, dir, file)
 	if err != nil {

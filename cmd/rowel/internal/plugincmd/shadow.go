@@ -52,7 +52,7 @@ func pluginShadowCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "shadow",
 		Usage:     "try a plugin on live input, without effect",
-		ArgsUsage: "NAME@VERSION | report [KIND|NAME] | stop [KIND|NAME]",
+		ArgsUsage: "NAME@VERSION | FILE.lua | report [KIND|NAME] | stop [KIND|NAME]",
 		Description: command.Manual(`Calls a plugin of any kind with the live jobs and nodes, but never applies its answers.
 Each kind has one shadow at a time, which continues across failovers until "stop". "report" compares a policy with the
 active one, and lists what the other kinds would have done, since shadowing began or the leader changed.

@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/scripts"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -27,8 +28,11 @@ func isShipped(name string) bool { return slices.Contains(plugin.ShippedNames(),
 
 func shippedList() string { return strings.Join(plugin.ShippedNames(), ", ") }
 
-// findModule returns the contents of a plugin file or, if there is no such file, the shipped plugin of that name.
+// findModule returns the module of a plugin file or a script or, if there is no such file, the shipped plugin of that name.
 func findModule(c *cli.Context, name string) ([]byte, error) {
+	if scripts.Is(name) {
+		return scripts.Bundle(c, name)
+	}
 	if info, err := os.Stat(name); isShipped(name) && (err != nil || info.IsDir()) {
 		return shipped.Module(c, name)
 	}
@@ -50,7 +54,7 @@ func fallBackToNative(c *cli.Context, name string, err error) bool {
 
 // refOrShipped is pluginRef, but also accepts the name of a shipped plugin without a version. See resolveRef.
 func refOrShipped(c *cli.Context) (core.PluginRef, error) {
-	if name := c.Args().First(); isShipped(name) {
+	if name := c.Args().First(); isShipped(name) || scripts.Is(name) {
 		return core.PluginRef{Name: name}, nil
 	}
 	return pluginRef(c)
@@ -100,12 +104,12 @@ func installShipped(c *cli.Context, client *api.Client, name string) (core.Plugi
 
 var goVersion = regexp.MustCompile(`go1[\w.-]*`)
 
-// buildModule builds the Go module in dir or, if there is no such directory, writes the shipped plugin of that name.
+// buildModule builds the Go module in dir or, if there is no such directory, writes that script or shipped plugin.
 func buildModule(c *cli.Context, dir, file string) (scaffold.Built, error) {
-	if info, err := os.Stat(dir); !isShipped(dir) || err == nil && info.IsDir() {
+	if info, err := os.Stat(dir); !isShipped(dir) && !scripts.Is(dir) || err == nil && info.IsDir() {
 		return scaffold.Build(c.Context, dir, file, c.App.ErrWriter)
 	}
-	module, err := shipped.Module(c, dir)
+	module, err := findModule(c, dir)
 	if err != nil {
 		return scaffold.Built{}, err
 	}

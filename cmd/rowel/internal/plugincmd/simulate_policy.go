@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/scripts"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -137,8 +138,8 @@ func findPolicy(c *cli.Context, name string) (module []byte, config string, err 
 		module, err = shipped.Module(c, name)
 		return module, "", err
 	}
-	if file, err := os.Stat(name); err == nil && !file.IsDir() || strings.HasSuffix(name, ".wasm") {
-		module, err = readModule(name)
+	if file, err := os.Stat(name); err == nil && !file.IsDir() || strings.HasSuffix(name, ".wasm") || scripts.Is(name) {
+		module, err = findModule(c, name)
 		return module, "", err
 	}
 	err = remote.Do(c, func(client *api.Client) error {

@@ -20,11 +20,12 @@ func pluginTestCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "test",
 		Usage:     "run a plugin's tests against its compiled module",
-		ArgsUsage: "[DIR]",
+		ArgsUsage: "[DIR|FILE.lua]",
 		Description: command.Manual(`Builds the Go module in DIR (default: the current directory), loads it as a
 controller would, and runs its tests with every sdktest call going to the compiled plugin. go test runs the same
 tests natively.
-For a Rust crate, the same applies to rowel::testing and cargo test.`,
+For a Rust crate, the same applies to rowel::testing and cargo test.
+For Lua, it runs each NAME_test.lua against NAME.lua, and needs no compiler.`,
 			`rowel plugin test
 			rowel plugin test patience`,
 			"0 the tests passed", command.ExitUsage, "65 the build or a test failed", "69 no toolchain found"),
@@ -37,6 +38,13 @@ func pluginTest(c *cli.Context) error {
 	dir := c.Args().First()
 	if dir == "" {
 		dir = "."
+	}
+	tests, err := scriptTests(dir)
+	if err != nil {
+		return err
+	}
+	if len(tests) > 0 {
+		return testScripts(c.App.Writer, tests)
 	}
 	scratch, err := os.MkdirTemp("", "rowel-plugin-test-")
 	if err != nil {

@@ -1,0 +1,93 @@
+package luascript
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/json"
+)
+
+// filesKey is the key of the configuration that holds the script, as for the admission rule.
+const filesKey = "files"
+
+// declaration is the argument of rowel.gate, rowel.check or rowel.automation.
+type declaration struct {
+	Version     string         `json:"version"`
+	Description string         `json:"description"`
+	Inputs      []string       `json:"inputs"`
+	Grants      []string       `json:"grants"`
+	OnFailure   string         `json:"on_failure"`
+	Config      *lua.LTable    `json:"config"` // the keys and their defaults
+	Run         *lua.LFunction `json:"run"`
+
+	kind       string
+	properties []byte // the schemas of Config's keys: a JSON object without its closing brace
+}
+
+// declare returns the function that declares a plugin of a kind. The first value of on_failure is its default.
+func (c *call) declare(kind string, failureModes ...string) lua.LGFunction {
+	return func(l *lua.LState) int {
+		if c.declared.kind != "" {
+			l.RaiseError("a script declares one plugin")
+		}
+		d := declaration{kind: kind, Version: "0.1.0", Config: l.NewTable()}
+		must(l, fill(reflect.ValueOf(&d).Elem(), l.CheckTable(1), "rowel."+kind))
+		inputs := inputsOf(kind)
+		for _, input := range d.Inputs {
+			isData := input == abi.InputState || strings.HasPrefix(input, abi.InputFeed) || strings.HasPrefix(input, abi.InputStateOf)
+			if !isData && !slices.Contains(inputs, input) {
+				l.RaiseError("unknown input %q: use %s, state, state:NAME or feed:NAME", input, strings.Join(inputs, ", "))
+			}
+		}
+		switch {
+		case d.Run == nil:
+			l.RaiseError("rowel.%s requires the function run", kind)
+		case kind == abi.KindGate && len(d.Grants) > 0:
+			l.RaiseError("a gate declares no grants")
+		case len(failureModes) > 0:
+			d.OnFailure = cmp.Or(d.OnFailure, failureModes[0])
+			if !slices.Contains(failureModes, d.OnFailure) {
+				l.RaiseError("invalid on_failure %q: use %s", d.OnFailure, strings.Join(failureModes, " or "))
+			}
+		case d.OnFailure != "":
+			l.RaiseError("an automation has no on_failure: a failed call has no effect")
+		}
+		d.properties = properties(l, d.Config)
+		c.declared = d
+		return 0
+	}
+}
+
+// properties returns the schema of each key of a configuration, which has the type of its default.
+func properties(l *lua.LState, defaults *lua.LTable) []byte {
+	schemas := []byte{'{'}
+	for key, value := range pairs(defaults) {
+		types := `"` + value.Type().String() + `"`
+		switch {
+		case key.Type() != lua.LTString || key.String() == filesKey:
+			l.RaiseError("invalid key %s in config: use names other than %s, as in config = { limit = 4 }", key, filesKey)
+		case value.Type() == lua.LTTable:
+			types = `["array","object"]`
+		case value.Type() != lua.LTString && value.Type() != lua.LTNumber && value.Type() != lua.LTBool:
+			l.RaiseError("config.%s: expected a string, number, boolean or table, got %s", key, value.Type())
+		}
+		schemas = append(json.AppendField(schemas, key.String()), `{"type":`+types+"}"...)
+	}
+	return schemas
+}
+
+// configuration returns the second argument of run: the defaults, replaced by the operator's values.
+func (c *call) configuration() *lua.LTable {
+	config := c.declared.Config
+	for key, value := range c.config.Fields() {
+		if key != filesKey {
+			config.RawSetString(key, fromJSON(c.LState, value))
+		}
+	}
+	return strict(c.LState, "config", config)
+}
