@@ -56,31 +56,32 @@ type Controller struct {
 	credentials *pki.Credentials               // nil: without TLS
 	authority   func() (*pki.Authority, error) // nil: no machine can join with a token
 
-	listeners *Listeners
-	probe     *probe.Probe
-	checks    checks
-	certified *probe.Check // its own certificate is valid; nil: without TLS
-	turns     turns
-	timings   *timings
-	store     *state.Store
-	member    *consensus.Member
-	history   *history.History
-	archive   *postgres.Archive // nil: none
-	plugins   *plugin.Host
-	room      *activation.Room
-	loaded    []*plugin.Plugin
-	fallback  defaultPolicy
-	audience  audience
-	scheduler *scheduler.Scheduler
-	health    *health.Monitor
-	dispatch  *dispatch.Dispatch
-	api       *api.Server
-	space     *space
-	memory    *memory.Governor
-	peers     *peers // nil: in the clear
-	seeder    *seeder
-	mail      *mail.Office
-	network   network
+	listeners    *Listeners
+	probe        *probe.Probe
+	checks       checks
+	certified    *probe.Check // its own certificate is valid; nil: without TLS
+	turns        turns
+	timings      *timings
+	store        *state.Store
+	member       *consensus.Member
+	history      *history.History
+	archive      *postgres.Archive // nil: none
+	plugins      *plugin.Host
+	room         *activation.Room
+	loaded       []*plugin.Plugin
+	fallback     defaultPolicy
+	audience     audience
+	scheduler    *scheduler.Scheduler
+	health       *health.Monitor
+	dispatch     *dispatch.Dispatch
+	api          *api.Server
+	space        *space
+	memory       *memory.Governor
+	peers        *peers // nil: in the clear
+	unknownNames activation.NameWatcher
+	seeder       *seeder
+	mail         *mail.Office
+	network      network
 
 	automations automations
 

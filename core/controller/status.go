@@ -92,7 +92,7 @@ func (c *Controller) status() *wire.StatusResponse {
 // pluginWarnings says which plugins do not do what they were activated for. Only a
 // leader asks policies and rules, and so only there a circuit matters.
 func (c *Controller) pluginWarnings(leading bool) []string {
-	warnings := append(c.fallback.warnings(), c.strandedWarnings()...)
+	warnings := slices.Concat(c.fallback.warnings(), c.strandedWarnings(), c.unknownNames.Warnings(c.store.View(), time.Now()))
 	if name := c.room.Loading(core.PluginAdmission); name != "" && leading {
 		warnings = append(warnings, name+" is still loading: submissions and job updates wait for it")
 	}

@@ -30,6 +30,19 @@ type Shipped struct {
 // ShippedNames returns the sorted names of the shipped plugins.
 func ShippedNames() []string { return slices.Sorted(maps.Keys(shippedPackages())) }
 
+// ShippedOutline returns what is known of a shipped plugin without building it: its name, version, kind and schema.json.
+// A policy that is composed of parts has no such file.
+func ShippedOutline(name string) core.Plugin {
+	dir, shipped := shippedPackages()[name]
+	if !shipped {
+		return core.Plugin{}
+	}
+	return core.Plugin{
+		Name: name, Version: ShippedVersion(name), Kind: core.PluginKind(path.Base(path.Dir(dir))),
+		ConfigSchema: string(shippedSources()[path.Join(dir, "schema.json")]),
+	}
+}
+
 // Module returns a shipped plugin's module: prebuilt, cached, or else compiled from the embedded sources with the Go on
 // PATH, which can take a minute. The error is NotFound for an unknown name and Unavailable for a failed build.
 func (s Shipped) Module(ctx context.Context, name string) ([]byte, error) {

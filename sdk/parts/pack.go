@@ -15,7 +15,7 @@ const packScoreLimit = 20_000
 func PackGPU() Part {
 	return Part{
 		Name: "pack-gpu", Scores: true, Configure: configurePack,
-		Properties: `"gres": {"type": "string", "minLength": 1}`,
+		Properties: `"gres": {"type": "string", "minLength": 1, "x-rowel-name": "gres"}`,
 	}
 }
 

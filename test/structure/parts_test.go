@@ -17,6 +17,7 @@ var parts = []part{
 		"core/state": 3, "core/consensus": 3,
 	}},
 	{"Plugin host", map[string]int{
+		"core/inputfile":           0,
 		"sdk":                      1,
 		"plugins":                  2,
 		"core/internal/plugindata": 2, "core/internal/program": 1,
@@ -27,8 +28,7 @@ var parts = []part{
 		"core/agent": 4,
 	}},
 	{"Controller services", map[string]int{
-		"core/inputfile": 0,
-		"core/config":    1, "core/oidc": 1, "core/pki": 1,
+		"core/config": 1, "core/oidc": 1, "core/pki": 1,
 		"core/api/internal/rpc": 2,
 		"core/api/client":       3,
 		"core/dispatch":         4, "core/health": 4, "core/history": 4, "core/mail": 4, "core/scheduler": 4,

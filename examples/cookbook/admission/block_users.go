@@ -14,7 +14,7 @@ var blockedUsers []string
 var BlockUsers = sdk.Admission{
 	Info: sdk.Info{
 		Name: "block-users", Version: "0.1.0",
-		ConfigSchema: `{"properties": {"users": {"type": "array", "items": {"type": "string"}}}}`,
+		ConfigSchema: `{"properties": {"users": {"type": "array", "items": {"type": "string", "x-rowel-name": "user"}}}}`,
 	},
 	OnFailure: abi.OnFailureDeny,
 	Inputs:    []string{abi.InputGroups},

@@ -58,15 +58,15 @@ type config struct {
 func Part() parts.Part {
 	const count = `{"type": "integer", "minimum": 0, "maximum": 1000000000000}`
 	limits := parts.Object(`"cpus": ` + count + `, "memory_mib": ` + count + `, "gpus": ` + count)
-	owners := `{"type": "object", "additionalProperties": ` +
+	owners := `"type": "object", "additionalProperties": ` +
 		parts.Object(`"weight": {"type": "number", "exclusiveMinimum": 0}, "quota": `+limits+`, "max": `+limits) + `}`
 	return parts.Part{
 		Name: "fair", Inputs: []string{abi.InputJobs, abi.InputRunning, abi.InputUsage, abi.InputPeers},
 		Configure: configure, Properties: `
-"accounts": ` + owners + `,
-"users": ` + owners + `,
+"accounts": {"propertyNames": {"x-rowel-name": "account"}, ` + owners + `,
+"users": {"propertyNames": {"x-rowel-name": "user"}, ` + owners + `,
 "by": {"enum": ["account", "user"]},
-"gres": {"type": "string", "minLength": 1},
+"gres": {"type": "string", "minLength": 1, "x-rowel-name": "gres"},
 "reclaim": {"type": "boolean"},
 "min_run_seconds": ` + count,
 	}

@@ -17,9 +17,9 @@ func Part() parts.Part {
 	return parts.Part{
 		Name: "topology", Inputs: []string{abi.InputJobs, abi.InputLabels, abi.InputFeed + "topology*"},
 		Configure: configure, Properties: `
-"conf": {"type": "string"},
-"feed": {"type": "string", "pattern": "^topology[a-z0-9._-]{0,55}$"},
-"labels": {"type": "array", "minItems": 1, "maxItems": 16, "items": {"type": "string", "minLength": 1}},
+"conf": {"type": "string", "x-rowel-name": "hostlist", "x-rowel-extract": "(?im)^[^#\\n]*\\bnodes *[=:] *[\"']?([\\w.,\\[\\]-]+)"},
+"feed": {"type": "string", "pattern": "^topology[a-z0-9._-]{0,55}$", "x-rowel-name": "feed"},
+"labels": {"type": "array", "minItems": 1, "maxItems": 16, "items": {"type": "string", "minLength": 1, "x-rowel-name": "label"}},
 "mode": {"enum": ["tree", "block"]},
 "switch_wait_seconds": {"type": "integer", "minimum": 0, "maximum": 1000000000},
 "max_switch_wait_seconds": {"type": "integer", "minimum": 0, "maximum": 1000000000}`,
