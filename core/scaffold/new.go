@@ -32,6 +32,7 @@ type Module struct {
 	SDK  string // a checkout of Rowel to build on; empty: a copy of the SDK in the module
 
 	Language string // "go", "rust" or "lua"; empty: Go
+	From     string // a shipped plugin to copy instead of the template; Kind can then be empty
 }
 
 //go:embed all:template
@@ -45,6 +46,14 @@ var pluginName = sync.OnceValue(func() *regexp.Regexp {
 // New writes the module into a directory that it makes, or that is empty. What it writes
 // builds with its language's toolchain alone, and its test passes.
 func New(dir string, m Module) error {
+	render, copySDK := m.render, goSDK
+	if m.From != "" {
+		origin, err := m.findOrigin()
+		if err != nil {
+			return err
+		}
+		render = func() (map[string][]byte, error) { return m.copyShipped(origin) }
+	}
 	if !m.Kind.Known() {
 		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use policy, check, admission, gate or automation", m.Kind)
 	}
@@ -54,7 +63,6 @@ func New(dir string, m Module) error {
 	if err := m.findSDK(); err != nil {
 		return err
 	}
-	render, copySDK := m.render, goSDK
 	switch m.Language {
 	case "", "go":
 	case "rust":
@@ -131,13 +139,19 @@ func takeEmpty(dir string) error {
 	return nil
 }
 
+// templateValues is what the templates of a Go module can use.
+type templateValues struct {
+	Module
+	Path, SDKModule, SDKVersion, SDKPath, Go string
+}
+
+func (m *Module) values() templateValues {
+	return templateValues{*m, "example.org/" + m.Name, sdkModule, sdkVersion, modfile.AutoQuote(cmp.Or(m.SDK, "./"+sdkDir)), goVersion}
+}
+
 // render fills in the templates of the kind.
 func (m *Module) render() (map[string][]byte, error) {
-	values := struct {
-		Module
-		Path, SDKModule, SDKVersion, SDKPath, Go string
-	}{*m, "example.org/" + m.Name, sdkModule, sdkVersion, modfile.AutoQuote(cmp.Or(m.SDK, "./"+sdkDir)), goVersion}
-	return renderTemplates(values, "template/*.tmpl", "template/"+string(m.Kind)+"/*.tmpl")
+	return renderTemplates(m.values(), "template/*.tmpl", "template/"+string(m.Kind)+"/*.tmpl")
 }
 
 // renderTemplates returns the output of the matching templates by base name.

@@ -1,9 +1,9 @@
 package main
 
 import (
+	"encoding/json"
+	"reflect"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -80,8 +80,9 @@ func TestLimitsGivesWhatIsNotAskedFor(t *testing.T) {
 		{`{"default":{"time_seconds":60},"partitions":{"main":{"default":{"time_seconds":30}}}}`, noTime, seconds(30)},
 	} {
 		got := sdktest.Admit(t, rule, test.config, ask(test.change))
-		if diff := cmp.Diff(test.set, got.Set); diff != "" || (got.Verdict == abi.VerdictAmend) != (test.set != nil) {
-			t.Errorf("%s: %s\n%s", test.config, got.Verdict, diff)
+		if !reflect.DeepEqual(test.set, got.Set) || (got.Verdict == abi.VerdictAmend) != (test.set != nil) {
+			set, _ := json.Marshal(got.Set)
+			t.Errorf("%s: %s, with the changes %s", test.config, got.Verdict, set)
 		}
 	}
 }

@@ -1,10 +1,9 @@
 package main
 
 import (
+	"slices"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/sdktest"
@@ -16,8 +15,8 @@ func TestFifoStartsInOrderOfSubmission(t *testing.T) {
 		sdktest.Job{ID: 3, Waited: time.Hour},
 		sdktest.Job{ID: 2, Waited: time.Hour},
 	)
-	if diff := cmp.Diff([]uint64{2, 3, 1}, sdktest.Propose(t, c, policy, `{}`).Started()); diff != "" {
-		t.Error(diff)
+	if got := sdktest.Propose(t, c, policy, `{}`).Started(); !slices.Equal(got, []uint64{2, 3, 1}) {
+		t.Errorf("jobs start in the order %v, want [2 3 1]", got)
 	}
 }
 

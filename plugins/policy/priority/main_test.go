@@ -1,10 +1,9 @@
 package main
 
 import (
+	"slices"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/sdktest"
@@ -35,8 +34,8 @@ func TestPriorityOrdersByTheWeightedFactors(t *testing.T) {
 		`{"weights":{"age":0,"short":105},"backfill":"none"}`:  {5, 4, 1, 2, 3},
 		`{"weights":{"age":1000000000,"size":1000000000}}`:     {3, 2, 5, 1, 4},
 	} {
-		if diff := cmp.Diff(want, sdktest.Propose(t, queue(), policy, config).Started()); diff != "" {
-			t.Errorf("%s:\n%s", config, diff)
+		if got := sdktest.Propose(t, queue(), policy, config).Started(); !slices.Equal(got, want) {
+			t.Errorf("%s: jobs start in the order %v, want %v", config, got, want)
 		}
 	}
 }
