@@ -270,6 +270,10 @@ type PluginUse struct {
 	Routine Routine         `json:"routine,omitzero"` // the schedule of a health check
 
 	OnFailure string `json:"on_failure,omitempty"` // empty: the manifest's; requires feature level 5
+
+	// These require feature level 6.
+	Source string `json:"source,omitempty"` // the file, URL or oci:// reference from which a client installs it
+	SHA256 string `json:"sha256,omitempty"` // that the module must have, hex; empty: any
 }
 
 // Command returns the command that activates the plugin. The partition is that of a policy.
@@ -318,6 +322,7 @@ func (s *ClusterSpec) Normalize() {
 func normalizePlugins(uses []PluginUse) {
 	for i := range uses {
 		uses[i].Config = CanonicalJSON(uses[i].Config)
+		uses[i].SHA256 = NormalizeSHA256(uses[i].SHA256)
 	}
 }
 

@@ -279,5 +279,6 @@ func (c *specChecker) checkPlugins(at string, list []PluginUse) {
 		if err := p.Routine.Validate(); err != nil {
 			c.add(in+".routine", "in_value", err)
 		}
+		c.checkPluginSource(in, p)
 	}
 }

@@ -81,6 +81,11 @@ func TestCheckNamesThePlaceOfEveryProblem(t *testing.T) {
 		{"reservation.course.end: 2026-07-01T00:00:00Z is not after the start", func(s *ClusterSpec) { s.Reservations[0].End = s.Reservations[0].Start }},
 		{"reservation.course: has no users or accounts", func(s *ClusterSpec) { s.Reservations[0].Users = nil }},
 		{"priority.max_age: invalid duration 1.5s", func(s *ClusterSpec) { s.Priority.MaxAge = Duration(1500 * time.Millisecond) }},
+		{"plugin.a.source: is not pinned", withSource("oci://r.example/a:1", "")},
+		{"plugin.a.source: is not pinned", withSource("https://r.example/a@sha256:"+strings.Repeat("a", 64), "")},
+		{"plugin.a.source: must be a path", withSource("ftp://r.example/a.wasm", strings.Repeat("a", 64))},
+		{"plugin.a.source: must not contain credentials", withSource("https://ann:secret@r.example/a.wasm", strings.Repeat("a", 64))},
+		{"plugin.a.sha256: invalid SHA-256", withSource("a.wasm", "abc")},
 		{"plugin.limits: requires a name and a version", func(s *ClusterSpec) { s.Plugins = []PluginUse{{Name: "limits"}} }},
 	} {
 		t.Run(c.says, func(t *testing.T) {
@@ -118,4 +123,8 @@ func TestDurationsAreWrittenWithoutZeroParts(t *testing.T) {
 			t.Errorf("%v is written %q and read %v, want %q", d, got, back, text)
 		}
 	}
+}
+
+func withSource(source, pin string) func(*ClusterSpec) {
+	return func(s *ClusterSpec) { s.Plugins = []PluginUse{{Name: "a", Version: "1", Source: source, SHA256: pin}} }
 }

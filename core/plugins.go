@@ -86,7 +86,7 @@ func (p *Plugin) Validate() error {
 	if p.Name == "" || p.Version == "" || len(p.Name)+len(p.Version) > MaxNameBytes || strings.ContainsAny(p.Name+p.Version, "@/\x00") {
 		return Refuse(Invalid, "plugin_name_invalid", MaxNameBytes)
 	}
-	if len(p.SHA256) != 64 || strings.Trim(p.SHA256, "0123456789abcdef") != "" {
+	if !isSHA256(p.SHA256) {
 		return Refuse(Invalid, "plugin_checksum_invalid", p.Ref(), p.SHA256)
 	}
 	if p.Size == 0 || p.Size > MaxPluginBytes {
@@ -116,6 +116,10 @@ type Activation struct {
 	// From feature level 5.
 	OnFailure string // one of the kind's FailureModes; empty: the manifest's
 	Position  uint32 // only in PluginSlot.Before: the position that a rollback restores; 0: unknown
+
+	// From feature level 6. They last until a specification changes them, or another version is activated.
+	Source string // see PluginUse
+	Pinned bool   // the specification gives SHA256
 }
 
 // PluginSlot holds one active plugin at a time: the policy of a partition or of the cluster, or one admission

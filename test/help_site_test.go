@@ -91,6 +91,7 @@ func newExampleSite(t *testing.T) *exampleSite {
 	s.names = strings.NewReplacer(
 		" /", " "+s.work+"/",
 		"ctl-1.example.org:6817", c.replicas[0].api, "ctl-2.example.org:6817", ports[0], "ctl-4.example.org:6821", ports[9],
+		"registry.example.org", memoryRegistry(t),
 		"strict@1.0.0", "$policy", "strict@2.0.0", "$policy", "backfill@1.1.0", "$policy",
 		" strict ", " "+policy.Name+" ", " strict\n", " "+policy.Name+"\n",
 		"--nodes 5000 --jobs 10000", "--nodes 20 --jobs 50",

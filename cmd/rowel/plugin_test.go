@@ -108,6 +108,15 @@ func TestPluginShowTellsTheLastFault(t *testing.T) {
 	}
 }
 
+func TestActivateNeedsNoVersionIfOneIsInstalled(t *testing.T) {
+	f := newFakeAPI(t)
+	f.run(t, "plugin", "activate", "strict").ok(t)
+	if got := f.activated.GetPlugin().GetVersion(); got != "1.1.0" {
+		t.Errorf("it activates version %q", got)
+	}
+	f.run(t, "plugin", "activate", "other").fails(t, core.ExitFailure, "plugin other is not installed")
+}
+
 func TestPluginJSONIsStable(t *testing.T) {
 	f := newFakeAPI(t)
 	file := filepath.Join(t.TempDir(), "strict.wasm")

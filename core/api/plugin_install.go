@@ -34,6 +34,9 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 	}
 	return uploadOnLeader(ctx, s.server, stream, rpc.ModuleUpload, header, module, wireconnect.PluginServiceClient.Install,
 		func(ctx context.Context) (*wire.InstallPluginResponse, error) {
+			if header.GetDryRun() {
+				return s.server.tryInstall(ctx, module, header.GetSignature())
+			}
 			plugin, duplicate, err := s.server.install(ctx, id.User, "", module, header.GetSignature())
 			if err != nil {
 				return nil, err
@@ -52,7 +55,7 @@ func receiveModule(stream *connect.ClientStream[wire.InstallPluginRequest]) (*wi
 	if len(module) == 0 {
 		return nil, nil, core.Refuse(core.Invalid, "module_empty")
 	}
-	if want, got := header.GetSha256(), digest(module); want != "" && want != got {
+	if want, got := header.GetSha256(), digest(module); want != "" && want != got && !header.GetDryRun() {
 		return nil, nil, core.Refuse(core.Invalid, "module_checksum_mismatch", got, want)
 	}
 	return header, module, nil
@@ -104,6 +107,21 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 	}
 	s.log.Info("plugin installed", "plugin", plugin.Name, "plugin_version", plugin.Version, "sha256", plugin.SHA256, "user", by)
 	return s.config.View().Plugin(plugin.Ref()), duplicate, nil
+}
+
+// levelOfPluginSources is the feature level from which a specification can say where a plugin comes from.
+const levelOfPluginSources = 6
+
+// tryInstall checks a module and its signature as install does, and changes nothing.
+func (s *Server) tryInstall(ctx context.Context, module []byte, signature string) (*wire.InstallPluginResponse, error) {
+	if s.config.View().Level() < levelOfPluginSources {
+		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "spec.plugins.source")
+	}
+	plugin, err := s.config.Plugins.Inspect(ctx, module, signature)
+	if err != nil {
+		return nil, err
+	}
+	return &wire.InstallPluginResponse{Plugin: wire.FromPlugin(&plugin), Duplicate: installed(s.config.View(), plugin.SHA256) != nil}, nil
 }
 
 // isCalled returns an error if a plugin has another name than is expected; empty: any.

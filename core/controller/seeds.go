@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -99,6 +100,9 @@ func (s *seeder) sow(ctx context.Context) error {
 
 // plant installs and activates one plugin. Repeating it changes nothing.
 func (s *seeder) plant(ctx context.Context, seed config.Seed, by string) error {
+	if strings.Contains(seed.File, "://") {
+		return core.Errorf(core.Invalid, "a controller downloads nothing: give a local file, or use source in a specification and rowel apply")
+	}
 	module, err := readBounded(seed.File, core.MaxPluginBytes)
 	if errors.Is(err, os.ErrNotExist) && slices.Contains(plugin.ShippedNames(), seed.File) {
 		module, err = s.shipped.Module(ctx, seed.File)

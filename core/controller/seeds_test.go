@@ -55,6 +55,7 @@ func TestStatusSaysWhatKeepsSeedsOut(t *testing.T) {
 		says string
 	}{
 		"no file":           {config.Seed{Name: "backfill", File: "none.wasm"}, "none.wasm"},
+		"a URL":             {config.Seed{Name: "backfill", File: "oci://localhost:1/backfill:1"}, "downloads nothing"},
 		"another name":      {config.Seed{Name: "mine", File: shipped}, "contains plugin backfill@"},
 		"bad configuration": {config.Seed{Name: "backfill", File: shipped, Config: `{"placement":7}`}, "schema"},
 	} {

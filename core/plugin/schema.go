@@ -65,6 +65,15 @@ func hasReference(doc any) bool {
 	return false
 }
 
+// ValidateConfig checks a configuration against the schema of a manifest, without loading the plugin.
+func ValidateConfig(schema string, config json.RawMessage) error {
+	compiled, err := compileSchema(schema)
+	if err == nil {
+		_, err = (&Plugin{schema: compiled}).validateConfig(config)
+	}
+	return err
+}
+
 // validateConfig judges a configuration by the plugin's schema and returns it compact. An
 // empty one is an empty object.
 func (p *Plugin) validateConfig(config json.RawMessage) (json.RawMessage, error) {

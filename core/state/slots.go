@@ -37,9 +37,13 @@ func (e *entry) activatePlugin(c core.ActivatePlugin) (core.Activated, error) {
 	}
 	slot := e.editSlot(before)
 	e.retire(slot)
-	e.fill(slot, core.Activation{
+	next := core.Activation{
 		PluginRef: c.Plugin, SHA256: plugin.SHA256, Config: c.Config, Grants: c.Grants, Routine: c.Routine, OnFailure: c.OnFailure,
-	}, c.By)
+	}
+	if a := before.Active; a != nil && a.PluginRef == c.Plugin {
+		next.Source, next.Pinned = a.Source, a.Pinned
+	}
+	e.fill(slot, next, c.By)
 	e.place(slot, c.Position, before.Active != nil)
 	e.tellSlot(core.PluginActivated, slot.Active, slot, c.By)
 	return core.Activated{Activation: *slot.Active}, nil

@@ -105,6 +105,10 @@ func kindOrder(kind core.PluginKind) int {
 
 func useOf(a *core.Activation) core.PluginUse {
 	use := core.PluginUse{Name: a.Name, Version: a.Version, Grants: a.Grants, Routine: a.Routine, OnFailure: a.OnFailure}
+	use.Source = a.Source
+	if a.Pinned {
+		use.SHA256 = a.SHA256
+	}
 	if a.Config != "" {
 		use.Config = core.CanonicalJSON([]byte(a.Config))
 	}

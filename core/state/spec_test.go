@@ -88,6 +88,35 @@ func TestReplaceSpecPutsItsPluginsToWorkAndNoOthers(t *testing.T) {
 	want(t, "activation", r.View().PluginSlot(core.PluginPolicy, "gpu").Active.Index, index)
 }
 
+func TestSourceAndPinStayWithTheirVersion(t *testing.T) {
+	r := newReplica(t)
+	r.install(strict("1.0.0"), "first")
+	r.install(strict("1.1.0"), "second")
+	r.activate(core.ActivatePlugin{Plugin: strictRef("1.0.0"), By: "ann"})
+	active := func() *core.Activation { return r.View().PluginSlot(core.PluginPolicy, "").Active }
+	exported := func() []core.PluginUse {
+		spec, _ := r.View().Spec()
+		return spec.Plugins
+	}
+	before := active()
+	use := core.PluginUse{Name: "strict", Version: "1.0.0", Source: "plugins/strict.wasm", SHA256: before.SHA256}
+	r.specify(func(s *core.ClusterSpec) { s.Plugins = []core.PluginUse{use} })
+	want(t, "export", exported(), []core.PluginUse{use})
+	want(t, "activation after a change of the source alone", active().Index, before.Index)
+
+	use.Config = json.RawMessage(`{"depth":1}`)
+	r.activate(core.ActivatePlugin{Plugin: strictRef("1.0.0"), Config: string(use.Config), By: "ann"})
+	want(t, "export with other settings", exported(), []core.PluginUse{use})
+	r.activate(core.ActivatePlugin{Plugin: strictRef("1.1.0"), By: "ann"})
+	want(t, "export of another version", exported(), []core.PluginUse{{Name: "strict", Version: "1.1.0"}})
+	r.apply(core.RollbackPlugin{Name: "strict", By: "ann"})
+	want(t, "export after a rollback", exported(), []core.PluginUse{use})
+
+	spec, seen := r.View().Spec()
+	spec.Plugins[0].SHA256 = strings.Repeat("0", 64)
+	want(t, "refusal", core.CodeOf(r.refused(core.Conflict, core.ReplaceSpec{Spec: spec, Seen: seen, By: "ann"})), "plugin_pin_mismatch")
+}
+
 func TestReplaceSpecRefusesPluginThatIsNotInstalled(t *testing.T) {
 	r := newReplica(t)
 	spec, index := r.View().Spec()

@@ -77,6 +77,8 @@ func FromActivation(a *core.Activation) *Activation {
 
 		OnFailure: a.OnFailure,
 		Position:  a.Position,
+		Source:    a.Source,
+		Pinned:    a.Pinned,
 	}
 }
 
@@ -100,6 +102,8 @@ func ToActivation(m *Activation) (*core.Activation, error) {
 		Routine:   ToRoutine(m.GetRoutine()),
 		OnFailure: m.GetOnFailure(),
 		Position:  m.GetPosition(),
+		Source:    m.GetSource(),
+		Pinned:    m.GetPinned(),
 	}, nil
 }
 

@@ -108,9 +108,12 @@ func (*InstallPluginRequest_Header) isInstallPluginRequest_Part() {}
 func (*InstallPluginRequest_Data) isInstallPluginRequest_Part() {}
 
 type InstallPluginHeader struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`       // expected checksum, hex; empty: not checked
-	Signature     string                 `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"` // the text of a minisign signature; empty: none
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Sha256    string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`       // expected checksum, hex; empty: not checked
+	Signature string                 `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"` // the text of a minisign signature; empty: none
+	// Only validate the module, and answer with its manifest. It requires feature level 6, and sha256 is not checked:
+	// set that to "dry-run", so that an older controller refuses the request instead of installing the module.
+	DryRun        bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -157,6 +160,13 @@ func (x *InstallPluginHeader) GetSignature() string {
 		return x.Signature
 	}
 	return ""
+}
+
+func (x *InstallPluginHeader) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
 }
 
 type InstallPluginResponse struct {
@@ -1654,10 +1664,11 @@ const file_core_wire_plugin_proto_rawDesc = "" +
 	"\x14InstallPluginRequest\x127\n" +
 	"\x06header\x18\x01 \x01(\v2\x1d.rowel.v1.InstallPluginHeaderH\x00R\x06header\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\x06\n" +
-	"\x04part\"K\n" +
+	"\x04part\"d\n" +
 	"\x13InstallPluginHeader\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x1c\n" +
-	"\tsignature\x18\x02 \x01(\tR\tsignature\"_\n" +
+	"\tsignature\x18\x02 \x01(\tR\tsignature\x12\x17\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\"_\n" +
 	"\x15InstallPluginResponse\x12(\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x10.rowel.v1.PluginR\x06plugin\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\"\xfa\x01\n" +

@@ -221,6 +221,8 @@ type Activation struct {
 	Routine       *Routine               `protobuf:"bytes,8,opt,name=routine,proto3" json:"routine,omitempty"`                       // not set: all defaults
 	OnFailure     string                 `protobuf:"bytes,70,opt,name=on_failure,json=onFailure,proto3" json:"on_failure,omitempty"` // the site's choice; empty: the manifest's
 	Position      uint32                 `protobuf:"varint,71,opt,name=position,proto3" json:"position,omitempty"`                   // of an earlier activation: where a rollback puts it; 0: unknown
+	Source        string                 `protobuf:"bytes,72,opt,name=source,proto3" json:"source,omitempty"`                        // from the specification: the file, URL or oci:// reference of the module
+	Pinned        bool                   `protobuf:"varint,73,opt,name=pinned,proto3" json:"pinned,omitempty"`                       // the specification gives sha256
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -323,6 +325,20 @@ func (x *Activation) GetPosition() uint32 {
 		return x.Position
 	}
 	return 0
+}
+
+func (x *Activation) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *Activation) GetPinned() bool {
+	if x != nil {
+		return x.Pinned
+	}
+	return false
 }
 
 // The schedule and thresholds of a health check. 0 and empty select the default.
@@ -1366,7 +1382,7 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\finstalled_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\vinstalledAt\"9\n" +
 	"\tPluginRef\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\tR\aversion\"\xbb\x02\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\"\xeb\x02\n" +
 	"\n" +
 	"Activation\x12+\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x13.rowel.v1.PluginRefR\x06plugin\x12\x16\n" +
@@ -1379,7 +1395,9 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\aroutine\x18\b \x01(\v2\x11.rowel.v1.RoutineR\aroutine\x12\x1d\n" +
 	"\n" +
 	"on_failure\x18F \x01(\tR\tonFailure\x12\x1a\n" +
-	"\bposition\x18G \x01(\rR\bposition\"\xfd\x01\n" +
+	"\bposition\x18G \x01(\rR\bposition\x12\x16\n" +
+	"\x06source\x18H \x01(\tR\x06source\x12\x16\n" +
+	"\x06pinned\x18I \x01(\bR\x06pinned\"\xfd\x01\n" +
 	"\aRoutine\x12)\n" +
 	"\x10interval_seconds\x18\x01 \x01(\x04R\x0fintervalSeconds\x12\x1d\n" +
 	"\n" +

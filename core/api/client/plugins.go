@@ -19,7 +19,19 @@ import (
 // arguments are optional: sha256 is the expected digest in hex, signature is a minisign signature, and progress
 // receives the number of bytes sent, starting again on a retry.
 func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signature string, progress func(int)) (plugin *core.Plugin, duplicate bool, err error) {
-	header := &wire.InstallPluginHeader{Sha256: sha256, Signature: signature}
+	return c.sendPlugin(ctx, &wire.InstallPluginHeader{Sha256: sha256, Signature: signature}, module, progress)
+}
+
+// InspectPlugin has the leader check a module and its signature, without installing it. It requires feature level 6.
+func (c *Client) InspectPlugin(ctx context.Context, module []byte, signature string) (*core.Plugin, error) {
+	header := &wire.InstallPluginHeader{DryRun: true, Sha256: "dry-run", Signature: signature}
+	plugin, _, err := c.sendPlugin(ctx, header, module, nil)
+	return plugin, err
+}
+
+func (c *Client) sendPlugin(
+	ctx context.Context, header *wire.InstallPluginHeader, module []byte, progress func(int),
+) (plugin *core.Plugin, duplicate bool, err error) {
 	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
 		response, err := rpc.ModuleUpload.Send(e.Plugins().Install(ctx), header, module, progress)
 		if err != nil {

@@ -9,10 +9,12 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/scripts"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/inputfile"
 )
@@ -27,12 +29,13 @@ func pluginActivateCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "activate",
 		Usage:     "activate an installed plugin",
-		ArgsUsage: "NAME@VERSION|FILE.lua",
+		ArgsUsage: "NAME[@VERSION]|FILE.lua",
 		Description: command.Manual(`The leader loads and configures the plugin, and tests it on the current jobs and
 nodes. If the test fails, nothing changes. Otherwise a policy takes effect in the next cycle, and a health check
 runs on every node within seconds. The activation survives failovers; rowel plugin rollback undoes it.
 If the plugin is active, in any version, it keeps each setting that no option replaces or clears.
-A shipped plugin needs no @VERSION: it is the active one, or the only one installed. If none is, it is installed first.`,
+@VERSION can be omitted if only one is installed. For a shipped plugin it defaults to the active one; if none is
+installed, it is installed first. Names in the configuration that match nothing in the cluster cause a warning.`,
 			`rowel plugin activate strict@1.0.0
 			rowel plugin activate disk --interval 30s --fail-after 2
 			rowel plugin activate backfill@1.1.0 --config backfill.json --partition main`,
@@ -110,7 +113,27 @@ func activate(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) (*cor
 	if len(kept) > 0 && !unchanged && (err != nil || view.IsTerminal(c.App.ErrWriter)) { // a kept setting may be the cause
 		fmt.Fprintf(c.App.ErrWriter, "Keeping the current %s; --clear drops them\n", strings.Join(kept, ", "))
 	}
+	if err == nil {
+		warnOfNames(c, client, cmd)
+	}
 	return at, unchanged, err
+}
+
+// warnOfNames reports the unknown names in the settings of a plugin that was just activated.
+func warnOfNames(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) {
+	list, err := client.Plugins(c.Context)
+	if err != nil {
+		return // rowel status reports them too
+	}
+	for _, p := range list.Plugins {
+		if p.Ref() != cmd.Plugin {
+			continue
+		}
+		if p.Kind != core.PluginPolicy && cmd.Partition != core.ShadowSlot {
+			cmd.Partition = ""
+		}
+		pluginnames.Warn(c, client, nil, activation.ActiveChecks(list.Slots), pluginnames.Use{ActivatePlugin: cmd, Schema: p.ConfigSchema})
+	}
 }
 
 // readPluginConfig reads a plugin configuration file and returns it as compact JSON.
@@ -190,6 +213,7 @@ eight changes can be undone. The restored plugin is tested first, as by rowel pl
 			if at != nil {
 				active := toActivationOutput(at)
 				output.Activation, text = &active, "Rolled back to "+at.PluginRef.String()
+				warnOfNames(c, client, at.Command(c.String("partition")))
 			}
 			return command.Printf(c, output, "%s\n", text)
 		}),

@@ -2,13 +2,11 @@ package plugincmd
 
 import (
 	"bytes"
-	"cmp"
-	"errors"
-	"os"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginsource"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -33,6 +31,7 @@ func Plugin() *cli.Command {
 			pluginRecordCommand(),
 			pluginReplayCommand(),
 			pluginShadowCommand(),
+			pluginPushCommand(),
 			pluginInstallCommand(),
 			pluginActivateCommand(),
 			pluginUpgradeCommand(),
@@ -59,21 +58,19 @@ func pluginInstallCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "install",
 		Usage:     "upload a plugin to the cluster",
-		ArgsUsage: "FILE.wasm|NAME",
+		ArgsUsage: "FILE.wasm|NAME|URL|oci://REGISTRY/NAME:TAG",
 		Description: command.Manual(`The leader validates the module and replicates it to every controller. The plugin
 has no effect until it is activated. Installing the same file again changes nothing; a different file needs a
-new version.
+new version. A URL or an oci:// reference is downloaded with its signature, and requires --sha256 unless it ends
+in @sha256:HEX.
 NAME is a shipped plugin. If it is not prebuilt, the Go on PATH builds it once. The names are:
 `+shippedList()+".",
 			`rowel plugin install strict.wasm
 			rowel plugin install strict.wasm --sha256 "$(cut -d' ' -f1 strict.wasm.sha256)"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, exitModule, command.ExitUnavailable),
 		Flags: remote.Flags(
-			&cli.StringFlag{Name: "sha256", Usage: "`HEX` refuse the file unless it has this SHA-256 (default: no check)"},
-			&cli.StringFlag{
-				Name:  "signature",
-				Usage: "`FILE` minisign signature of the plugin (default: FILE.wasm.minisig, if it exists)",
-			},
+			&cli.StringFlag{Name: "sha256", Usage: "`HEX` refuse the file unless it has this SHA-256 (default: no check of a local file)"},
+			signatureFlag(),
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
@@ -81,18 +78,43 @@ NAME is a shipped plugin. If it is not prebuilt, the Go on PATH builds it once. 
 	}
 }
 
+func signatureFlag() cli.Flag {
+	return &cli.StringFlag{
+		Name:  "signature",
+		Usage: "`FILE` minisign signature of the plugin (default: FILE.wasm.minisig, if it exists)",
+	}
+}
+
+// localArtifact returns the file or the shipped plugin that the first argument names, with its signature.
+func localArtifact(c *cli.Context) (artifact pluginsource.Artifact, err error) {
+	if artifact.Module, err = findModule(c, c.Args().First()); err == nil {
+		artifact.Signature, err = pluginsource.ReadSignature(c.String("signature"), c.Args().First())
+	}
+	return artifact, err
+}
+
+// anyArtifact is localArtifact, but also downloads.
+func anyArtifact(c *cli.Context, pin string) (pluginsource.Artifact, error) {
+	if !pluginsource.IsRemote(c.Args().First()) {
+		return localArtifact(c)
+	}
+	artifact, err := pluginsource.Fetch(c.Context, c.Args().First(), "", pin)
+	if path := c.String("signature"); err == nil && path != "" {
+		artifact.Signature, err = pluginsource.ReadSignature(path, "")
+	}
+	return artifact, err
+}
+
 func pluginInstall(c *cli.Context) error {
-	module, err := findModule(c, c.Args().First())
+	pin := core.NormalizeSHA256(c.String("sha256"))
+	artifact, err := anyArtifact(c, pin)
 	if err != nil {
 		return err
 	}
-	signature, err := readSignature(c.String("signature"), c.Args().First())
-	if err != nil {
-		return err
-	}
+	module, signature := artifact.Module, artifact.Signature
 	return remote.Do(c, func(client *api.Client) error {
 		bar := view.NewProgress(c.App.ErrWriter, len(module))
-		plugin, duplicate, err := client.InstallPlugin(c.Context, module, c.String("sha256"), signature, bar.Update)
+		plugin, duplicate, err := client.InstallPlugin(c.Context, module, pin, signature, bar.Update)
 		bar.Finish()
 		if err != nil {
 			return err
@@ -118,19 +140,6 @@ func readModule(path string) ([]byte, error) {
 		return nil, core.Errorf(core.Invalid, "the file ./%s is not a WebAssembly module: rename it to use the shipped plugin", path)
 	}
 	return module, nil
-}
-
-// readSignature reads the signature at path, or by default MODULE.minisig. It returns "" if the default file does not
-// exist.
-func readSignature(path, module string) (string, error) {
-	text, err := inputfile.ReadSmall(cmp.Or(path, module+".minisig"))
-	if path == "" && errors.Is(err, os.ErrNotExist) {
-		return "", nil
-	}
-	if err != nil {
-		return "", core.Errorf(core.Invalid, "read the signature: %w", err)
-	}
-	return string(text), nil
 }
 
 // pluginRemoveOutput is the JSON output of plugin remove.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/scaffold"
 )
 
@@ -22,26 +23,35 @@ func pluginNewCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "new",
 		Usage:     "create the source code of a new plugin",
-		ArgsUsage: "policy|check|admission|gate|automation NAME",
+		ArgsUsage: "policy|check|admission|gate|automation NAME | --from SHIPPED NAME",
 		Description: command.Manual(`Creates a directory with a small Go or Rust plugin, its configuration schema and a
-test. The SDK is copied into rowel-sdk, so the plugin builds offline. With --lang lua, it holds a script and its test.`,
+test. The SDK is copied into rowel-sdk, so the plugin builds offline. With --lang lua, it holds a script and its test.
+With --from, it starts as a copy of a shipped plugin and its tests.`,
 			`rowel plugin new policy patience
+			rowel plugin new --from limits site-limits
 			cd patience && go test . && rowel plugin build`,
 			command.ExitDone, "1 the directory is not empty", command.ExitUsage,
 			"65 invalid kind, name, language or --sdk directory"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "lang", Usage: "`LANGUAGE` go, rust or lua (default: go)"},
+			&cli.StringFlag{Name: "from", Usage: "`SHIPPED` copy this shipped plugin (default: use a small template)"},
 			&cli.StringFlag{Name: "dir", Usage: "`DIR` directory to create (default: NAME)"},
 			&cli.StringFlag{Name: "sdk", Usage: "`DIR` use the SDK in this Rowel checkout (default: copy the SDK)"},
 			command.JSONFlag(),
 		},
-		Before: command.Args(2, 2),
+		Before: command.Args(1, 2),
 		Action: pluginNew,
 	}
 }
 
 func pluginNew(c *cli.Context) error {
 	m := scaffold.Module{Kind: core.PluginKind(c.Args().Get(0)), Name: c.Args().Get(1), SDK: c.String("sdk")}
+	m.From = c.String("from")
+	if m.From != "" && c.NArg() == 1 {
+		m.Kind, m.Name = plugin.ShippedOutline(m.From).Kind, c.Args().First()
+	} else if err := command.WantArgs(c, 2, 2); err != nil {
+		return err
+	}
 	m.Language = strings.ToLower(c.String("lang"))
 	next := "go test . there, then rowel plugin build"
 	switch m.Language {

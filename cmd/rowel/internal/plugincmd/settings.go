@@ -64,7 +64,7 @@ func cleared(c *cli.Context) []string {
 
 // readSettings returns the plugin and the settings that the command line gives.
 func readSettings(c *cli.Context) (cmd core.ActivatePlugin, err error) {
-	if cmd.Plugin, err = refOrShipped(c); err != nil {
+	if cmd.Plugin, err = refOrName(c); err != nil {
 		return cmd, err
 	}
 	for _, setting := range cleared(c) {

@@ -56,7 +56,7 @@ func pluginShadowCommand() *cli.Command {
 		Description: command.Manual(`Calls a plugin of any kind with the live jobs and nodes, but never applies its answers.
 Each kind has one shadow at a time, which continues across failovers until "stop". "report" compares a policy with the
 active one, and lists what the other kinds would have done, since shadowing began or the leader changed.
-A shipped plugin needs no @VERSION unless several are installed. If none is, it is installed first.`,
+@VERSION can be omitted if only one is installed. A shipped plugin that is not installed is installed first.`,
 			`rowel plugin shadow strict@2.0.0 --config strict.json
 			rowel plugin shadow disk --interval 30s
 			rowel plugin shadow report

@@ -52,16 +52,16 @@ func fallBackToNative(c *cli.Context, name string, err error) bool {
 	return true
 }
 
-// refOrShipped is pluginRef, but also accepts the name of a shipped plugin without a version. See resolveRef.
-func refOrShipped(c *cli.Context) (core.PluginRef, error) {
-	if name := c.Args().First(); isShipped(name) || scripts.Is(name) {
+// refOrName is pluginRef, but also accepts a script, or a name without a version. See resolveRef.
+func refOrName(c *cli.Context) (core.PluginRef, error) {
+	if name := c.Args().First(); name != "" && !strings.ContainsAny(name, "@/.") || scripts.Is(name) {
 		return core.PluginRef{Name: name}, nil
 	}
 	return pluginRef(c)
 }
 
-// resolveRef fills in a missing version: the active one, or else the only installed one. If there is none, it installs
-// the shipped plugin. It also replaces a shipped version of an earlier release, which scripts may still name.
+// resolveRef fills in a missing version: the only installed one, or the active one of a shipped plugin. If there is none,
+// it installs the shipped plugin. It also replaces a shipped version of an earlier release, which scripts may still name.
 func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *core.ActivatePlugin) (err error) {
 	ref := &cmd.Plugin
 	var versions []string
@@ -76,13 +76,15 @@ func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *c
 			command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", ref, versions[0]))
 			ref.Version = versions[0]
 		}
-	case active != nil:
+	case active != nil && (isShipped(ref.Name) || len(versions) == 1): // else a newer one may be meant
 		ref.Version = active.Version
 	case len(versions) > 1:
 		return command.UsageErrorf("%s: several versions of %s are installed (%s): write %[2]s@VERSION",
 			command.Name(c), ref.Name, strings.Join(versions, ", "))
 	case len(versions) == 1:
 		ref.Version = versions[0]
+	case !isShipped(ref.Name):
+		return core.Refuse(core.NotFound, "plugin_not_installed", ref.Name)
 	default:
 		*ref, err = installShipped(c, client, ref.Name)
 	}

@@ -98,6 +98,7 @@ func upgrade(c *cli.Context, client *api.Client, name string, text *strings.Buil
 		if err != nil {
 			return nil, core.Errorf(core.KindOf(err), "upgrade %s (%s): %w", old.PluginRef, slot.Title(), err)
 		}
+		warnOfNames(c, client, cmd)
 		fmt.Fprintf(text, "Upgraded %s to %s (%s)\n", old.PluginRef, at.Version, slot.Title())
 		upgrades = append(upgrades, upgradeOutput{Slot: slot.Name, From: old.Version, Activation: toActivationOutput(at)})
 	}

@@ -41,7 +41,8 @@ func Apply() *cli.Command {
 		Description: command.Manual(`Replaces the cluster's partitions, QOS, accounts, users, licenses, node features, reservations, priorities and
 active plugins with those in FILE; anything that it leaves out is removed. FILE is HCL, or JSON if its name ends in .json;
 - is standard input. The command checks the file, prints the changes and asks for confirmation; without a terminal it
-requires --yes. It first installs shipped plugins that the file names and the cluster lacks. The change is atomic, and is
+requires --yes. It first installs the plugins that the cluster lacks: shipped ones, and those with a source, which it
+downloads and verifies (--dry-run too, but that installs nothing). The change is atomic, and is
 refused if the specification has changed meanwhile. It names each change by sacctmgr or scontrol that it undoes.
 A cluster that was created in strict mode keeps it, unless FILE sets slurm.strict to false.
 An empty FILE, or a truncated export, removes and changes nothing without --allow-incomplete.`,
@@ -89,7 +90,7 @@ func apply(c *cli.Context) error {
 		if err := keepMode(c, client, src, before, spec); err != nil {
 			return err
 		}
-		missing, err := missingShipped(c, client, spec)
+		plugins, err := planPlugins(c, client, before, spec)
 		if err != nil {
 			return err
 		}
@@ -104,14 +105,14 @@ func apply(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		plugins.warnOfNames(c, client, spec, func(string) bool { return true })
 		replaced := core.SpecReplaced{Index: seen, Unchanged: true}
 		if !diff.Empty() {
-			if _, err := client.ReplaceSpec(c.Context, withoutPlugins(spec, missing), seen, true); err != nil {
+			if _, err := client.ReplaceSpec(c.Context, plugins.withoutMissing(spec), seen, true); err != nil {
 				return err
 			}
-			if len(missing) > 0 && !c.Bool("yes") {
-				command.Warn(c.App.ErrWriter, "shipped plugins to install; their settings are validated on installation: "+
-					strings.Join(missing, ", "))
+			if !c.Bool("yes") {
+				plugins.announce(c)
 			}
 			if ask {
 				if yes, err := confirm(c.App.Reader, c.App.Writer, "Apply this?"); err != nil || !yes {
@@ -119,10 +120,7 @@ func apply(c *cli.Context) error {
 				}
 			}
 			if !c.Bool("dry-run") {
-				if err := installShipped(c, client, missing); err != nil {
-					return err
-				}
-				if replaced, err = client.ReplaceSpec(c.Context, spec, seen, false); err != nil {
+				if replaced, err = plugins.replaceSpec(c, client, spec, seen); err != nil {
 					return err
 				}
 			}

@@ -2,54 +2,91 @@ package speccmd
 
 import (
 	"fmt"
+	"iter"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
-// missingShipped returns the shipped plugins that must be installed for a specification. In the specification, it
-// replaces each version that an earlier release shipped and that the cluster lacks by the one shipped now.
-func missingShipped(c *cli.Context, client *api.Client, spec *core.ClusterSpec) (names []string, _ error) {
-	lists := [][]core.PluginUse{spec.Plugins}
-	for _, p := range spec.Partitions {
-		lists = append(lists, p.Plugins)
-	}
-	if !slices.ContainsFunc(slices.Concat(lists...), func(u core.PluginUse) bool { return plugin.ShippedVersion(u.Name) != "" }) {
-		return nil, nil
-	}
-	list, err := client.Plugins(c.Context)
-	if err != nil {
-		return nil, err
-	}
-	lacks := func(ref core.PluginRef) bool {
-		return !slices.ContainsFunc(list.Plugins, func(p *core.Plugin) bool { return p.Ref() == ref })
-	}
-	for _, uses := range lists {
-		for i, use := range uses {
-			ref, current := core.PluginRef{Name: use.Name, Version: use.Version}, plugin.ShippedVersion(use.Name)
-			if lacks(ref) && plugin.Outdated("", ref) {
-				command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", ref, current))
-				uses[i].Version, ref.Version = current, current
-			}
-			if ref.Version == current && lacks(ref) && !slices.Contains(names, ref.Name) {
-				names = append(names, ref.Name)
+// pluginPlan holds what must be installed for a specification.
+type pluginPlan struct {
+	installed []*core.Plugin
+	fetched   []fetched
+	shipped   []string // names, sorted
+}
+
+// pluginUses yields each plugin block with its partition, which is empty outside one.
+func pluginUses(spec *core.ClusterSpec) iter.Seq2[string, *core.PluginUse] {
+	return func(yield func(string, *core.PluginUse) bool) {
+		for _, partition := range slices.Concat([]core.Partition{{Plugins: spec.Plugins}}, spec.Partitions) {
+			for i := range partition.Plugins {
+				if !yield(partition.Name, &partition.Plugins[i]) {
+					return
+				}
 			}
 		}
 	}
-	slices.Sort(names)
-	return names, nil
 }
 
-// withoutPlugins returns a copy that the leader can check before the named plugins are installed.
-func withoutPlugins(spec *core.ClusterSpec, names []string) *core.ClusterSpec {
+func refOf(use *core.PluginUse) core.PluginRef {
+	return core.PluginRef{Name: use.Name, Version: use.Version}
+}
+
+// planPlugins finds the plugins of a specification that the cluster lacks. In the specification, it replaces each
+// version that an earlier release shipped and that the cluster lacks by the one shipped now.
+func planPlugins(c *cli.Context, client *api.Client, before, spec *core.ClusterSpec) (*pluginPlan, error) {
+	p := &pluginPlan{}
+	for range pluginUses(spec) { // only if there is one
+		list, err := client.Plugins(c.Context)
+		if err != nil {
+			return nil, err
+		}
+		p.installed = list.Plugins
+		break
+	}
+	if err := p.fetchSources(c, client, before, spec); err != nil {
+		return nil, err
+	}
+	for _, use := range pluginUses(spec) {
+		current := plugin.ShippedVersion(use.Name)
+		if p.find(refOf(use)) == nil && use.SHA256 == "" && plugin.Outdated("", refOf(use)) {
+			command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", refOf(use), current))
+			use.Version = current
+		}
+		if use.Version == current && p.find(refOf(use)) == nil && !slices.Contains(p.shipped, use.Name) {
+			p.shipped = append(p.shipped, use.Name)
+		}
+	}
+	slices.Sort(p.shipped)
+	return p, nil
+}
+
+// find returns an installed or fetched plugin, or nil.
+func (p *pluginPlan) find(ref core.PluginRef) *core.Plugin {
+	known := slices.Clone(p.installed)
+	for _, f := range p.fetched {
+		known = append(known, f.plugin)
+	}
+	if at := slices.IndexFunc(known, func(k *core.Plugin) bool { return k.Ref() == ref }); at >= 0 {
+		return known[at]
+	}
+	return nil
+}
+
+// withoutMissing returns a copy that the leader can check before anything is installed.
+func (p *pluginPlan) withoutMissing(spec *core.ClusterSpec) *core.ClusterSpec {
 	without := func(uses []core.PluginUse) []core.PluginUse {
-		return slices.DeleteFunc(slices.Clone(uses), func(u core.PluginUse) bool { return slices.Contains(names, u.Name) })
+		return slices.DeleteFunc(slices.Clone(uses), func(u core.PluginUse) bool {
+			return slices.Contains(p.shipped, u.Name) || slices.ContainsFunc(p.fetched, func(f fetched) bool { return f.plugin.Ref() == refOf(&u) })
+		})
 	}
 	rest := *spec
 	rest.Plugins, rest.Partitions = without(spec.Plugins), slices.Clone(spec.Partitions)
@@ -59,8 +96,57 @@ func withoutPlugins(spec *core.ClusterSpec, names []string) *core.ClusterSpec {
 	return &rest
 }
 
-func installShipped(c *cli.Context, client *api.Client, names []string) error {
-	for _, name := range names {
+// announce names what a confirmation would install.
+func (p *pluginPlan) announce(c *cli.Context) {
+	if len(p.shipped) > 0 {
+		command.Warn(c.App.ErrWriter, "shipped plugins to install; their settings are validated on installation: "+
+			strings.Join(p.shipped, ", "))
+	}
+	for _, f := range p.fetched {
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("%s %s to install; it is tried on installation", f.plugin.Kind, f.plugin.Ref()))
+	}
+}
+
+// warnOfNames reports the unknown names in the configurations of the plugins that a filter selects.
+func (p *pluginPlan) warnOfNames(c *cli.Context, client *api.Client, spec *core.ClusterSpec, selects func(name string) bool) {
+	var uses []pluginnames.Use
+	var checks []string
+	for partition, use := range pluginUses(spec) {
+		found := p.find(refOf(use))
+		if found == nil {
+			found = new(plugin.ShippedOutline(use.Name))
+		}
+		if found.Kind == core.PluginCheck {
+			checks = append(checks, use.Name)
+		}
+		if selects(use.Name) {
+			uses = append(uses, pluginnames.Use{ActivatePlugin: use.Command(partition), Schema: found.ConfigSchema})
+		}
+	}
+	pluginnames.Warn(c, client, spec, checks, uses...)
+}
+
+// replaceSpec installs the missing plugins, and applies the specification.
+func (p *pluginPlan) replaceSpec(c *cli.Context, client *api.Client, spec *core.ClusterSpec, seen uint64) (replaced core.SpecReplaced, _ error) {
+	if err := p.installShipped(c, client); err != nil {
+		return replaced, err
+	}
+	p.warnOfNames(c, client, spec, func(name string) bool { // their schemas are known only now
+		return slices.Contains(p.shipped, name) && plugin.ShippedOutline(name).ConfigSchema == "" &&
+			plugin.ShippedOutline(name).Kind == core.PluginPolicy
+	})
+	added, err := p.installFetched(c, client)
+	if err == nil {
+		replaced, err = client.ReplaceSpec(c.Context, spec, seen, false)
+	}
+	if err != nil {
+		removeAgain(c, client, added, err)
+	}
+	return replaced, err
+}
+
+func (p *pluginPlan) installShipped(c *cli.Context, client *api.Client) error {
+	for _, name := range p.shipped {
 		module, err := shipped.Module(c, name)
 		if err != nil {
 			return err
@@ -69,6 +155,7 @@ func installShipped(c *cli.Context, client *api.Client, names []string) error {
 		if err != nil {
 			return err
 		}
+		p.installed = append(p.installed, installed)
 		fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", installed.Ref())
 	}
 	return nil
