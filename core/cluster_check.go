@@ -270,7 +270,7 @@ func (c *specChecker) checkPlugins(at string, list []PluginUse) {
 			c.add(in, "spec_plugin_duplicate")
 		}
 		seen[p.Name] = true
-		if p.Name == "" || p.Version == "" {
+		if p.Name == "" || p.Version == "" && !p.IsScript() {
 			c.add(in, "spec_plugin_incomplete")
 		}
 		if CheckPluginConfigSize(p.Config) != nil || len(p.Config) > 0 && !json.Valid(p.Config) {

@@ -21,6 +21,11 @@ func PinsItself(source string) bool {
 	return strings.HasPrefix(source, "oci://") && isSHA256(digest)
 }
 
+// IsScript reports whether the source is a Lua file. A client replaces that by a version and a configuration.
+func (u *PluginUse) IsScript() bool {
+	return strings.HasSuffix(u.Source, ".lua") && !strings.Contains(u.Source, "://")
+}
+
 // checkPluginSource leaves the syntax of URLs to the client: the parsers' results can differ between builds.
 func (c *specChecker) checkPluginSource(at string, p *PluginUse) {
 	scheme, rest, remote := strings.Cut(p.Source, "://")
@@ -31,6 +36,10 @@ func (c *specChecker) checkPluginSource(at string, p *PluginUse) {
 		c.add(at+".source", "spec_plugin_source_invalid", maxPluginSourceBytes)
 	case strings.Contains(authority, "@"):
 		c.add(at+".source", "spec_plugin_source_secret")
+	case p.IsScript():
+		if p.Version != "" || p.SHA256 != "" {
+			c.add(at+".source", "spec_plugin_script_pinned")
+		}
 	case p.Source != "" && p.SHA256 == "" && !PinsItself(p.Source):
 		c.add(at+".source", "spec_plugin_source_unpinned")
 	}

@@ -11,6 +11,18 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+const secondScript = `
+rowel.automation {
+  inputs = { "job-ends" },
+  config = { partitions = {} },
+  names = { partitions = "partition" },
+  run = function(request)
+    for _, event in ipairs(request.events) do
+      rowel.act { kind = "notify", job = event.job.id, reason = "grüß Gott" }
+    end
+  end,
+}`
+
 // scriptCluster is a cluster whose directory holds the scripts of the manual.
 type scriptCluster struct {
 	*cluster
@@ -34,6 +46,7 @@ func TestLuaScriptsOfTheManual(t *testing.T) {
 	}
 	c.addAgent("n1", 2)
 	c.tryAutomation()
+	c.trySpecification()
 	c.tryCheck()
 	c.tryGate()
 }
@@ -67,6 +80,38 @@ func (c scriptCluster) tryAutomation() {
 	c.awaitOutput("audit", "plugin:streak.*notify")
 }
 
+// trySpecification has two scripts at work at once, and restores one from an export.
+func (c scriptCluster) trySpecification() {
+	writeFile(c.t, c.dir, "second.lua", secondScript, 0o644)
+	spec := writeFile(c.t, c.dir, "spec.hcl", `
+		partition "main" { default = true }
+		plugin "streak" {
+		  source = "streak.lua"
+		  grants = ["action:notify"]
+		  config = { limit = 2 }
+		}
+		plugin "helper" {
+		  source = "second.lua"
+		  grants = ["action:notify"]
+		  config = { partitions = ["mian"] }
+		}`, 0o644)
+	if _, stderr, code := cli(c.t, c.cluster, "", "apply", "--yes", spec); code != 0 || !strings.Contains(stderr, "mian") {
+		c.t.Fatalf("apply, with an unknown partition in a script's configuration: exit %d, %s", code, stderr)
+	}
+	export := c.rowel("export")
+	c.rowel("apply", "--yes", spec)
+	if again := c.rowel("export"); again != export {
+		c.t.Errorf("applying the same scripts changed\n%s\nto\n%s", export, again)
+	}
+	c.rowel("plugin", "deactivate", "helper")
+	c.rowel("plugin", "remove", "helper@"+regexp.MustCompile(`(?s)plugin "helper".*?version += "(.*?)"`).FindStringSubmatch(export)[1])
+	_, body, _ := strings.Cut(export, "\n") // without the index, which is outdated
+	c.rowel("apply", "--yes", writeFile(c.t, c.dir, "export.hcl", body, 0o644))
+	c.finish(c.wrap("false"), hangTimeout)
+	c.awaitOutput("audit", "plugin:streak.*2 of your jobs")
+	c.awaitOutput("audit", "plugin:helper")
+}
+
 func (c scriptCluster) tryCheck() {
 	dir := c.t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "zone0"), 0o755); err != nil {
@@ -97,7 +142,7 @@ func (c scriptCluster) tryGate() {
 	}
 	edit("job.account]", "job.acount]")
 	if _, stderr, code := cli(c.t, c.cluster, "", "plugin", "activate", "hot_nodes.lua"); code == 0 ||
-		!strings.Contains(stderr, `hot_nodes.lua:14: unknown field "acount"`) {
+		!strings.Contains(stderr, `hot_nodes.lua:15: unknown field "acount"`) {
 		c.t.Errorf("a misspelled field: exit %d, %s", code, stderr)
 	}
 	edit("> 3600", "> 60")

@@ -2,6 +2,7 @@ package luascript
 
 import (
 	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -17,13 +18,14 @@ const filesKey = "files"
 
 // declaration is the argument of rowel.gate, rowel.check or rowel.automation.
 type declaration struct {
-	Version     string         `json:"version"`
-	Description string         `json:"description"`
-	Inputs      []string       `json:"inputs"`
-	Grants      []string       `json:"grants"`
-	OnFailure   string         `json:"on_failure"`
-	Config      *lua.LTable    `json:"config"` // the keys and their defaults
-	Run         *lua.LFunction `json:"run"`
+	Version     string            `json:"version"`
+	Description string            `json:"description"`
+	Inputs      []string          `json:"inputs"`
+	Grants      []string          `json:"grants"`
+	OnFailure   string            `json:"on_failure"`
+	Config      *lua.LTable       `json:"config"` // the keys and their defaults
+	Names       map[string]string `json:"names"`  // what the strings in some of those keys name
+	Run         *lua.LFunction    `json:"run"`
 
 	kind       string
 	properties []byte // the schemas of Config's keys: a JSON object without its closing brace
@@ -57,14 +59,19 @@ func (c *call) declare(kind string, failureModes ...string) lua.LGFunction {
 		case d.OnFailure != "":
 			l.RaiseError("an automation has no on_failure: a failed call has no effect")
 		}
-		d.properties = properties(l, d.Config)
+		d.properties = properties(l, d.Config, d.Names)
 		c.declared = d
 		return 0
 	}
 }
 
 // properties returns the schema of each key of a configuration, which has the type of its default.
-func properties(l *lua.LState, defaults *lua.LTable) []byte {
+func properties(l *lua.LState, defaults *lua.LTable, names map[string]string) []byte {
+	for _, key := range slices.Sorted(maps.Keys(names)) {
+		if kind := defaults.RawGetString(key).Type(); kind != lua.LTString && kind != lua.LTTable {
+			l.RaiseError("names.%s: config has no such string or table", key)
+		}
+	}
 	schemas := []byte{'{'}
 	for key, value := range pairs(defaults) {
 		types := `"` + value.Type().String() + `"`
@@ -76,7 +83,12 @@ func properties(l *lua.LState, defaults *lua.LTable) []byte {
 		case value.Type() != lua.LTString && value.Type() != lua.LTNumber && value.Type() != lua.LTBool:
 			l.RaiseError("config.%s: expected a string, number, boolean or table, got %s", key, value.Type())
 		}
-		schemas = append(json.AppendField(schemas, key.String()), `{"type":`+types+"}"...)
+		annotation := ""
+		if named := names[key.String()]; named != "" {
+			annotation = `"x-rowel-name":` + string(json.AppendString(nil, named))
+			annotation = "," + annotation + `,"items":{` + annotation + `},"propertyNames":{` + annotation + "}"
+		}
+		schemas = append(json.AppendField(schemas, key.String()), `{"type":`+types+annotation+"}"...)
 	}
 	return schemas
 }

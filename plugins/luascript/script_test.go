@@ -56,6 +56,7 @@ func TestMistakesInAScriptAreErrorsWithTheirLine(t *testing.T) {
 		declared("gate", "on_failure = 'keep',", ""):        `a.lua:1: invalid on_failure "keep": use allow or deny`,
 		declared("automation", "on_failure = 'x',", ""):     "a.lua:1: an automation has no on_failure",
 		declared("gate", "config = {files = 1},", ""):       "a.lua:1: invalid key files in config",
+		declared("gate", "names = {n = 'node'},", ""):       "a.lua:1: names.n: config has no such",
 		declared("gate", "config = {f = print},", ""):       "a.lua:1: config.f: expected a string",
 		gate("print(request.jobs[1].usr)"):                  `a.lua:2: unknown field "usr": use user,`,
 		gate("request.jobs[1].user = 'x'"):                  "a.lua:2: cannot set user",

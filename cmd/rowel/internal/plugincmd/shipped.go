@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/scaffold"
+	"github.com/rowelhq/rowel/plugins/luascript"
 )
 
 const exitNoModule = "69 a shipped plugin cannot be built"
@@ -76,7 +77,7 @@ func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *c
 			command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", ref, versions[0]))
 			ref.Version = versions[0]
 		}
-	case active != nil && (isShipped(ref.Name) || len(versions) == 1): // else a newer one may be meant
+	case active != nil && (isShipped(ref.Name) || len(versions) == 1 || strings.HasPrefix(active.Version, luascript.VersionPrefix)): // else a newer one may be meant
 		ref.Version = active.Version
 	case len(versions) > 1:
 		return command.UsageErrorf("%s: several versions of %s are installed (%s): write %[2]s@VERSION",

@@ -52,6 +52,9 @@ func planPlugins(c *cli.Context, client *api.Client, before, spec *core.ClusterS
 		p.installed = list.Plugins
 		break
 	}
+	if err := p.planScripts(c, client, spec); err != nil {
+		return nil, err
+	}
 	if err := p.fetchSources(c, client, before, spec); err != nil {
 		return nil, err
 	}
