@@ -9,6 +9,9 @@ import (
 // AutomationLevel is the feature level that automations, node power and reboots require.
 const AutomationLevel = 5
 
+// OperatorActionsLevel is the feature level that the actions of ABI 1.5, PowerNodes and ControlRuns require.
+const OperatorActionsLevel = 6
+
 // The bounds on what the state keeps for automations.
 const (
 	MaxAutomationEvents = 100_000  // that some automation has not consumed; older ones are dropped
@@ -60,6 +63,7 @@ const (
 	EventHealthy   = "healthy"
 	EventResult    = "result"
 	EventRefused   = "refused"
+	EventEnding    = "ending"
 	EventLost      = "lost"     // stands for those that a restore has discarded
 	EventRestored  = "restored" // the state was replaced, and no event was lost
 )
@@ -79,6 +83,8 @@ func (b *EventBatch) End() uint64 { return b.First + uint64(len(b.Events)) }
 type EventCursor struct {
 	Slot string
 	Next uint64 // the first event that has not taken effect
+
+	Warning string // of its last ActionWarn
 }
 
 // The kinds of Action.
@@ -95,6 +101,15 @@ const (
 	ActionReboot   = "reboot"
 	ActionAllow    = "allow"
 	ActionRun      = "run"
+
+	ActionUpdate          = "update"
+	ActionSignal          = "signal"
+	ActionSuspend         = "suspend"
+	ActionResumeJob       = "resume_job"
+	ActionSubmit          = "submit"
+	ActionRequeueFinished = "requeue_finished"
+	ActionHoldEnd         = "hold_end"
+	ActionWarn            = "warn"
 )
 
 // Action is one proposal of an automation. abi.Action describes the fields.
@@ -116,12 +131,24 @@ type Action struct {
 	Account, Resource string
 	Seconds           int64
 	Remove            bool
+
+	Signal         int32
+	Scope          string
+	Undrain, Split bool
+
+	// The leader drafts an update or a submission as it does an operator's, and sets one of these.
+	Update  *UpdateJobs
+	Submit  *Submission
+	Refusal Message
 }
 
 // Grants returns the grants that the action requires.
 func (a *Action) Grants() (grants []string) {
-	if a.Kind != ActionRun {
+	if a.Kind != ActionRun && a.Kind != ActionWarn {
 		grants = append(grants, "action:"+a.Kind)
+	}
+	if a.Undrain {
+		grants = append(grants, "action:"+ActionResume)
 	}
 	if a.OnNode {
 		grants = append(grants, "node-command:"+a.Command)
@@ -129,6 +156,15 @@ func (a *Action) Grants() (grants []string) {
 		grants = append(grants, "command:"+a.Command)
 	}
 	return grants
+}
+
+// SelectionOf returns the selection of the one record that an action is about.
+func SelectionOf(job *Job) JobSelection {
+	ref := JobRef{ID: job.ID}
+	if job.ArrayID == job.ID && !job.ArrayMaster() { // the last element, not its whole array
+		ref.Index = new(job.ArrayIndex)
+	}
+	return JobSelection{Refs: []JobRef{ref}}
 }
 
 // Describe names the action's target and gives its reason.
@@ -142,6 +178,7 @@ func (a *Action) Describe() string {
 	add(a.Job != 0, "job %d", a.Job)
 	add(len(a.Nodes) > 0, "node %.100s", FoldHosts(a.Nodes))
 	add(a.Power != "", "%s", a.Power)
+	add(a.Signal != 0, "signal=%d", a.Signal)
 	add(a.Command != "", "command %s", a.Command)
 	add(a.Account != "", "account %s, %s %+d s", a.Account, a.Resource, a.Seconds)
 	add(a.Reason != "", "%s", a.Reason)
@@ -157,37 +194,6 @@ type ApplyActions struct {
 	State      []StateChange
 	Actions    []Action
 }
-
-// The commands that the core itself calls.
-const (
-	RebootCommand = "reboot"
-	MailCommand   = "~mail" // no configuration can have this name: it mails Stdin to the owner of Job
-)
-
-// CommandCall is a run of a named command that has not finished. Every leader starts those that it finds.
-type CommandCall struct {
-	ID      string // the idempotency key
-	Slot    string // of the automation; empty: a reboot
-	Command string
-	Tag     string
-	Stdin   string
-	Retry   bool
-	Nodes   string // host list
-	OnNode  bool   // the agent of the one node in Nodes runs it
-	Agent   string // of a reboot: the node's Agent when it was ordered
-	Job     JobID
-}
-
-// CommandOutcome is how a CommandCall ended.
-type CommandOutcome struct {
-	ID       string
-	ExitCode int32  // -1: it did not exit by itself
-	Error    string // empty if it succeeded
-	Output   string
-}
-
-// FinishCalls records the outcomes of calls. Unknown IDs are ignored. Result: nil.
-type FinishCalls struct{ Outcomes []CommandOutcome }
 
 // Allowance is the resource-seconds that the jobs of an account and its sub-accounts may still reserve. An automation
 // sets it, and each start takes the job's size times its time limit.
@@ -205,5 +211,14 @@ type Recovery struct {
 	Priority uint32    // if it was moved ahead of the queue, the priority that it had; else 0
 }
 
+// HeldEnd marks a COMPLETING job that has exited, while automations decide about its end.
+type HeldEnd struct {
+	Since    time.Time
+	ExitedAt time.Time     // as its agent has reported
+	Ran      time.Duration // likewise
+}
+
+// EndHeld reports whether automations hold the job's end open.
+func (j *Job) EndHeld() bool { return j.Pause != nil && !j.Pause.End.Since.IsZero() }
+
 func (ApplyActions) command() {}
-func (FinishCalls) command()  {}

@@ -231,6 +231,7 @@ type Pause struct {
 	// These are set from feature level 6.
 	Backoff Backoff
 	Freed   time.Time // when a job that it preempted last exited
+	End     HeldEnd
 }
 
 // Suspended reports whether the job has ever been suspended.

@@ -75,7 +75,9 @@ func (n *Node) Free() Resources { return n.Capacity.Minus(n.Allocated) }
 func (n *Node) BusyCPUs() uint32 { return min(n.Allocated.CPUs, n.Capacity.CPUs) }
 
 // Schedulable reports whether the node accepts new jobs.
-func (n *Node) Schedulable() bool { return !n.Down && !n.drained() && n.Power.State == "" }
+func (n *Node) Schedulable() bool {
+	return !n.Down && !n.drained() && n.Power.State == "" && (n.Power.Request != PowerDown || n.Jobs > 0)
+}
 
 // drained reports whether an operator, an agent or a check keeps new jobs away.
 func (n *Node) drained() bool {
@@ -94,6 +96,9 @@ func (n *Node) Why() string {
 		return "check " + n.Objections[0].Check + ": " + n.Objections[0].Reason
 	case n.Claim.Check != "":
 		return "check " + n.Claim.Check + " has exclusive use of the node"
+	}
+	if n.Schedulable() {
+		return ""
 	}
 	return n.Power.why()
 }

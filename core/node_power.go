@@ -22,6 +22,34 @@ type Power struct {
 	Since  time.Time // of the last change of State, or of the last WantNodes while the node was on
 	Wanted bool      // a job waits until the node is powered up; if it is on, until the job's other nodes are
 	Reboot Reboot
+
+	// These are set from feature level 6.
+	Request PowerRequest // PowerUp or PowerDown, until an automation takes that step; or PowerResume
+	Call    string       // the CommandCall of the step to State; it may have ended
+	Job     JobID        // that has last asked for the node, until it is up or powers down
+}
+
+// PowerRequest is an operator's order about a node's power. An automation carries it out.
+type PowerRequest string
+
+// The orders. Powering down on request also ends a drain.
+const (
+	PowerUp        PowerRequest = "up"
+	PowerDown      PowerRequest = "down"       // once the node is idle
+	PowerDownASAP  PowerRequest = "down_asap"  // it accepts no jobs until then
+	PowerDownForce PowerRequest = "down_force" // its jobs end as after a node failure
+
+	// PowerResume marks a node that was resumed while it was powering down. It is powered down when its command ends.
+	PowerResume PowerRequest = "resume"
+)
+
+// PowerNodes gives an order about the power of nodes, or records the addresses of machines that are starting, or both.
+// It changes all or none. Result: nil.
+type PowerNodes struct {
+	Names      []string
+	Request    PowerRequest // empty: none
+	Reason, By string
+	Addresses  []string // none, or one for each name; those of nodes that are on are ignored
 }
 
 // Reboot is a request to reboot a node once it is idle. It lasts until the node is back.
@@ -54,6 +82,8 @@ func (p *Power) why() string {
 		return "powering up"
 	case p.Reboot.ASAP:
 		return "waiting to reboot: " + p.Reboot.Reason
+	case p.Request == PowerDown:
+		return "powering down"
 	}
 	return ""
 }
@@ -67,7 +97,10 @@ type RebootNodes struct {
 
 // WantNodes records that a job waits for nodes that are powered down, and for idle ones with them. It ignores other
 // nodes. Result: nil.
-type WantNodes struct{ Names []string }
+type WantNodes struct {
+	Names []string
+	Jobs  []JobID // for each name; from feature level 6
+}
 
 // CloudNode is the size of nodes that exist, powered down, before their agent has ever registered.
 type CloudNode struct {
@@ -94,3 +127,4 @@ func (c *specChecker) checkCloudNode(at string, n CloudNode) {
 
 func (RebootNodes) command() {}
 func (WantNodes) command()   {}
+func (PowerNodes) command()  {}

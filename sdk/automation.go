@@ -58,6 +58,8 @@ func appendAction(out []byte, a *abi.Action) []byte {
 		{"stdin", a.Stdin},
 		{"account", a.Account},
 		{"resource", a.Resource},
+		{"user", a.User},
+		{"scope", a.Scope},
 	} {
 		if field[1] != "" {
 			out = json.AppendString(json.AppendField(out, field[0]), field[1])
@@ -67,6 +69,11 @@ func appendAction(out []byte, a *abi.Action) []byte {
 	out = appendNumber(appendNumber(out, "keep_seconds", int64(a.KeepSeconds)), "seconds", a.Seconds)
 	out = appendFlag(appendFlag(out, "ahead", a.Ahead), "on_node", a.OnNode)
 	out = appendFlag(appendFlag(out, "retry", a.Retry), "remove", a.Remove)
+	out = appendFlag(appendFlag(out, "undrain", a.Undrain), "split", a.Split)
+	out = appendNumber(out, "signal", int64(a.Signal))
+	if a.Set != nil {
+		out = append(appendAmendment(append(json.AppendField(out, "set"), '{'), a.Set), '}')
+	}
 	return append(appendList(out, "nodes", a.Nodes), '}')
 }
 

@@ -23,6 +23,10 @@ func readAutomation(d *json.Decoder) *abi.AutomationRequest {
 			d.Array(func() { readNodeInfo(d, appendZero(&r.Nodes)) })
 		case "running":
 			d.Array(func() { readJobInfo(d, appendZero(&r.Running)) })
+		case "pending":
+			d.Array(func() { readJobInfo(d, appendZero(&r.Pending)) })
+		case "more_pending":
+			r.MorePending = d.Bool()
 		case "allowances":
 			d.Array(func() { readAllowance(d, appendZero(&r.Allowances)) })
 		}
@@ -133,6 +137,15 @@ func readJobField(d *json.Decoder, j *abi.JobInfo, key string) {
 		j.MemoryBytes = d.Uint()
 	case "values":
 		j.Values = readValues(d)
+	case "reason":
+		j.Reason = d.Text()
+	case "held":
+		j.Held = d.Bool()
+	case "interactive":
+		j.Interactive = d.Bool()
+	case "request":
+		j.Request = &abi.Submission{}
+		readSubmission(d, j.Request)
 	}
 }
 
@@ -165,6 +178,16 @@ func readNodeInfo(d *json.Decoder, n *abi.NodeInfo) {
 			n.Wanted = d.Bool()
 		case "reboot_pending":
 			n.RebootDue = d.Bool()
+		case "power_request":
+			n.PowerRequest = d.Text()
+		case "command_pending":
+			n.CommandPending = d.Bool()
+		case "cloud":
+			n.Cloud = d.Bool()
+		case "set_down":
+			n.SetDown = d.Bool()
+		case "agent":
+			n.Agent = d.Text()
 		case "values":
 			n.Values = readValues(d)
 		case "jobs":

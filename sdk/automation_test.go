@@ -24,7 +24,7 @@ func TestAutomationReadsEveryFieldThatTheHostWrites(t *testing.T) {
 		}
 		return text
 	}
-	for _, job := range []*abi.JobInfo{want.Events[0].Job, want.Events[1].Job, &want.Running[0], &want.Running[1]} {
+	for _, job := range []*abi.JobInfo{want.Events[0].Job, want.Events[1].Job, &want.Running[0], &want.Running[1], &want.Pending[0], &want.Pending[1]} {
 		job.JSON = string(encode(job))
 	}
 	request := bytes.ReplaceAll(encode(want), []byte(`"at":`), []byte(`"later":[{"at":1}],"at":`))

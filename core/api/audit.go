@@ -127,6 +127,10 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return revokedText(c.Revocations), true
 	case core.RebootNodes:
 		return "node " + core.FoldHosts(c.Names), true
+	case core.PowerNodes:
+		return strings.TrimSpace(fmt.Sprintf("node %s %s", core.FoldHosts(c.Names), c.Request)), true
+	case core.ControlRuns:
+		return fmt.Sprintf("%s %.200s", c.Verb, strings.Join(c.IDs, ",")), true
 	case core.RemoveNodes:
 		return "node " + core.FoldHosts(c.Names), true
 	case core.RedeemToken:

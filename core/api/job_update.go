@@ -23,12 +23,10 @@ type updateBatch struct {
 // update has admission rules judge each job as the update would leave it, and applies what they accept.
 // Updates run one at a time: two that pass separately, a longer time and another partition, may not pass together.
 func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs) (*wire.ControlResponse, error) {
-	select {
-	case s.updates <- struct{}{}:
-		defer func() { <-s.updates }()
-	case <-ctx.Done():
-		return nil, core.Refuse(core.Unavailable, "updates_busy", ctx.Err())
+	if err := s.lockUpdates(ctx); err != nil {
+		return nil, err
 	}
+	defer func() { <-s.updates }()
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
@@ -76,6 +74,15 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 	done.Errors = done.Errors[:len(asked.Refs)] // a filter skips the jobs that are refused
 	done.Notes = slices.Compact(slices.Sorted(slices.Values(done.Notes)))
 	return s.controlResponse(ctx, done), nil
+}
+
+func (s *Server) lockUpdates(ctx context.Context) error {
+	select {
+	case s.updates <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return core.Refuse(core.Unavailable, "updates_busy", ctx.Err())
+	}
 }
 
 // proposeUpdates applies batches, and adds their results and notes to done.

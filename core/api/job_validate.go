@@ -13,7 +13,7 @@ func (d drafter) validate(command core.SubmitJobs) error {
 	for i := range command.Jobs {
 		job := &command.Jobs[i]
 		err := cmp.Or(checkRecipients(&job.Spec), checkDeadline(&job.Spec, time.Now()), checkShards(d.view, &job.Spec),
-			checkOperatorFields(d.caller, &job.Spec), checkScriptSize(job, d.server.config.MaxScriptBytes))
+			checkOperatorFields(d.caller, &job.Spec), d.checkHints(&job.Spec), checkScriptSize(job, d.server.config.MaxScriptBytes))
 		if err != nil {
 			return err
 		}
@@ -34,6 +34,16 @@ func checkOperatorFields(caller identity, spec *core.JobSpec) error {
 		return core.Refuse(core.Denied, "priority_needs_operator")
 	case spec.On().AdminComment != "":
 		return errAdminComment
+	}
+	return nil
+}
+
+// checkHints refuses hints that could be taken for annotations of an automation other than the caller.
+func (d drafter) checkHints(spec *core.JobSpec) error {
+	for _, hint := range spec.On().Hints {
+		if name := d.view.Annotator(hint); name != "" && (d.caller.User != core.PluginUserPrefix+name || d.caller.From != "") {
+			return core.Refuse(core.Denied, "hint_reserved", hint, name)
+		}
 	}
 	return nil
 }

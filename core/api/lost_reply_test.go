@@ -102,7 +102,11 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 		wireconnect.NodeServiceDrainProcedure:       func() (any, error) { return nil, c.SetDown(ctx, []string{"n1", "n2"}, "fan") },
 		wireconnect.NodeServiceResumeProcedure:      func() (any, error) { return c.Resume(ctx, []string{"n1", "n2"}) },
 		wireconnect.NodeAdminServiceRemoveProcedure: func() (any, error) { return c.RemoveNodes(ctx, []string{"n2"}, true) },
-		wireconnect.NodePowerServiceRebootProcedure: func() (any, error) { return nil, c.RebootNodes(ctx, core.RebootNodes{Names: []string{"n2"}}) },
+		wireconnect.AutomationServicePowerProcedure: func() (any, error) {
+			return nil, c.PowerNodes(ctx, core.PowerNodes{Names: []string{"n2"}, Request: core.PowerUp})
+		},
+		wireconnect.AutomationServiceControlRunsProcedure: func() (any, error) { return nil, c.ControlRuns(ctx, core.SkipRuns, []string{"1"}) },
+		wireconnect.NodePowerServiceRebootProcedure:       func() (any, error) { return nil, c.RebootNodes(ctx, core.RebootNodes{Names: []string{"n2"}}) },
 		wireconnect.CertificateServiceRevokeProcedure: func() (any, error) {
 			added, notes, err := c.RevokeCertificates(ctx, client.RevokeRequest{Serials: []string{"52:9f"}})
 			return fmt.Sprint(len(added), notes), err
@@ -244,7 +248,7 @@ func TestOlderClusterGetsWritesWithoutKeysAndNoUnsafeRepeat(t *testing.T) {
 		s := newLossySite(t, 5)
 		s.populate()
 		write := everyWrite(t.Context(), s, s.admin(s.other.address))[call]
-		if write == nil {
+		if write == nil || strings.Contains(call, wireconnect.AutomationServiceName) { // which requires level 6
 			continue
 		}
 		if call == rollback || call == hold {

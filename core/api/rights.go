@@ -70,7 +70,11 @@ var rights = map[string]right{
 	wireconnect.NodeServiceDrainProcedure:       {does: "drain nodes", takes: core.RoleOperator},
 	wireconnect.NodeServiceResumeProcedure:      {does: "resume nodes", takes: core.RoleOperator},
 	wireconnect.NodePowerServiceRebootProcedure: {does: "reboot nodes", takes: core.RoleOperator},
-	wireconnect.NodeAdminServiceRemoveProcedure: {does: "remove nodes", takes: core.RoleAdmin},
+
+	wireconnect.AutomationServicePowerProcedure:       {does: "power nodes up and down", takes: core.RoleOperator},
+	wireconnect.AutomationServiceListRunsProcedure:    {does: "list the runs of automations", takes: core.RoleOperator},
+	wireconnect.AutomationServiceControlRunsProcedure: {does: "skip and replay the runs of automations", takes: core.RoleOperator},
+	wireconnect.NodeAdminServiceRemoveProcedure:       {does: "remove nodes", takes: core.RoleAdmin},
 
 	wireconnect.CertificateServiceRenewProcedure:       {does: "renew a machine's own certificate", takes: core.RoleAdmin, agents: true},
 	wireconnect.CertificateServiceRevokeProcedure:      {does: "revoke certificates", takes: core.RoleAdmin},

@@ -93,6 +93,10 @@ type Config struct {
 	Snapshots Snapshots
 	Cycles    Cycles
 	Forecast  Forecast
+	// Runs lists the commands of automations; nil: there are none.
+	Runs func() []core.Run
+	// CheckQueue returns why the queue of a view has no room for a job of an automation; nil: it has no limit.
+	CheckQueue func(*state.View, *core.Submission) error
 	// SyncedAt returns a time such that View has every write that was acknowledged before it, or zero if the replica has
 	// not caught up since its start; nil: View is always current.
 	SyncedAt func() time.Time
@@ -213,6 +217,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewNodeServiceHandler(nodeService{s}, options...))
 	mux.Handle(wireconnect.NewSpecEditServiceHandler(specEditService{s}, options...))
 	mux.Handle(wireconnect.NewNodePowerServiceHandler(nodePowerService{s}, options...))
+	mux.Handle(wireconnect.NewAutomationServiceHandler(automationService{s}, options...))
 	mux.Handle(wireconnect.NewNodeAdminServiceHandler(nodeAdminService{s}, options...))
 	mux.Handle(wireconnect.NewClusterServiceHandler(clusterService{s}, options...))
 	mux.Handle(wireconnect.NewMemberServiceHandler(memberService{s}, options...))

@@ -49,6 +49,7 @@ func setOf(names []string) map[string]struct{} {
 type standing struct {
 	features []string
 	weight   uint32
+	cloud    bool
 }
 
 func standings(list []core.NodeSpec) map[string]*standing {
@@ -62,6 +63,7 @@ func standings(list []core.NodeSpec) map[string]*standing {
 				nodes[host] = s
 			}
 			s.features = append(s.features, list[i].Features...)
+			s.cloud = s.cloud || list[i].Cloud != (core.CloudNode{})
 			if list[i].Weight > 0 {
 				s.weight = list[i].Weight
 			}
@@ -69,6 +71,9 @@ func standings(list []core.NodeSpec) map[string]*standing {
 	}
 	return nodes
 }
+
+// IsCloud reports whether the specification declares a node as a cloud node.
+func (r *Rules) IsCloud(name string) bool { return r.nodes[name] != nil && r.nodes[name].cloud }
 
 // Has reports whether a node belongs to a partition.
 func (r *Rules) Has(p *Partition, node *core.Node) bool {

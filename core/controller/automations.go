@@ -1,10 +1,12 @@
 package controller
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/internal/automation"
 	"github.com/rowelhq/rowel/core/internal/program"
 )
@@ -22,8 +24,11 @@ func (c *Controller) openAutomations() {
 		React: c.audience.recorder.React, PerMinute: c.config.Plugins.ActionsPerMinute, Logger: log, Listener: c.health,
 	}
 	c.automations.executor = &automation.Executor{
+		Signal: c.dispatch.Signal, Barrier: c.member.Barrier, Clock: c.clocks.cluster.Now,
 		RunOnNode: c.dispatch.RunOnNode, Mail: c.mail.Notify, View: c.store.View, Proposer: c.automations.supervisor, Logger: log,
 	}
+	c.automations.supervisor.Runs = c.automations.executor
+	c.automations.supervisor.BeginAdmission = func(ctx context.Context) (automation.Admission, error) { return c.api.BeginAdmission(ctx) }
 	for _, command := range c.config.Commands {
 		c.automations.executor.Commands = append(c.automations.executor.Commands, program.Command{
 			Name: command.Name, Argv: command.Argv, User: command.User, Env: command.Env, Timeout: command.Timeout,
@@ -64,6 +69,37 @@ func automationBacklog(c *Controller) map[string]float64 {
 	for _, slot := range view.PluginSlots(core.PluginAutomation) {
 		if cursor := view.EventCursor(slot.Name); cursor != nil {
 			values[slot.Name] = float64(view.NextEvent() - cursor.Next)
+		}
+	}
+	return values
+}
+
+// automationRuns is the metric rowel_automation_runs.
+func automationRuns(c *Controller) map[string]float64 {
+	values := map[string]float64{}
+	for _, slot := range c.store.View().ActiveSlots(core.PluginAutomation) {
+		for _, state := range []core.RunState{core.RunWaiting, core.RunRunning, core.RunRetrying, core.RunFailed, core.RunSkipped} {
+			values[slot.Name+labelSeparator+string(state)] = 0
+		}
+	}
+	for _, run := range c.automations.executor.Runs() {
+		if run.Slot != "" {
+			values[run.Slot+labelSeparator+string(run.State)]++
+		}
+	}
+	return values
+}
+
+// automationStopped is the metric rowel_automation_circuit_open.
+func automationStopped(c *Controller) map[string]float64 {
+	values := map[string]float64{}
+	for _, s := range c.room.Standings() {
+		if s.Kind != core.PluginAutomation || s.Slot == core.ShadowSlot {
+			continue
+		}
+		values[s.Name] = 0
+		if s.State == activation.StandingFailed || s.State == activation.StandingOpen {
+			values[s.Name] = 1
 		}
 	}
 	return values

@@ -242,6 +242,7 @@ func (c *Controller) openRooms(context.Context) error {
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
 		Loading: policies{room: c.room}, Gates: policies{room: c.room},
 	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
+	limiter := queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning)
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,
 		Insecure:       c.config.Insecure,
@@ -254,7 +255,8 @@ func (c *Controller) openRooms(context.Context) error {
 		IDToken:        c.idToken(),
 		MaxScriptBytes: int(c.config.Jobs.MaxScript),
 		SendsMail:      c.config.Mail.Program != "",
-		Replica:        queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning),
+		Replica:        limiter,
+		CheckQueue:     limiter.Check,
 		View:           view,
 		Leader:         c.leader,
 		SyncedAt:       c.member.SyncedAt,
@@ -269,6 +271,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Shadow:         c.audience.shadow.Report,
 		ShadowFindings: c.room.ShadowFindings,
 		Forecast:       c.scheduler,
+		Runs:           func() []core.Run { return c.automations.executor.Runs() },
 		History:        past{c.history},
 		Archive:        c.archived(),
 		Ended:          c.history.Ended,

@@ -163,6 +163,8 @@ func newMetrics(c *Controller) *metrics {
 	counter("scheduler_seconds", "Time spent in scheduling cycles, by phase.", "phase", cyclePhases)
 	counter("automation_actions", "Actions that automations have proposed on this leader.", "plugin,action", automationActions)
 	gauge("automation_backlog_events", "Events that an automation has not committed as consumed.", "plugin", automationBacklog)
+	gauge("automation_runs", "Runs of an automation's commands that are unfinished, or kept after a failure or a skip.", "plugin,state", automationRuns)
+	gauge("automation_circuit_open", "1 while an automation is not running, because it has failed to start or its circuit breaker is open.", "plugin", automationStopped)
 	counter("policy_strikes", "Policy faults by kind.", "policy,kind", policyStrikes)
 	gauge("policy_stranded_jobs", "Runnable jobs that the policy leaves pending beside idle nodes without a reason.", "policy", strandedJobs)
 	gauge("scheduler_idle_wait_seconds", "Longest time that a job has been pending beside idle nodes that fit it.", "", idleWaitSeconds)

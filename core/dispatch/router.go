@@ -103,7 +103,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 	r.tenure.epilogs.forget(job)
 	r.tenure.steps.settle(job)
 	s := r.joined[firstNode(job)]
-	if s == nil || !job.State.Allocated() {
+	if s == nil || !job.State.Allocated() || job.EndHeld() {
 		return
 	}
 	standing := s.ledger.of(job)

@@ -25,6 +25,9 @@ const sysfs = "/sys"
 // on_failure, which can drain the node.
 const minorOfExtraGrants = 3
 
+// minorOfManyGrants is the ABI version from which a plugin takes more than 16 grants. An older host would refuse them.
+const minorOfManyGrants = 5
+
 // validateGrant returns a relative clause that says why the plugin cannot have a grant.
 func validateGrant(m abi.Manifest, grant string) error {
 	name, isRead := strings.CutPrefix(grant, abi.GrantReadPrefix)
@@ -60,8 +63,12 @@ func (p *Plugin) validateExtraGrants(given []string) error {
 		if p.minor < minorOfExtraGrants {
 			return fmt.Errorf("it does not request the grant %q: rebuild it with the current SDK to allow extra grants", grant)
 		}
-		if len(given) > maxGrants {
-			return fmt.Errorf("too many grants: %d, the limit is %d", len(given), maxGrants)
+		limit := maxGrants
+		if p.minor < minorOfManyGrants {
+			limit = maxGrants / 2
+		}
+		if len(given) > limit {
+			return fmt.Errorf("too many grants: %d, the limit is %d", len(given), limit)
 		}
 	}
 	return nil

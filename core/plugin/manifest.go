@@ -20,7 +20,7 @@ const (
 )
 
 // maxGrants is how many grants a plugin may ask for.
-const maxGrants = 16
+const maxGrants = 32
 
 var (
 	pluginName = sync.OnceValue(func() *regexp.Regexp {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -10,11 +11,12 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+	"github.com/rowelhq/rowel/core/state"
 )
 
 // awaitPower takes the starts and preemptions that need powered-down nodes out of a plan, and asks for those nodes.
 func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *core.Plan) error {
-	asleep, wanted := map[core.JobID][]string{}, []string(nil)
+	asleep, wanted := map[core.JobID][]string{}, map[string]core.JobID{}
 	waits := func(start core.Start) (found bool) {
 		for _, name := range start.Nodes {
 			if q.Nodes.Asleep(name) != nil {
@@ -22,7 +24,9 @@ func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *cor
 			}
 		}
 		if found {
-			wanted = append(wanted, nodesToRequest(&q.Nodes, start.Nodes)...)
+			for _, name := range nodesToRequest(s.view(), &q.Nodes, start.Nodes) {
+				wanted[name] = cmp.Or(wanted[name], start.Job)
+			}
 		}
 		return found
 	}
@@ -43,20 +47,24 @@ func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *cor
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.committer.Timeout)
 	defer cancel()
-	_, err := s.committer.Proposer.Propose(ctx, core.WantNodes{Names: slices.Compact(slices.Sorted(slices.Values(wanted)))})
+	command := core.WantNodes{Names: slices.Sorted(maps.Keys(wanted))}
+	for _, name := range command.Names {
+		command.Jobs = append(command.Jobs, wanted[name])
+	}
+	_, err := s.committer.Proposer.Propose(ctx, command)
 	return err
 }
 
 // nodesToRequest returns the nodes of a pending start that need a WantNodes command. Idle nodes are requested again
 // whenever another node begins to power up. Otherwise they could power down, and a multi-node job would never start.
-func nodesToRequest(nodes *inventory.Table, names []string) (wanted []string) {
+func nodesToRequest(view *state.View, nodes *inventory.Table, names []string) (wanted []string) {
 	var latest time.Time
 	for _, name := range names {
 		node := nodes.Asleep(name)
 		if node == nil {
 			continue
 		}
-		if !node.Power.Wanted && node.Power.State != core.PoweringUp {
+		if !view.Wanted(node) && node.Power.State != core.PoweringUp {
 			wanted = append(wanted, name)
 		}
 		if node.Power.Since.After(latest) {
@@ -66,7 +74,7 @@ func nodesToRequest(nodes *inventory.Table, names []string) (wanted []string) {
 	more := len(wanted) > 0
 	for _, name := range names {
 		node := nodes.List[nodes.Rows[name]]
-		if nodes.Asleep(name) == nil && node.Jobs == 0 && (more || !node.Power.Wanted || node.Power.Since.Before(latest)) {
+		if nodes.Asleep(name) == nil && node.Jobs == 0 && (more || !view.Wanted(node) || node.Power.Since.Before(latest)) {
 			wanted = append(wanted, name)
 		}
 	}

@@ -21,18 +21,20 @@ func (e *entry) actOnJob(by *actor, a *core.Action) error {
 		return core.Refuse(core.Conflict, "job_restarted", job.DisplayID())
 	case a.Kind == core.ActionNotify:
 		return e.notify(by, a, job)
+	case e.level >= core.OperatorActionsLevel && isOperatorAction(a.Kind):
+		return e.actAsOperator(by, a, job)
 	case job.State.Terminal():
 		return core.Refuse(core.Conflict, "job_finished", job.DisplayID())
 	case a.Kind == core.ActionAnnotate:
 		return e.annotate(job, by.Name+"."+a.Key, a.Value)
 	}
-	selection := core.JobSelection{Refs: []core.JobRef{{ID: job.ID}}}
-	if job.ArrayID == job.ID && !job.ArrayMaster() { // the last element, not its whole array
-		selection.Refs[0].Index = new(job.ArrayIndex)
-	}
+	selection := core.SelectionOf(job)
 	var done core.Controlled
 	var err error
 	switch {
+	case a.Kind == core.ActionCancel && e.endHold(job.ID, by.Name) != nil:
+		e.editJob(job.ID).CancelledBy = shorten(by.user+": "+a.Reason, core.MaxNameBytes)
+		e.closeEnd(job.ID)
 	case a.Kind == core.ActionCancel:
 		done, err = e.cancelJobs(core.CancelJobs{JobSelection: selection, By: by.user + ": " + a.Reason})
 	case a.Kind == core.ActionHold:
@@ -81,15 +83,16 @@ func (e *entry) annotate(job *core.Job, key, value string) error {
 func (e *entry) requeueAfterFault(by *actor, a *core.Action, job *core.Job, selection core.JobSelection) error {
 	pause := job.Paused()
 	switch {
-	case job.Interactive || job.Result != 0:
+	case job.Interactive || job.Result != 0 && e.endHold(job.ID, by.Name) == nil:
 		return core.Refuse(core.Conflict, "job_exited_or_interactive", job.DisplayID())
 	case job.State != core.JobPending || job.Attempt == 0:
+		nodes := hostsOf(job.Placements)
 		done, err := e.requeueJobs(core.RequeueJobs{JobSelection: selection, By: by.user})
 		if err = cmp.Or(err, cmp.Or(done.Errors...)); err != nil {
 			return err
 		}
 		pause = e.job(job.ID).Paused()
-		pause.Recovery.Nodes = hostsOf(job.Placements)
+		pause.Recovery.Nodes = nodes
 	}
 	job = e.editJob(job.ID)
 	pause.Recovery.Until = e.at.Add(time.Duration(a.KeepSeconds) * time.Second)

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/go-memdb"
 
@@ -17,6 +18,10 @@ func (e *entry) applyAutomationCommand(command core.Command) (core.Result, bool)
 	case core.FinishCalls:
 		e.finishCalls(c)
 		return nil, true
+	case core.ControlRuns:
+		return nothing(e.controlRuns(c)), true
+	case core.PowerNodes:
+		return nothing(e.powerNodes(c)), true
 	case core.RebootNodes:
 		return nothing(e.rebootNodes(c)), true
 	case core.WantNodes:
@@ -26,7 +31,7 @@ func (e *entry) applyAutomationCommand(command core.Command) (core.Result, bool)
 	return nil, false
 }
 
-// followAutomation gives a slot a position in the events when it is filled, and drops all that it has left pending
+// followAutomation gives a slot a position in the events when it is filled, and skips all that it has left pending
 // when it is emptied. A new version or configuration continues where the last one stopped.
 func (e *entry) followAutomation(slot *core.PluginSlot) {
 	cursor := first[core.EventCursor](e.txn, tableCursors, indexID, []byte(slot.Name))
@@ -35,9 +40,7 @@ func (e *entry) followAutomation(slot *core.PluginSlot) {
 		must(e.txn.Insert(tableCursors, &core.EventCursor{Slot: slot.Name, Next: nextEvent(e.txn)}))
 	case slot.Active == nil && cursor != nil:
 		must(e.txn.Delete(tableCursors, cursor))
-		for _, call := range e.callsOf(slot.Name) {
-			must(e.txn.Delete(tableCalls, call))
-		}
+		e.dropCalls(e.callsOf(slot.Name), core.PluginUserPrefix+slot.Name)
 		for _, a := range collect[core.Allowance](e.txn, tableAllowances, indexID, nil) {
 			if a.Slot == slot.Name {
 				must(e.txn.Delete(tableAllowances, a))
@@ -72,8 +75,9 @@ func granted(txn *memdb.Txn, action string) bool {
 type actor struct {
 	*core.Activation
 	user         string
-	calls, bytes int     // of its unfinished commands
-	drains       *Drains // nil until needed
+	cursor       *core.EventCursor // as the entry will leave it
+	calls, bytes int               // of its unfinished commands
+	drains       *Drains           // nil until needed
 }
 
 func (e *entry) applyActions(c core.ApplyActions) error {
@@ -89,15 +93,38 @@ func (e *entry) applyActions(c core.ApplyActions) error {
 		return err
 	}
 	e.writeStates(c.State)
-	must(e.txn.Insert(tableCursors, &core.EventCursor{Slot: c.Slot, Next: c.To}))
-	by := actor{Activation: slot.Active, user: core.PluginUserPrefix + c.Slot}
-	for _, call := range e.callsOf(c.Slot) {
-		by.calls, by.bytes = by.calls+1, by.bytes+len(call.Stdin)
-	}
+	by := e.actor(slot)
+	by.cursor = &core.EventCursor{Slot: c.Slot, Next: c.To, Warning: cursor.Warning}
 	for i := range c.Actions {
-		e.audit(&by, &c.Actions[i], e.act(&by, &c.Actions[i]))
+		e.audit(by, &c.Actions[i], e.act(by, &c.Actions[i]))
 	}
+	must(e.txn.Insert(tableCursors, by.cursor))
+	e.releaseSeenEnds(c)
 	return nil
+}
+
+func (e *entry) actor(slot *core.PluginSlot) *actor {
+	by := &actor{Activation: slot.Active, user: core.PluginUserPrefix + slot.Name}
+	for _, call := range e.callsOf(slot.Name) {
+		if call.Command != core.EndCommand {
+			by.calls, by.bytes = by.calls+1, by.bytes+len(call.Stdin)
+		}
+	}
+	return by
+}
+
+// TryActions returns the state as an active automation's actions would leave it, and the refusal of the last one.
+func (v *View) TryActions(slot string, actions []core.Action, at time.Time) (_ *View, refusal error) {
+	e := newEntry(v, v.index+1, at, &hasher{off: true}, newPayloadCodec())
+	e.setLevel(v.level)
+	by := e.actor(e.slot(core.PluginAutomation, slot))
+	by.cursor = &core.EventCursor{}
+	for i := range actions {
+		refusal = e.act(by, &actions[i])
+	}
+	next := e.commit()
+	next.level = v.level
+	return next, refusal
 }
 
 // act applies one action, or returns why all or part of it was refused.
@@ -106,6 +133,16 @@ func (e *entry) act(by *actor, a *core.Action) error {
 		if !slices.Contains(by.Grants, grant) {
 			return core.Refuse(core.Denied, "grant_missing", grant)
 		}
+	}
+	if a.Refusal != (core.Message{}) {
+		return core.Relay(core.Invalid, a.Refusal.String(), a.Refusal)
+	}
+	switch current := e.level >= core.OperatorActionsLevel; {
+	case current && a.Kind == core.ActionWarn:
+		by.cursor.Warning = shorten(a.Reason, maxMessageBytes)
+		return nil
+	case current && a.Submit != nil:
+		return e.submitFor(by, a)
 	}
 	switch a.Kind {
 	case core.ActionRun:
@@ -170,7 +207,7 @@ func (e *entry) mayDrain(by *actor, node *core.Node) bool {
 func (e *entry) actOnNode(by *actor, a *core.Action, node *core.Node) error {
 	switch {
 	case a.Kind == core.ActionPower:
-		return e.powerNode(node, a.Power)
+		return e.powerNode(node, a.Power, a.Undrain)
 	case a.Kind == core.ActionResume && node.DrainedBy != by.user:
 		return core.Refuse(core.Conflict, "drain_not_owned", node.Name)
 	case a.Kind == core.ActionResume:

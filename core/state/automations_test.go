@@ -16,6 +16,10 @@ var (
 		core.ActionCancel, core.ActionRequeue, core.ActionHold, core.ActionRelease, core.ActionNotify, core.ActionAnnotate,
 		core.ActionDrain, core.ActionResume, core.ActionPower, core.ActionReboot, core.ActionAllow, core.ActionRun,
 	}
+	operatorKinds = []string{
+		core.ActionUpdate, core.ActionSignal, core.ActionSuspend, core.ActionResumeJob, core.ActionSubmit, core.ActionRequeueFinished,
+		core.ActionHoldEnd, core.ActionHoldEnd, core.ActionWarn,
+	}
 )
 
 // activation returns the command that activates an automation with every grant.
@@ -112,6 +116,43 @@ func (r *random) action(v *View) core.Action {
 	return a
 }
 
+// operatorCommand returns a random command with what feature level 6 has added for automations.
+func (r *random) operatorCommand(v *View) core.Command {
+	name := pick(r, automationNames)
+	switch n := r.IntN(10); {
+	case v.EventCursor(name) == nil || !slices.Contains(v.PluginSlot(core.PluginAutomation, name).Active.Grants, "action:hold_end"):
+		return activationAsOperator(name)
+	case n < 1:
+		orders := []core.PowerRequest{core.PowerUp, core.PowerDown, core.PowerDownASAP, core.PowerDownForce}
+		return core.PowerNodes{Names: []string{pick(r, nodeNames)}, Request: pick(r, orders), Reason: "because", By: "ann"}
+	case n < 2:
+		c := core.ControlRuns{Verb: pick(r, []string{core.SkipRuns, core.ReplayRuns, core.SplitRuns}), By: "ann"}
+		for _, call := range slices.AppendSeq(slices.Collect(v.CommandCalls()), v.EndedCalls()) {
+			if r.IntN(4) == 0 {
+				c.IDs = append(c.IDs, call.ID)
+			}
+		}
+		return c
+	}
+	a := r.action(v)
+	a.Kind, a.Command, a.OnNode, a.Seconds = pick(r, operatorKinds), "", false, r.Int64N(3)
+	if a.Kind == core.ActionSubmit {
+		a.Submit = &core.Submission{Spec: job(), Payload: core.Payload{Argv: []string{"true"}}}
+	}
+	if a.Kind == core.ActionUpdate && v.Job(a.Job) != nil {
+		a.Update = &core.UpdateJobs{JobSelection: core.SelectionOf(v.Job(a.Job)), Changes: core.JobChanges{Nice: new(r.Uint32N(9))}}
+	}
+	return actions(v, name, a)
+}
+
+func activationAsOperator(name string) core.ActivatePlugin {
+	c := activation(name)
+	for _, kind := range slices.Compact(slices.Clone(operatorKinds)) {
+		c.Grants = append(c.Grants, "action:"+kind)
+	}
+	return c
+}
+
 // TestRandomActionsKeepTheStateSound applies a random log to a leader, and to a follower that is often replaced by its
 // own snapshot.
 func TestRandomActionsKeepTheStateSound(t *testing.T) {
@@ -129,7 +170,7 @@ func TestRandomActionsKeepTheStateSound(t *testing.T) {
 			follower.Reach(wire.FeatureLevel)
 			must(follower.Restore(bytes.NewReader(saved)))
 		}
-		commands := append(source.entry(t, r.View()), source.automationCommand(r.View()))
+		commands := append(source.entry(t, r.View()), source.automationCommand(r.View()), source.operatorCommand(r.View()))
 		source.Shuffle(len(commands), func(i, j int) { commands[i], commands[j] = commands[j], commands[i] })
 		r.apply(commands...)
 		if _, err := follower.Apply(r.index, r.now, encode(t, commands...)); err != nil {
@@ -142,6 +183,12 @@ func TestRandomActionsKeepTheStateSound(t *testing.T) {
 		for _, name := range nodeNames {
 			if node := r.View().Node(name); node != nil && node.Power.State != "" && node.Jobs > 0 {
 				t.Fatalf("entry %d: node %s is %s and has jobs", r.index, name, node.Power.State)
+			}
+		}
+		for job := range r.View().Jobs() {
+			holds := func(name string) bool { return r.View().CommandCall(endHoldID(job.ID, name)) != nil }
+			if held := job.EndHeld(); held != slices.ContainsFunc(automationNames, holds) || held && job.State != core.JobCompleting {
+				t.Fatalf("entry %d: job %d is %s, and its end is held: %t", r.index, job.ID, job.State, held)
 			}
 		}
 		if entry%10 == 0 {

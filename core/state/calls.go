@@ -18,10 +18,24 @@ func (e *entry) callsOf(slot string) []*core.CommandCall {
 	return slices.DeleteFunc(calls, func(c *core.CommandCall) bool { return c.Slot != slot })
 }
 
-func (e *entry) addCall(call core.CommandCall) {
+// CommandCall returns an unfinished run, or nil.
+func (v *View) CommandCall(id string) *core.CommandCall {
+	return first[core.CommandCall](v.read(), tableCalls, indexID, []byte(id))
+}
+
+func (e *entry) call(id string) *core.CommandCall {
+	return first[core.CommandCall](e.txn, tableCalls, indexID, []byte(id))
+}
+
+// addCall queues a run, and returns its ID.
+func (e *entry) addCall(call core.CommandCall) string {
 	e.calls++
 	call.ID = e.callID(e.calls)
+	if e.level >= core.OperatorActionsLevel {
+		call.At = e.at
+	}
 	must(e.txn.Insert(tableCalls, &call))
+	return call.ID
 }
 
 // callID returns the ID of one of this entry's calls. It includes the number of restores, because the cluster that a
@@ -60,28 +74,45 @@ func (e *entry) runCommand(by *actor, a *core.Action, nodes []string) error {
 	}
 	for _, list := range lists {
 		by.calls, by.bytes = by.calls+1, by.bytes+len(a.Stdin)
-		e.addCall(core.CommandCall{
-			Slot: by.Name, Command: a.Command, Tag: a.Tag, Stdin: a.Stdin, Retry: a.Retry, Nodes: list, OnNode: a.OnNode,
-		})
+		call := core.CommandCall{
+			Slot: by.Name, Command: a.Command, Tag: a.Tag, Stdin: a.Stdin, Retry: a.Retry, Split: a.Split, Nodes: list, OnNode: a.OnNode,
+		}
+		if a.Kind == core.ActionPower {
+			e.addPowerCall(call, a.Power)
+		} else {
+			e.addCall(call)
+		}
 	}
 	return nil
 }
 
 func (e *entry) finishCalls(c core.FinishCalls) {
+	var failed []core.CommandCall
 	for _, outcome := range c.Outcomes {
-		call := first[core.CommandCall](e.txn, tableCalls, indexID, []byte(outcome.ID))
+		call := e.call(outcome.ID)
 		if call == nil {
 			continue
 		}
-		must(e.txn.Delete(tableCalls, call))
-		switch {
-		case call.Slot == "" && outcome.Error != "":
-			e.failReboot(call, outcome.Error)
-		case call.Tag != "":
-			e.events = append(e.events, core.AutomationEvent{
-				Kind: core.EventResult, Slot: call.Slot, Tag: call.Tag, Nodes: call.Nodes, ExitCode: outcome.ExitCode,
-				Reason: shorten(outcome.Error, maxMessageBytes), Output: shorten(outcome.Output, core.MaxCommandOutputBytes),
-			})
+		e.finishCall(call, outcome)
+		if outcome.Error != "" {
+			failed = append(failed, endedAs(call, core.RunFailed, outcome.Error))
 		}
 	}
+	e.keepEnded(failed)
+}
+
+func (e *entry) finishCall(call *core.CommandCall, outcome core.CommandOutcome) {
+	must(e.txn.Delete(tableCalls, call))
+	switch {
+	case call.Command == core.EndCommand:
+		e.releaseEnd(call.Job)
+	case call.Slot == "" && outcome.Error != "":
+		e.failReboot(call, outcome.Error)
+	case call.Tag != "":
+		e.events = append(e.events, core.AutomationEvent{
+			Kind: core.EventResult, Slot: call.Slot, Tag: call.Tag, Nodes: call.Nodes, ExitCode: outcome.ExitCode,
+			Reason: shorten(outcome.Error, maxMessageBytes), Output: shorten(outcome.Output, core.MaxCommandOutputBytes),
+		})
+	}
+	e.endPowerCall(call)
 }

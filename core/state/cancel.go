@@ -26,6 +26,8 @@ func (e *entry) cancel(job *core.Job, by string) bool {
 		job = e.editJob(job.ID)
 		e.transition(job, core.JobCompleting)
 		job.CancelledBy = by
+	case job.EndHeld(): // it has exited, and keeps its result
+		e.closeEnd(job.ID)
 	case job.State == core.JobCompleting && job.RequeuedBy != "":
 		job = e.editJob(job.ID)
 		job.CancelledBy, job.RequeuedBy = by, ""

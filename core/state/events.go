@@ -66,8 +66,10 @@ func (e *entry) noteNode(old, node *core.Node) {
 	note(!node.Down && !node.Power.Asleep() && (old.Down || node.Agent != old.Agent), core.EventNodeUp, "", "")
 	note(node.Drain && !old.Drain, core.EventDrained, "", node.DrainReason)
 	note(!node.Drain && old.Drain, core.EventResumed, "", "")
-	note(node.Power.State != old.Power.State, core.EventPower, "", "")
-	note(node.Power.Wanted && !old.Power.Wanted, core.EventWanted, "", "")
+	due := node.Power.Request == core.PowerDown && node.Jobs == 0 && old.Jobs > 0
+	stepped := node.Power.State != old.Power.State || node.Power.Call == "" && old.Power.Call != ""
+	note(stepped || due || node.Power.Request != old.Power.Request, core.EventPower, "", "")
+	note(node.Power.Wanted && (!old.Power.Wanted || node.Power.Job != old.Power.Job), core.EventWanted, "", "")
 	for _, o := range node.Objections {
 		note(old.Objection(o.Check) == nil, core.EventUnhealthy, o.Check, o.Reason)
 	}
@@ -123,8 +125,12 @@ func (v *View) NextEvent() uint64 { return nextEvent(v.read()) }
 
 // EventsFrom yields the batches that have events with this number or a higher one.
 func (v *View) EventsFrom(number uint64) iter.Seq[*core.EventBatch] {
+	return eventsFrom(v.read(), number)
+}
+
+func eventsFrom(txn *memdb.Txn, number uint64) iter.Seq[*core.EventBatch] {
 	return func(yield func(*core.EventBatch) bool) {
-		batches, err := v.read().LowerBound(tableBatches, indexID, numberKey(number+1))
+		batches, err := txn.LowerBound(tableBatches, indexID, numberKey(number+1))
 		must(err)
 		for batch := batches.Next(); batch != nil && yield(batch.(*core.EventBatch)); {
 			batch = batches.Next()

@@ -120,7 +120,7 @@ func (e *entry) markNodes(c core.MarkNodes) error {
 			reason = ""
 		}
 		switch node := e.node(mark.Name); {
-		case node.Power.State == core.PoweringUp && !mark.Down:
+		case node.Power.State == core.PoweringUp && !mark.Down && !e.commandPending(node):
 			e.wake(e.editNode(node.Name), node.Agent)
 		case node.Power.State == core.Rebooting && mark.Down:
 			e.endReboot(e.editNode(node.Name))

@@ -40,6 +40,11 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 	if n := len(collect[core.Plugin](e.txn, tablePlugins, indexID, nil)); n >= core.MaxPlugins {
 		return core.Installed{}, core.Refuse(core.Exhausted, "plugins_too_many", n)
 	}
+	sameName := func(p *core.Plugin) bool { return p.Name == plugin.Name && p.Kind == plugin.Kind }
+	if e.level >= core.OperatorActionsLevel && plugin.Kind == core.PluginAutomation &&
+		!slices.ContainsFunc(collect[core.Plugin](e.txn, tablePlugins, indexID, nil), sameName) {
+		e.reserveAnnotations(plugin.Name)
+	}
 	e.adoptPieces(c.Upload, plugin.SHA256)
 	plugin.InstalledAt = e.at
 	plugin.InstalledBy = shorten(plugin.InstalledBy, core.MaxNameBytes)

@@ -8,18 +8,38 @@ import (
 )
 
 func (e *entry) setPower(node *core.Node, state core.PowerState) {
-	node.Power.State, node.Power.Since = state, e.at
-	node.Power.Wanted = node.Power.Wanted && state == core.PoweredDown
+	power := &node.Power
+	power.State, power.Since, power.Call = state, e.at, ""
+	power.Wanted = power.Wanted && state == core.PoweredDown
+	if !power.Wanted && state != core.PoweringUp {
+		power.Job = 0
+	}
+	switch {
+	case power.Request == core.PowerResume,
+		power.Request == core.PowerDown && state == core.PoweringDown,
+		power.Request == core.PowerUp && (state == core.PoweringUp || state == ""):
+		power.Request = ""
+	}
+	if e.level >= core.OperatorActionsLevel && state == core.PoweredDown && e.rules.IsCloud(node.Name) {
+		node.Address, node.Objections = "", nil // those of a machine that no longer exists
+	}
 }
 
-// powerNode makes one step of powering a node down or up. The last step up is its agent's registration.
-func (e *entry) powerNode(node *core.Node, next core.PowerState) error {
-	now, allowed := node.Power.State, false
+// commandPending reports whether the command of a node's last power step or of its reboot has not ended.
+func (e *entry) commandPending(node *core.Node) bool {
+	return node.Power.Call != "" && e.call(node.Power.Call) != nil
+}
+
+// powerNode makes one step of powering a node down or up. The last step up is its agent's registration. A node stays
+// powering down until that command has ended, so the command never meets a job.
+func (e *entry) powerNode(node *core.Node, next core.PowerState, undrain bool) error {
+	now, requested, allowed := node.Power.State, node.Power.Request == core.PowerDown, false
 	switch next {
 	case core.PoweringDown:
-		allowed = now == core.PoweringUp || now == "" && node.Jobs == 0 && node.Claim.Check == "" && node.Power.Reboot.By == ""
+		idle := now == "" && node.Jobs == 0 && node.Claim.Check == "" && node.Power.Reboot.By == ""
+		allowed = idle || now == core.PoweringUp || now == core.PoweredDown && requested
 	case core.PoweredDown:
-		allowed = now == core.PoweringDown || now == core.PoweringUp
+		allowed = (now == core.PoweringDown || now == core.PoweringUp) && !e.commandPending(node)
 	case core.PoweringUp:
 		allowed = now == core.PoweredDown
 	}
@@ -29,26 +49,78 @@ func (e *entry) powerNode(node *core.Node, next core.PowerState) error {
 	node = e.editNode(node.Name)
 	e.setPower(node, next)
 	e.setDown(node, false, "")
+	if next == core.PoweringDown && (undrain || requested && !node.SetDown) {
+		return e.drainNode(core.DrainNode{Name: node.Name})
+	}
 	return nil
 }
 
+// addPowerCall queues the command of a step that its nodes have just taken.
+func (e *entry) addPowerCall(call core.CommandCall, step core.PowerState) {
+	if e.level < core.OperatorActionsLevel {
+		e.addCall(call)
+		return
+	}
+	call.Power = step
+	id := e.addCall(call)
+	names, _ := core.ExpandHosts(call.Nodes) // FoldHosts has made the list
+	for _, name := range names {
+		e.editNode(name).Power.Call = id
+	}
+}
+
+// endPowerCall notes on its nodes that a run has ended.
+func (e *entry) endPowerCall(call *core.CommandCall) {
+	if call.Power == "" {
+		return
+	}
+	names, _ := core.ExpandHosts(call.Nodes)
+	for _, name := range names {
+		if node := e.node(name); node == nil || node.Power.Call != call.ID {
+			continue
+		}
+		node := e.editNode(name)
+		node.Power.Call = ""
+		if node.Power.Request == core.PowerResume {
+			e.setPower(node, core.PoweredDown)
+		}
+	}
+}
+
 func (e *entry) wantNodes(c core.WantNodes) {
-	for _, name := range c.Names {
+	for i, name := range c.Names {
 		switch node := e.node(name); {
 		case node == nil:
+			continue
 		case node.Power.State == core.PoweringDown || node.Power.State == core.PoweredDown:
 			e.editNode(name).Power.Wanted = true
 		case node.Power.State == "" && node.Jobs == 0:
 			power := &e.editNode(name).Power
 			power.Wanted, power.Since = true, e.at
+		default:
+			continue
+		}
+		if i < len(c.Jobs) {
+			e.editNode(name).Power.Job = c.Jobs[i]
 		}
 	}
+}
+
+// Wanted reports whether a job has asked for a node, and still waits.
+func (v *View) Wanted(node *core.Node) bool {
+	if !node.Power.Wanted || node.Power.Job == 0 {
+		return node.Power.Wanted
+	}
+	job := v.Job(node.Power.Job)
+	return job != nil && job.State == core.JobPending
 }
 
 // wake is called when the agent of a staged node registers, or is heard while the node is powering up.
 func (e *entry) wake(node *core.Node, agent string) {
 	switch power := node.Power; {
 	case power.State == core.PoweredDown || power.State == core.PoweringUp:
+		e.setPower(node, "")
+	case power.State == core.PoweringDown && e.unmanaged(): // no automation will take the next step
 		e.setPower(node, "")
 	case power.State == core.Rebooting && agent != node.Agent:
 		e.endReboot(node)
@@ -82,7 +154,7 @@ func (e *entry) rebootNodes(c core.RebootNodes) error {
 func (e *entry) startDueReboot(node *core.Node) {
 	if node.Power.Reboot.By != "" && node.Power.State == "" && node.Jobs == 0 {
 		e.setPower(node, core.Rebooting)
-		e.addCall(core.CommandCall{Command: core.RebootCommand, Nodes: node.Name, OnNode: true, Agent: node.Agent})
+		e.addPowerCall(core.CommandCall{Command: core.RebootCommand, Nodes: node.Name, OnNode: true, Agent: node.Agent}, core.Rebooting)
 	}
 }
 

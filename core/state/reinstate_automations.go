@@ -49,7 +49,7 @@ func (w *restoredWork) reviewSavedCalls() {
 	for _, call := range collect[core.CommandCall](w.e.txn, tableCalls, indexID, nil) {
 		present := first[core.CommandCall](w.now.txn, tableCalls, indexID, []byte(call.ID))
 		queuedNow := call.ID > w.e.callID(0)
-		if call.Nodes == "" && call.Job == 0 || present != nil && *present == *call || queuedNow {
+		if call.Nodes == "" && call.Job == 0 || call.Command == core.EndCommand || present != nil && *present == *call || queuedNow {
 			continue
 		}
 		must(w.e.txn.Delete(tableCalls, call))
@@ -69,7 +69,8 @@ func (w *restoredWork) reviewSavedCalls() {
 func (w *restoredWork) keepPresentCalls() {
 	for _, call := range collect[core.CommandCall](w.now.txn, tableCalls, indexID, nil) {
 		switch saved := first[core.CommandCall](w.e.txn, tableCalls, indexID, []byte(call.ID)); {
-		case saved != nil && *saved == *call:
+		case saved != nil && *saved == *call, call.Command == core.EndCommand:
+		case saved != nil && !w.foreign: // it was replayed
 		case !w.mayRun(call):
 			w.dropCall(call)
 		case saved != nil: // the other cluster has used the same ID
@@ -85,11 +86,14 @@ func (w *restoredWork) mayRun(call *core.CommandCall) bool {
 		return true
 	}
 	action := core.Action{Kind: core.ActionRun, Command: call.Command, OnNode: call.OnNode}
-	if call.Command == core.MailCommand {
+	if call.Internal() {
 		if job := w.now.job(call.Job); job == nil || w.e.sameJob(call.Job, job) == nil {
 			return false
 		}
 		action = core.Action{Kind: core.ActionNotify}
+	}
+	if call.Command == core.SignalCommand {
+		action.Kind = core.ActionSignal
 	}
 	slot := w.e.slot(core.PluginAutomation, call.Slot)
 	return slot != nil && slot.Active != nil && slices.Contains(slot.Active.Grants, action.Grants()[0])

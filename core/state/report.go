@@ -15,12 +15,16 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 	}
 	var reported core.Reported
 	var corrected []*core.Job
+	holders := e.endHolders()
 	for _, report := range c.Reports {
 		job := e.job(report.Job)
 		if job == nil || !job.State.Allocated() || job.Attempt != report.Attempt { // about an older attempt, or told already
 			if e.takeLateResult(report) {
 				corrected, reported.Ended = append(corrected, e.job(report.Job)), append(reported.Ended, report.Job)
 			}
+			continue
+		}
+		if job.EndHeld() { // told already
 			continue
 		}
 		if report.Completing {
@@ -31,6 +35,9 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 			e.drainAsReported(job.Placements[0].Node, report.Drain)
 		}
 		if report.FaultyNode != "" && report.FaultyNode != job.Placements[0].Node && e.requeueAfterScript(job, report) {
+			continue
+		}
+		if e.holdEnd(job, report, holders) {
 			continue
 		}
 		e.endAsReported(e.editJob(report.Job), endingOf(report))
@@ -103,10 +110,20 @@ func (e *entry) startsOf(job *core.Job) uint32 {
 	return job.Attempt % core.AttemptsBetweenRestores
 }
 
+func notePlacementUsage(job *core.Job, report core.JobReport) {
+	if report.SystemTime != 0 || report.GPU != (core.GPUUsage{}) {
+		job.Placements = slices.Clone(job.Placements) // the last view has the old ones
+		job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
+	}
+}
+
 // endAsReported ends a job, or queues it again. A cancel or a requeue that was accepted
 // keeps its word, whatever the processes made of the signal.
 func (e *entry) endAsReported(job *core.Job, report ending) {
-	lostNode := StoppedByNodeFailure(job)
+	lostNode, held := StoppedByNodeFailure(job), job.EndHeld()
+	if held {
+		report = e.takeHeldEnd(job)
+	}
 	if job.Result != 0 { // whatever happened during the epilog
 		report.State, report.Reason, report.why = job.Result, job.Reason, job.CodedMessage()
 		report.ExitCode, report.Signal = job.ExitCode, job.Signal
@@ -116,14 +133,12 @@ func (e *entry) endAsReported(job *core.Job, report ending) {
 		job.FailedStarts = min(job.FailedStarts, 254) + 1
 	}
 	report.EndedAt = e.backdate(job, report.JobReport)
-	if report.SystemTime != 0 || report.GPU != (core.GPUUsage{}) {
-		job.Placements = slices.Clone(job.Placements) // the last view has the old ones
-		job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
-	}
+	notePlacementUsage(job, report.JobReport)
 	// A preempted script often saves a checkpoint and exits 0. An agent that measures the run tells that from a success.
 	unprompted := job.Paused().PreemptedBy == 0 || report.Ran > 0 || job.Result != 0
 	succeeded := e.level >= ResultsLevel && report.State == core.JobCompleted && unprompted && !requeuedOnRequest(job)
 	switch {
+	case held: // the attempt keeps its result, also if it is requeued
 	case succeeded: // the script exited by itself before an order to stop reached it
 		job.RequeuedBy = ""
 	case e.level >= ResultsLevel && lostNode && job.CancelledBy == "" && !requeuedOnRequest(job):

@@ -37,6 +37,7 @@ func (e *entry) requeueJobs(c core.RequeueJobs) (core.Controlled, error) {
 			pause.PreemptedBy = 0
 			job.SetPause(pause)
 			job.Held = max(job.Held, c.Hold)
+			e.closeEnd(job.ID)
 			return true
 		},
 	})

@@ -108,6 +108,7 @@ const (
 	allowanceRecord
 	outageRecord
 	receiptRecord
+	endedCallRecord
 	endRecord
 )
 

@@ -39,6 +39,7 @@ const (
 	tableBatches    = "batches" // of their events
 	tableCalls      = "calls"
 	tableAllowances = "allowances"
+	tableEndedCalls = "ended_calls"
 
 	indexID = "id"
 )
@@ -52,6 +53,8 @@ func schema() *memdb.DBSchema {
 		tableBatches: table(tableBatches,
 			unique(indexID, func(b *core.EventBatch) []byte { return numberKey(b.End()) })),
 		tableCalls: table(tableCalls,
+			unique(indexID, func(c *core.CommandCall) []byte { return []byte(c.ID) })),
+		tableEndedCalls: table(tableEndedCalls,
 			unique(indexID, func(c *core.CommandCall) []byte { return []byte(c.ID) })),
 		tableAllowances: table(tableAllowances, unique(indexID, allowanceKey)),
 		tableSpec: table(tableSpec,

@@ -121,7 +121,7 @@ func (e *entry) apply(command core.Command) core.Result {
 	case core.RegisterNode:
 		return nothing(e.registerNode(c))
 	case core.DrainNode:
-		return nothing(e.drainNode(c))
+		return nothing(e.drainOnRequest(c))
 	case core.MarkNodes:
 		return nothing(e.markNodes(c))
 	case core.JudgeNodes:

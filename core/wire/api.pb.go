@@ -3570,6 +3570,362 @@ func (*RebootNodesResponse) Descriptor() ([]byte, []int) {
 	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
+type PowerNodesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	Request       string                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"` // up, down, down_asap or down_force; empty: only set the addresses
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Addresses     []string               `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"` // none, or one for each name; those of nodes that are on are ignored
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PowerNodesRequest) Reset() {
+	*x = PowerNodesRequest{}
+	mi := &file_core_wire_api_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PowerNodesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PowerNodesRequest) ProtoMessage() {}
+
+func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PowerNodesRequest.ProtoReflect.Descriptor instead.
+func (*PowerNodesRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *PowerNodesRequest) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *PowerNodesRequest) GetRequest() string {
+	if x != nil {
+		return x.Request
+	}
+	return ""
+}
+
+func (x *PowerNodesRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *PowerNodesRequest) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
+type PowerNodesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PowerNodesResponse) Reset() {
+	*x = PowerNodesResponse{}
+	mi := &file_core_wire_api_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PowerNodesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PowerNodesResponse) ProtoMessage() {}
+
+func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PowerNodesResponse.ProtoReflect.Descriptor instead.
+func (*PowerNodesResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+}
+
+type ListRunsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Automation    string                 `protobuf:"bytes,1,opt,name=automation,proto3" json:"automation,omitempty"`                 // empty: all
+	WithInput     bool                   `protobuf:"varint,2,opt,name=with_input,json=withInput,proto3" json:"with_input,omitempty"` // include each run's standard input
+	Ids           []string               `protobuf:"bytes,3,rep,name=ids,proto3" json:"ids,omitempty"`                               // none: all
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRunsRequest) Reset() {
+	*x = ListRunsRequest{}
+	mi := &file_core_wire_api_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRunsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRunsRequest) ProtoMessage() {}
+
+func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
+func (*ListRunsRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *ListRunsRequest) GetAutomation() string {
+	if x != nil {
+		return x.Automation
+	}
+	return ""
+}
+
+func (x *ListRunsRequest) GetWithInput() bool {
+	if x != nil {
+		return x.WithInput
+	}
+	return false
+}
+
+func (x *ListRunsRequest) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+type ListRunsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Runs          []*CommandRun          `protobuf:"bytes,1,rep,name=runs,proto3" json:"runs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRunsResponse) Reset() {
+	*x = ListRunsResponse{}
+	mi := &file_core_wire_api_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRunsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRunsResponse) ProtoMessage() {}
+
+func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
+func (*ListRunsResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *ListRunsResponse) GetRuns() []*CommandRun {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+type CommandRun struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          *CommandCall           `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`        // waiting, running, retrying, failed or skipped
+	Failures      uint32                 `protobuf:"varint,3,opt,name=failures,proto3" json:"failures,omitempty"` // under this leader
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommandRun) Reset() {
+	*x = CommandRun{}
+	mi := &file_core_wire_api_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommandRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommandRun) ProtoMessage() {}
+
+func (x *CommandRun) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommandRun.ProtoReflect.Descriptor instead.
+func (*CommandRun) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *CommandRun) GetCall() *CommandCall {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *CommandRun) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *CommandRun) GetFailures() uint32 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+type ControlRunsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Verb          string                 `protobuf:"bytes,1,opt,name=verb,proto3" json:"verb,omitempty"` // skip or replay
+	Ids           []string               `protobuf:"bytes,2,rep,name=ids,proto3" json:"ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControlRunsRequest) Reset() {
+	*x = ControlRunsRequest{}
+	mi := &file_core_wire_api_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControlRunsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControlRunsRequest) ProtoMessage() {}
+
+func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControlRunsRequest.ProtoReflect.Descriptor instead.
+func (*ControlRunsRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *ControlRunsRequest) GetVerb() string {
+	if x != nil {
+		return x.Verb
+	}
+	return ""
+}
+
+func (x *ControlRunsRequest) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+type ControlRunsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControlRunsResponse) Reset() {
+	*x = ControlRunsResponse{}
+	mi := &file_core_wire_api_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControlRunsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControlRunsResponse) ProtoMessage() {}
+
+func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControlRunsResponse.ProtoReflect.Descriptor instead.
+func (*ControlRunsResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+}
+
 type ResumeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
@@ -3579,7 +3935,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3591,7 +3947,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3604,7 +3960,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -3623,7 +3979,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3635,7 +3991,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3648,7 +4004,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -3668,7 +4024,7 @@ type RemoveNodesRequest struct {
 
 func (x *RemoveNodesRequest) Reset() {
 	*x = RemoveNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3680,7 +4036,7 @@ func (x *RemoveNodesRequest) String() string {
 func (*RemoveNodesRequest) ProtoMessage() {}
 
 func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3693,7 +4049,7 @@ func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RemoveNodesRequest) GetNames() []string {
@@ -3719,7 +4075,7 @@ type RemoveNodesResponse struct {
 
 func (x *RemoveNodesResponse) Reset() {
 	*x = RemoveNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +4087,7 @@ func (x *RemoveNodesResponse) String() string {
 func (*RemoveNodesResponse) ProtoMessage() {}
 
 func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +4100,7 @@ func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RemoveNodesResponse) GetNotes() []string {
@@ -3764,7 +4120,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3776,7 +4132,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3789,7 +4145,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -3818,7 +4174,7 @@ type CallerStatus struct {
 
 func (x *CallerStatus) Reset() {
 	*x = CallerStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3830,7 +4186,7 @@ func (x *CallerStatus) String() string {
 func (*CallerStatus) ProtoMessage() {}
 
 func (x *CallerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3843,7 +4199,7 @@ func (x *CallerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallerStatus.ProtoReflect.Descriptor instead.
 func (*CallerStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CallerStatus) GetUid() uint32 {
@@ -3910,7 +4266,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3922,7 +4278,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3935,7 +4291,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -4142,7 +4498,7 @@ type ResetStatisticsRequest struct {
 
 func (x *ResetStatisticsRequest) Reset() {
 	*x = ResetStatisticsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4154,7 +4510,7 @@ func (x *ResetStatisticsRequest) String() string {
 func (*ResetStatisticsRequest) ProtoMessage() {}
 
 func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4167,7 +4523,7 @@ func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsRequest.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
 }
 
 type ResetStatisticsResponse struct {
@@ -4178,7 +4534,7 @@ type ResetStatisticsResponse struct {
 
 func (x *ResetStatisticsResponse) Reset() {
 	*x = ResetStatisticsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4190,7 +4546,7 @@ func (x *ResetStatisticsResponse) String() string {
 func (*ResetStatisticsResponse) ProtoMessage() {}
 
 func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4203,7 +4559,7 @@ func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsResponse.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
 }
 
 // ControllerStatistics holds one controller's counters since its process started, or since they were reset.
@@ -4228,7 +4584,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4240,7 +4596,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4253,7 +4609,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -4358,7 +4714,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4370,7 +4726,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4383,7 +4739,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -4417,7 +4773,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4429,7 +4785,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4442,7 +4798,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -4468,7 +4824,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4480,7 +4836,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4493,7 +4849,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -4518,7 +4874,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4530,7 +4886,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4543,7 +4899,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -4614,7 +4970,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4626,7 +4982,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4639,7 +4995,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -4723,7 +5079,7 @@ var File_core_wire_api_proto protoreflect.FileDescriptor
 
 const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/api.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/agent.proto\x1a\x1bcore/wire/certificate.proto\x1a\x13core/wire/log.proto\x1a\x16core/wire/member.proto\x1a\x17core/wire/message.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xa9\x01\n" +
+	"\x13core/wire/api.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/agent.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x13core/wire/log.proto\x1a\x16core/wire/member.proto\x1a\x17core/wire/message.proto\x1a\x14core/wire/step.proto\x1a\x15core/wire/types.proto\"\xa9\x01\n" +
 	"\rSubmitRequest\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
 	"requestKey\x12(\n" +
@@ -5001,7 +5357,31 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x04asap\x18\x03 \x01(\bR\x04asap\x12\x12\n" +
 	"\x04next\x18\x04 \x01(\tR\x04next\x12\x16\n" +
 	"\x06cancel\x18\x05 \x01(\bR\x06cancel\"\x15\n" +
-	"\x13RebootNodesResponse\"%\n" +
+	"\x13RebootNodesResponse\"y\n" +
+	"\x11PowerNodesRequest\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x18\n" +
+	"\arequest\x18\x02 \x01(\tR\arequest\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1c\n" +
+	"\taddresses\x18\x04 \x03(\tR\taddresses\"\x14\n" +
+	"\x12PowerNodesResponse\"b\n" +
+	"\x0fListRunsRequest\x12\x1e\n" +
+	"\n" +
+	"automation\x18\x01 \x01(\tR\n" +
+	"automation\x12\x1d\n" +
+	"\n" +
+	"with_input\x18\x02 \x01(\bR\twithInput\x12\x10\n" +
+	"\x03ids\x18\x03 \x03(\tR\x03ids\"<\n" +
+	"\x10ListRunsResponse\x12(\n" +
+	"\x04runs\x18\x01 \x03(\v2\x14.rowel.v1.CommandRunR\x04runs\"i\n" +
+	"\n" +
+	"CommandRun\x12)\n" +
+	"\x04call\x18\x01 \x01(\v2\x15.rowel.v1.CommandCallR\x04call\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1a\n" +
+	"\bfailures\x18\x03 \x01(\rR\bfailures\":\n" +
+	"\x12ControlRunsRequest\x12\x12\n" +
+	"\x04verb\x18\x01 \x01(\tR\x04verb\x12\x10\n" +
+	"\x03ids\x18\x02 \x03(\tR\x03ids\"\x15\n" +
+	"\x13ControlRunsResponse\"%\n" +
 	"\rResumeRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\"&\n" +
 	"\x0eResumeResponse\x12\x14\n" +
@@ -5151,7 +5531,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x10NodeAdminService\x12E\n" +
 	"\x06Remove\x12\x1c.rowel.v1.RemoveNodesRequest\x1a\x1d.rowel.v1.RemoveNodesResponse2Y\n" +
 	"\x10NodePowerService\x12E\n" +
-	"\x06Reboot\x12\x1c.rowel.v1.RebootNodesRequest\x1a\x1d.rowel.v1.RebootNodesResponse2\x8c\x01\n" +
+	"\x06Reboot\x12\x1c.rowel.v1.RebootNodesRequest\x1a\x1d.rowel.v1.RebootNodesResponse2\xe6\x01\n" +
+	"\x11AutomationService\x12B\n" +
+	"\x05Power\x12\x1b.rowel.v1.PowerNodesRequest\x1a\x1c.rowel.v1.PowerNodesResponse\x12A\n" +
+	"\bListRuns\x12\x19.rowel.v1.ListRunsRequest\x1a\x1a.rowel.v1.ListRunsResponse\x12J\n" +
+	"\vControlRuns\x12\x1c.rowel.v1.ControlRunsRequest\x1a\x1d.rowel.v1.ControlRunsResponse2\x8c\x01\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.rowel.v1.StatusRequest\x1a\x18.rowel.v1.StatusResponse\x12=\n" +
 	"\x06Events\x12\x17.rowel.v1.EventsRequest\x1a\x18.rowel.v1.EventsResponse0\x012a\n" +
@@ -5171,7 +5555,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),           // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),            // 1: rowel.v1.GivenOptions
@@ -5229,209 +5613,225 @@ var (
 		(*DrainResponse)(nil),           // 53: rowel.v1.DrainResponse
 		(*RebootNodesRequest)(nil),      // 54: rowel.v1.RebootNodesRequest
 		(*RebootNodesResponse)(nil),     // 55: rowel.v1.RebootNodesResponse
-		(*ResumeRequest)(nil),           // 56: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),          // 57: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),      // 58: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),     // 59: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),           // 60: rowel.v1.StatusRequest
-		(*CallerStatus)(nil),            // 61: rowel.v1.CallerStatus
-		(*StatusResponse)(nil),          // 62: rowel.v1.StatusResponse
-		(*ResetStatisticsRequest)(nil),  // 63: rowel.v1.ResetStatisticsRequest
-		(*ResetStatisticsResponse)(nil), // 64: rowel.v1.ResetStatisticsResponse
-		(*ControllerStatistics)(nil),    // 65: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),          // 66: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),           // 67: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),          // 68: rowel.v1.EventsResponse
-		(*Event)(nil),                   // 69: rowel.v1.Event
-		(*PolicyStatus)(nil),            // 70: rowel.v1.PolicyStatus
-		nil,                             // 71: rowel.v1.AssociationUsage.SecondsEntry
-		nil,                             // 72: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                             // 73: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                             // 74: rowel.v1.StatusResponse.JobsEntry
-		nil,                             // 75: rowel.v1.StatusResponse.NodesEntry
-		nil,                             // 76: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),              // 77: rowel.v1.Submission
-		(*CodedMessage)(nil),            // 78: rowel.v1.CodedMessage
-		JobState(0),                     // 79: rowel.v1.JobState
-		(*Job)(nil),                     // 80: rowel.v1.Job
-		(*JobRef)(nil),                  // 81: rowel.v1.JobRef
-		(*Payload)(nil),                 // 82: rowel.v1.Payload
-		(*JobFilter)(nil),               // 83: rowel.v1.JobFilter
-		(*JobSelection)(nil),            // 84: rowel.v1.JobSelection
-		(*JobChanges)(nil),              // 85: rowel.v1.JobChanges
-		SignalScope(0),                  // 86: rowel.v1.SignalScope
-		OutputStream(0),                 // 87: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 88: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 89: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 90: google.protobuf.Duration
-		(*Resources)(nil),               // 91: rowel.v1.Resources
-		(*Node)(nil),                    // 92: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 93: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 94: rowel.v1.Outage
-		(*CheckReport)(nil),             // 95: rowel.v1.CheckReport
-		(*MemberStatus)(nil),            // 96: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 97: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 98: rowel.v1.CertificateSummary
+		(*PowerNodesRequest)(nil),       // 56: rowel.v1.PowerNodesRequest
+		(*PowerNodesResponse)(nil),      // 57: rowel.v1.PowerNodesResponse
+		(*ListRunsRequest)(nil),         // 58: rowel.v1.ListRunsRequest
+		(*ListRunsResponse)(nil),        // 59: rowel.v1.ListRunsResponse
+		(*CommandRun)(nil),              // 60: rowel.v1.CommandRun
+		(*ControlRunsRequest)(nil),      // 61: rowel.v1.ControlRunsRequest
+		(*ControlRunsResponse)(nil),     // 62: rowel.v1.ControlRunsResponse
+		(*ResumeRequest)(nil),           // 63: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),          // 64: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),      // 65: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),     // 66: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),           // 67: rowel.v1.StatusRequest
+		(*CallerStatus)(nil),            // 68: rowel.v1.CallerStatus
+		(*StatusResponse)(nil),          // 69: rowel.v1.StatusResponse
+		(*ResetStatisticsRequest)(nil),  // 70: rowel.v1.ResetStatisticsRequest
+		(*ResetStatisticsResponse)(nil), // 71: rowel.v1.ResetStatisticsResponse
+		(*ControllerStatistics)(nil),    // 72: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),          // 73: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),           // 74: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),          // 75: rowel.v1.EventsResponse
+		(*Event)(nil),                   // 76: rowel.v1.Event
+		(*PolicyStatus)(nil),            // 77: rowel.v1.PolicyStatus
+		nil,                             // 78: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                             // 79: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                             // 80: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                             // 81: rowel.v1.StatusResponse.JobsEntry
+		nil,                             // 82: rowel.v1.StatusResponse.NodesEntry
+		nil,                             // 83: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),              // 84: rowel.v1.Submission
+		(*CodedMessage)(nil),            // 85: rowel.v1.CodedMessage
+		JobState(0),                     // 86: rowel.v1.JobState
+		(*Job)(nil),                     // 87: rowel.v1.Job
+		(*JobRef)(nil),                  // 88: rowel.v1.JobRef
+		(*Payload)(nil),                 // 89: rowel.v1.Payload
+		(*JobFilter)(nil),               // 90: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 91: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 92: rowel.v1.JobChanges
+		SignalScope(0),                  // 93: rowel.v1.SignalScope
+		OutputStream(0),                 // 94: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 95: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 96: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 97: google.protobuf.Duration
+		(*Resources)(nil),               // 98: rowel.v1.Resources
+		(*Node)(nil),                    // 99: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 100: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 101: rowel.v1.Outage
+		(*CheckReport)(nil),             // 102: rowel.v1.CheckReport
+		(*CommandCall)(nil),             // 103: rowel.v1.CommandCall
+		(*MemberStatus)(nil),            // 104: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 105: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 106: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	77,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	84,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	38,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	78,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
-	79,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	80,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	85,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
+	86,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	87,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 9: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	81,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	80,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	82,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	81,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	83,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	88,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	87,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	89,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	88,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	90,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 15: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	84,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	85,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	84,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	86,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	91,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	92,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	91,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	93,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 25: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	78,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
-	81,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	80,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	81,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	87,  // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	87,  // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	88,  // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	79,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	89,  // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	89,  // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	80,  // 36: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	80,  // 37: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	89,  // 38: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	89,  // 39: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	89,  // 40: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	89,  // 41: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	85,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
+	88,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	87,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	88,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	94,  // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	94,  // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	95,  // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	86,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	96,  // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	96,  // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	87,  // 36: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	87,  // 37: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	96,  // 38: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	96,  // 39: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	96,  // 40: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	96,  // 41: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	36,  // 42: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	36,  // 43: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	36,  // 44: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	36,  // 45: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	80,  // 46: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	90,  // 47: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	87,  // 46: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	97,  // 47: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
 	35,  // 48: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
-	71,  // 49: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	81,  // 50: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	80,  // 51: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	91,  // 52: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	78,  // 49: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	88,  // 50: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	87,  // 51: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	98,  // 52: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
 	39,  // 53: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
 	42,  // 54: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	78,  // 55: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
+	85,  // 55: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
 	42,  // 56: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	89,  // 57: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	96,  // 57: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
 	45,  // 58: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
 	46,  // 59: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	80,  // 60: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	87,  // 60: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
 	46,  // 61: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	92,  // 62: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	72,  // 63: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	93,  // 64: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	73,  // 65: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	94,  // 66: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	92,  // 67: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	80,  // 68: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	89,  // 69: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	90,  // 70: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	95,  // 71: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	93,  // 72: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	96,  // 73: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	74,  // 74: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	75,  // 75: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	70,  // 76: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	89,  // 77: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	61,  // 78: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
-	65,  // 79: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	97,  // 80: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	98,  // 81: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	76,  // 82: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	66,  // 83: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	89,  // 84: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	89,  // 85: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	69,  // 86: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	89,  // 87: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	49,  // 88: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 89: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 90: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 91: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 92: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 93: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 94: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 95: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 96: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 97: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 98: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 99: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 100: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 101: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 102: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 103: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 104: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 105: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	31,  // 106: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	33,  // 107: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	37,  // 108: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	40,  // 109: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	43,  // 110: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	47,  // 111: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	50,  // 112: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	52,  // 113: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	56,  // 114: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	58,  // 115: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	54,  // 116: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	60,  // 117: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	67,  // 118: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	63,  // 119: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 120: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 121: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 122: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 123: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 124: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 125: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 126: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 127: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 128: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 129: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 130: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 131: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 132: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 133: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 134: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	88,  // 135: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	30,  // 136: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	32,  // 137: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	34,  // 138: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	38,  // 139: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	41,  // 140: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	44,  // 141: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	48,  // 142: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	51,  // 143: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	53,  // 144: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	57,  // 145: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	59,  // 146: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	55,  // 147: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	62,  // 148: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	68,  // 149: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	64,  // 150: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	120, // [120:151] is the sub-list for method output_type
-	89,  // [89:120] is the sub-list for method input_type
-	89,  // [89:89] is the sub-list for extension type_name
-	89,  // [89:89] is the sub-list for extension extendee
-	0,   // [0:89] is the sub-list for field type_name
+	99,  // 62: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	79,  // 63: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	100, // 64: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	80,  // 65: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	101, // 66: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	99,  // 67: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	87,  // 68: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	96,  // 69: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	97,  // 70: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	102, // 71: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	100, // 72: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	60,  // 73: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
+	103, // 74: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
+	104, // 75: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	81,  // 76: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	82,  // 77: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	77,  // 78: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	96,  // 79: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	68,  // 80: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	72,  // 81: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	105, // 82: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	106, // 83: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	83,  // 84: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	73,  // 85: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	96,  // 86: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	96,  // 87: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	76,  // 88: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	96,  // 89: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	49,  // 90: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 91: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 92: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 93: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 94: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 95: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 96: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 97: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 98: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 99: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 100: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 101: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 102: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 103: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 104: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 105: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 106: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 107: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	31,  // 108: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	33,  // 109: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	37,  // 110: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	40,  // 111: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	43,  // 112: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	47,  // 113: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	50,  // 114: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	52,  // 115: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	63,  // 116: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	65,  // 117: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	54,  // 118: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	56,  // 119: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
+	58,  // 120: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
+	61,  // 121: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
+	67,  // 122: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	74,  // 123: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	70,  // 124: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 125: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 126: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 127: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 128: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 129: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 130: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 131: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 132: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 133: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 134: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 135: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 136: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 137: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 138: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 139: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	95,  // 140: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	30,  // 141: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	32,  // 142: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	34,  // 143: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	38,  // 144: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	41,  // 145: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	44,  // 146: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	48,  // 147: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	51,  // 148: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	53,  // 149: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	64,  // 150: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	66,  // 151: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	55,  // 152: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	57,  // 153: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
+	59,  // 154: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
+	62,  // 155: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
+	69,  // 156: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	75,  // 157: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	71,  // 158: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	125, // [125:159] is the sub-list for method output_type
+	91,  // [91:125] is the sub-list for method input_type
+	91,  // [91:91] is the sub-list for extension type_name
+	91,  // [91:91] is the sub-list for extension extendee
+	0,   // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -5440,6 +5840,7 @@ func file_core_wire_api_proto_init() {
 		return
 	}
 	file_core_wire_agent_proto_init()
+	file_core_wire_automation_proto_init()
 	file_core_wire_certificate_proto_init()
 	file_core_wire_log_proto_init()
 	file_core_wire_member_proto_init()
@@ -5452,9 +5853,9 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   77,
+			NumMessages:   84,
 			NumExtensions: 0,
-			NumServices:   6,
+			NumServices:   7,
 		},
 		GoTypes:           file_core_wire_api_proto_goTypes,
 		DependencyIndexes: file_core_wire_api_proto_depIdxs,

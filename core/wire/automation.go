@@ -1,41 +1,109 @@
 package wire
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
 
 // fromAutomationCommand returns the message of a command of automations or about node power, or nil.
-func fromAutomationCommand(command core.Command) *Command {
+func fromAutomationCommand(command core.Command) (*Command, error) {
 	switch c := command.(type) {
 	case core.ApplyActions:
-		return &Command{Kind: &Command_ApplyActions{&ApplyActions{
+		drafts, err := fromDrafts(c.Actions)
+		return &Command{Drafts: drafts, Kind: &Command_ApplyActions{&ApplyActions{
 			Slot: c.Slot, Activation: c.Activation, From: c.From, To: c.To, State: fromStateChanges(c.State),
 			Actions: convertByPointer(c.Actions, fromAction),
-		}}}
+		}}}, err
 	case core.FinishCalls:
-		return &Command{Kind: &Command_FinishCalls{&FinishCalls{Outcomes: convertByPointer(c.Outcomes, FromCommandOutcome)}}}
+		return &Command{Kind: &Command_FinishCalls{&FinishCalls{Outcomes: convertByPointer(c.Outcomes, FromCommandOutcome)}}}, nil
+	case core.ControlRuns:
+		return &Command{Kind: &Command_ControlRuns{&ControlRuns{Verb: c.Verb, Ids: c.IDs, By: c.By}}}, nil
 	case core.RebootNodes:
-		return &Command{Kind: &Command_RebootNodes{&RebootNodes{Names: c.Names, Reboot: fromReboot(&c.Reboot), Cancel: c.Cancel}}}
+		return &Command{Kind: &Command_RebootNodes{&RebootNodes{Names: c.Names, Reboot: fromReboot(&c.Reboot), Cancel: c.Cancel}}}, nil
 	case core.WantNodes:
-		return &Command{Kind: &Command_WantNodes{&WantNodes{Names: c.Names}}}
+		jobs := convertAll(c.Jobs, func(id core.JobID) uint64 { return uint64(id) })
+		return &Command{Kind: &Command_WantNodes{&WantNodes{Names: c.Names, Jobs: jobs}}}, nil
+	case core.PowerNodes:
+		return &Command{Kind: &Command_PowerNodes{&PowerNodes{
+			Names: c.Names, Request: string(c.Request), Reason: c.Reason, By: c.By, Addresses: c.Addresses,
+		}}}, nil
 	}
-	return nil
+	return nil, nil
 }
 
 // toAutomationCommand is the inverse of fromAutomationCommand.
-func toAutomationCommand(message *Command) core.Command {
+func toAutomationCommand(message *Command) (core.Command, error) {
 	switch kind := message.GetKind().(type) {
 	case *Command_ApplyActions:
 		m := kind.ApplyActions
+		actions := convertAll(m.GetActions(), toAction)
+		err := setDrafts(actions, message.GetDrafts())
 		return core.ApplyActions{
 			Slot: m.GetSlot(), Activation: m.GetActivation(), From: m.GetFrom(), To: m.GetTo(),
-			State: toStateChanges(m.GetState()), Actions: convertAll(m.GetActions(), toAction),
-		}
+			State: toStateChanges(m.GetState()), Actions: actions,
+		}, err
 	case *Command_FinishCalls:
-		return core.FinishCalls{Outcomes: convertAll(kind.FinishCalls.GetOutcomes(), ToCommandOutcome)}
+		return core.FinishCalls{Outcomes: convertAll(kind.FinishCalls.GetOutcomes(), ToCommandOutcome)}, nil
+	case *Command_ControlRuns:
+		m := kind.ControlRuns
+		return core.ControlRuns{Verb: m.GetVerb(), IDs: m.GetIds(), By: m.GetBy()}, nil
 	case *Command_RebootNodes:
 		m := kind.RebootNodes
-		return core.RebootNodes{Names: m.GetNames(), Reboot: toReboot(m.GetReboot()), Cancel: m.GetCancel()}
+		return core.RebootNodes{Names: m.GetNames(), Reboot: toReboot(m.GetReboot()), Cancel: m.GetCancel()}, nil
 	case *Command_WantNodes:
-		return core.WantNodes{Names: kind.WantNodes.GetNames()}
+		jobs := convertAll(kind.WantNodes.GetJobs(), func(id uint64) core.JobID { return core.JobID(id) })
+		return core.WantNodes{Names: kind.WantNodes.GetNames(), Jobs: jobs}, nil
+	case *Command_PowerNodes:
+		m := kind.PowerNodes
+		return core.PowerNodes{
+			Names: m.GetNames(), Request: core.PowerRequest(m.GetRequest()), Reason: m.GetReason(), By: m.GetBy(),
+			Addresses: m.GetAddresses(),
+		}, nil
+	}
+	return nil, nil
+}
+
+func fromDrafts(actions []core.Action) (drafts []*ActionDraft, _ error) {
+	for i := range actions {
+		a, draft := &actions[i], &ActionDraft{Action: uint32(i)}
+		if a.Submit != nil {
+			draft.Submit = FromSubmission(a.Submit)
+		}
+		if a.Update != nil {
+			m, err := fromCommand(*a.Update)
+			if err != nil {
+				return nil, err
+			}
+			draft.Update = m.GetUpdateJobs()
+		}
+		if a.Submit != nil || a.Update != nil {
+			drafts = append(drafts, draft)
+		}
+	}
+	return drafts, nil
+}
+
+func setDrafts(actions []core.Action, drafts []*ActionDraft) error {
+	for _, draft := range drafts {
+		if uint64(draft.GetAction()) >= uint64(len(actions)) {
+			return core.Errorf(core.Invalid, "a draft names action %d of %d", draft.GetAction(), len(actions))
+		}
+		a := &actions[draft.GetAction()]
+		if draft.GetSubmit() != nil {
+			job, err := ToSubmission(draft.GetSubmit())
+			if err != nil {
+				return err
+			}
+			a.Submit = &job
+		}
+		if draft.GetUpdate() != nil {
+			update, err := toCommand(&Command{Kind: &Command_UpdateJobs{draft.GetUpdate()}})
+			if err != nil {
+				return err
+			}
+			a.Update = new(update.(core.UpdateJobs))
+		}
 	}
 	return nil
 }
@@ -55,12 +123,34 @@ func fromPower(p *core.Power) *Power {
 	if *p == (core.Power{}) {
 		return nil
 	}
-	return &Power{State: string(p.State), Since: FromTime(p.Since), Wanted: p.Wanted, Reboot: fromReboot(&p.Reboot)}
+	return &Power{
+		State: string(p.State), Since: FromTime(p.Since), Wanted: p.Wanted, Reboot: fromReboot(&p.Reboot),
+		Request: string(p.Request), Call: p.Call, Job: uint64(p.Job),
+	}
 }
 
 func toPower(m *Power) (core.Power, error) {
 	since, err := ToTime(m.GetSince())
-	return core.Power{State: core.PowerState(m.GetState()), Since: since, Wanted: m.GetWanted(), Reboot: toReboot(m.GetReboot())}, err
+	return core.Power{
+		State: core.PowerState(m.GetState()), Since: since, Wanted: m.GetWanted(), Reboot: toReboot(m.GetReboot()),
+		Request: core.PowerRequest(m.GetRequest()), Call: m.GetCall(), Job: core.JobID(m.GetJob()),
+	}, err
+}
+
+func fromHeldEnd(h core.HeldEnd) *HeldEnd {
+	if h == (core.HeldEnd{}) {
+		return nil
+	}
+	return &HeldEnd{Since: FromTime(h.Since), ExitedAt: FromTime(h.ExitedAt), RanNanoseconds: int64(h.Ran)}
+}
+
+func toHeldEnd(m *HeldEnd) (h core.HeldEnd, err error) {
+	h.Ran = time.Duration(m.GetRanNanoseconds())
+	if h.Since, err = ToTime(m.GetSince()); err != nil {
+		return h, err
+	}
+	h.ExitedAt, err = ToTime(m.GetExitedAt())
+	return h, err
 }
 
 func fromRecovery(r core.Recovery) *Recovery {
@@ -112,7 +202,8 @@ func fromAction(v *core.Action) *Action {
 		Kind: v.Kind, Reason: v.Reason, Tag: v.Tag, Job: uint64(v.Job), Attempt: v.Attempt, Key: v.Key,
 		Value: v.Value, Ahead: v.Ahead, KeepSeconds: v.KeepSeconds, Nodes: v.Nodes, Power: string(v.Power),
 		Command: v.Command, Stdin: v.Stdin, OnNode: v.OnNode, Retry: v.Retry, Account: v.Account,
-		Resource: v.Resource, Seconds: v.Seconds, Remove: v.Remove,
+		Resource: v.Resource, Seconds: v.Seconds, Remove: v.Remove, Signal: v.Signal, Scope: v.Scope,
+		Undrain: v.Undrain, Split: v.Split, Refusal: FromMessage(v.Refusal),
 	}
 }
 
@@ -123,6 +214,7 @@ func toAction(m *Action) core.Action {
 		KeepSeconds: m.GetKeepSeconds(), Nodes: m.GetNodes(), Power: core.PowerState(m.GetPower()),
 		Command: m.GetCommand(), Stdin: m.GetStdin(), OnNode: m.GetOnNode(), Retry: m.GetRetry(),
 		Account: m.GetAccount(), Resource: m.GetResource(), Seconds: m.GetSeconds(), Remove: m.GetRemove(),
+		Signal: m.GetSignal(), Scope: m.GetScope(), Undrain: m.GetUndrain(), Split: m.GetSplit(), Refusal: ToMessage(m.GetRefusal()),
 	}
 }
 
@@ -130,16 +222,19 @@ func toAction(m *Action) core.Action {
 func FromCommandCall(v *core.CommandCall) *CommandCall {
 	return &CommandCall{
 		Id: v.ID, Slot: v.Slot, Command: v.Command, Tag: v.Tag, Stdin: v.Stdin, Retry: v.Retry, Nodes: v.Nodes,
-		OnNode: v.OnNode, Agent: v.Agent, Job: uint64(v.Job),
+		OnNode: v.OnNode, Agent: v.Agent, Job: uint64(v.Job), At: FromTime(v.At), Power: string(v.Power), Split: v.Split,
+		Attempt: v.Attempt, Signal: v.Signal, WaitNanoseconds: int64(v.Wait), Ended: string(v.Ended), Error: v.Error,
 	}
 }
 
 // ToCommandCall returns the value in m.
 func ToCommandCall(m *CommandCall) core.CommandCall {
+	at, _ := ToTime(m.GetAt()) // an invalid time counts as none
 	return core.CommandCall{
 		ID: m.GetId(), Slot: m.GetSlot(), Command: m.GetCommand(), Tag: m.GetTag(), Stdin: m.GetStdin(),
 		Retry: m.GetRetry(), Nodes: m.GetNodes(), OnNode: m.GetOnNode(), Agent: m.GetAgent(),
-		Job: core.JobID(m.GetJob()),
+		Job: core.JobID(m.GetJob()), At: at, Power: core.PowerState(m.GetPower()), Split: m.GetSplit(), Attempt: m.GetAttempt(),
+		Signal: m.GetSignal(), Wait: time.Duration(m.GetWaitNanoseconds()), Ended: core.RunState(m.GetEnded()), Error: m.GetError(),
 	}
 }
 

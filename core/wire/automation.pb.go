@@ -245,6 +245,7 @@ type EventCursor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Slot          string                 `protobuf:"bytes,1,opt,name=slot,proto3" json:"slot,omitempty"`
 	Next          uint64                 `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
+	Warning       string                 `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -293,6 +294,13 @@ func (x *EventCursor) GetNext() uint64 {
 	return 0
 }
 
+func (x *EventCursor) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
 type Action struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -314,6 +322,11 @@ type Action struct {
 	Resource      string                 `protobuf:"bytes,17,opt,name=resource,proto3" json:"resource,omitempty"`
 	Seconds       int64                  `protobuf:"varint,18,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	Remove        bool                   `protobuf:"varint,19,opt,name=remove,proto3" json:"remove,omitempty"`
+	Signal        int32                  `protobuf:"varint,20,opt,name=signal,proto3" json:"signal,omitempty"`
+	Scope         string                 `protobuf:"bytes,21,opt,name=scope,proto3" json:"scope,omitempty"`
+	Undrain       bool                   `protobuf:"varint,22,opt,name=undrain,proto3" json:"undrain,omitempty"`
+	Split         bool                   `protobuf:"varint,23,opt,name=split,proto3" json:"split,omitempty"`
+	Refusal       *CodedMessage          `protobuf:"bytes,24,opt,name=refusal,proto3" json:"refusal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -481,6 +494,41 @@ func (x *Action) GetRemove() bool {
 	return false
 }
 
+func (x *Action) GetSignal() int32 {
+	if x != nil {
+		return x.Signal
+	}
+	return 0
+}
+
+func (x *Action) GetScope() string {
+	if x != nil {
+		return x.Scope
+	}
+	return ""
+}
+
+func (x *Action) GetUndrain() bool {
+	if x != nil {
+		return x.Undrain
+	}
+	return false
+}
+
+func (x *Action) GetSplit() bool {
+	if x != nil {
+		return x.Split
+	}
+	return false
+}
+
+func (x *Action) GetRefusal() *CodedMessage {
+	if x != nil {
+		return x.Refusal
+	}
+	return nil
+}
+
 type ApplyActions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Slot          string                 `protobuf:"bytes,1,opt,name=slot,proto3" json:"slot,omitempty"`
@@ -566,19 +614,27 @@ func (x *ApplyActions) GetActions() []*Action {
 }
 
 type CommandCall struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Slot          string                 `protobuf:"bytes,2,opt,name=slot,proto3" json:"slot,omitempty"`
-	Command       string                 `protobuf:"bytes,3,opt,name=command,proto3" json:"command,omitempty"`
-	Tag           string                 `protobuf:"bytes,4,opt,name=tag,proto3" json:"tag,omitempty"`
-	Stdin         string                 `protobuf:"bytes,5,opt,name=stdin,proto3" json:"stdin,omitempty"`
-	Retry         bool                   `protobuf:"varint,6,opt,name=retry,proto3" json:"retry,omitempty"`
-	Nodes         string                 `protobuf:"bytes,7,opt,name=nodes,proto3" json:"nodes,omitempty"`
-	OnNode        bool                   `protobuf:"varint,8,opt,name=on_node,json=onNode,proto3" json:"on_node,omitempty"`
-	Agent         string                 `protobuf:"bytes,9,opt,name=agent,proto3" json:"agent,omitempty"`
-	Job           uint64                 `protobuf:"varint,10,opt,name=job,proto3" json:"job,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Slot            string                 `protobuf:"bytes,2,opt,name=slot,proto3" json:"slot,omitempty"`
+	Command         string                 `protobuf:"bytes,3,opt,name=command,proto3" json:"command,omitempty"`
+	Tag             string                 `protobuf:"bytes,4,opt,name=tag,proto3" json:"tag,omitempty"`
+	Stdin           string                 `protobuf:"bytes,5,opt,name=stdin,proto3" json:"stdin,omitempty"`
+	Retry           bool                   `protobuf:"varint,6,opt,name=retry,proto3" json:"retry,omitempty"`
+	Nodes           string                 `protobuf:"bytes,7,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	OnNode          bool                   `protobuf:"varint,8,opt,name=on_node,json=onNode,proto3" json:"on_node,omitempty"`
+	Agent           string                 `protobuf:"bytes,9,opt,name=agent,proto3" json:"agent,omitempty"`
+	Job             uint64                 `protobuf:"varint,10,opt,name=job,proto3" json:"job,omitempty"`
+	At              *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=at,proto3" json:"at,omitempty"`
+	Power           string                 `protobuf:"bytes,12,opt,name=power,proto3" json:"power,omitempty"`
+	Split           bool                   `protobuf:"varint,13,opt,name=split,proto3" json:"split,omitempty"`
+	Attempt         uint32                 `protobuf:"varint,14,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Signal          int32                  `protobuf:"varint,15,opt,name=signal,proto3" json:"signal,omitempty"`
+	WaitNanoseconds int64                  `protobuf:"varint,16,opt,name=wait_nanoseconds,json=waitNanoseconds,proto3" json:"wait_nanoseconds,omitempty"`
+	Ended           string                 `protobuf:"bytes,17,opt,name=ended,proto3" json:"ended,omitempty"`
+	Error           string                 `protobuf:"bytes,18,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *CommandCall) Reset() {
@@ -681,6 +737,122 @@ func (x *CommandCall) GetJob() uint64 {
 	return 0
 }
 
+func (x *CommandCall) GetAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.At
+	}
+	return nil
+}
+
+func (x *CommandCall) GetPower() string {
+	if x != nil {
+		return x.Power
+	}
+	return ""
+}
+
+func (x *CommandCall) GetSplit() bool {
+	if x != nil {
+		return x.Split
+	}
+	return false
+}
+
+func (x *CommandCall) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *CommandCall) GetSignal() int32 {
+	if x != nil {
+		return x.Signal
+	}
+	return 0
+}
+
+func (x *CommandCall) GetWaitNanoseconds() int64 {
+	if x != nil {
+		return x.WaitNanoseconds
+	}
+	return 0
+}
+
+func (x *CommandCall) GetEnded() string {
+	if x != nil {
+		return x.Ended
+	}
+	return ""
+}
+
+func (x *CommandCall) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+type ControlRuns struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Verb          string                 `protobuf:"bytes,1,opt,name=verb,proto3" json:"verb,omitempty"`
+	Ids           []string               `protobuf:"bytes,2,rep,name=ids,proto3" json:"ids,omitempty"`
+	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControlRuns) Reset() {
+	*x = ControlRuns{}
+	mi := &file_core_wire_automation_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControlRuns) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControlRuns) ProtoMessage() {}
+
+func (x *ControlRuns) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_automation_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControlRuns.ProtoReflect.Descriptor instead.
+func (*ControlRuns) Descriptor() ([]byte, []int) {
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ControlRuns) GetVerb() string {
+	if x != nil {
+		return x.Verb
+	}
+	return ""
+}
+
+func (x *ControlRuns) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *ControlRuns) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
 type CommandOutcome struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -693,7 +865,7 @@ type CommandOutcome struct {
 
 func (x *CommandOutcome) Reset() {
 	*x = CommandOutcome{}
-	mi := &file_core_wire_automation_proto_msgTypes[6]
+	mi := &file_core_wire_automation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -705,7 +877,7 @@ func (x *CommandOutcome) String() string {
 func (*CommandOutcome) ProtoMessage() {}
 
 func (x *CommandOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[6]
+	mi := &file_core_wire_automation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -718,7 +890,7 @@ func (x *CommandOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandOutcome.ProtoReflect.Descriptor instead.
 func (*CommandOutcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CommandOutcome) GetId() string {
@@ -758,7 +930,7 @@ type FinishCalls struct {
 
 func (x *FinishCalls) Reset() {
 	*x = FinishCalls{}
-	mi := &file_core_wire_automation_proto_msgTypes[7]
+	mi := &file_core_wire_automation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +942,7 @@ func (x *FinishCalls) String() string {
 func (*FinishCalls) ProtoMessage() {}
 
 func (x *FinishCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[7]
+	mi := &file_core_wire_automation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +955,7 @@ func (x *FinishCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishCalls.ProtoReflect.Descriptor instead.
 func (*FinishCalls) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FinishCalls) GetOutcomes() []*CommandOutcome {
@@ -805,7 +977,7 @@ type Allowance struct {
 
 func (x *Allowance) Reset() {
 	*x = Allowance{}
-	mi := &file_core_wire_automation_proto_msgTypes[8]
+	mi := &file_core_wire_automation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -817,7 +989,7 @@ func (x *Allowance) String() string {
 func (*Allowance) ProtoMessage() {}
 
 func (x *Allowance) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[8]
+	mi := &file_core_wire_automation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -830,7 +1002,7 @@ func (x *Allowance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Allowance.ProtoReflect.Descriptor instead.
 func (*Allowance) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Allowance) GetAccount() string {
@@ -872,7 +1044,7 @@ type RebootNodes struct {
 
 func (x *RebootNodes) Reset() {
 	*x = RebootNodes{}
-	mi := &file_core_wire_automation_proto_msgTypes[9]
+	mi := &file_core_wire_automation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -884,7 +1056,7 @@ func (x *RebootNodes) String() string {
 func (*RebootNodes) ProtoMessage() {}
 
 func (x *RebootNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[9]
+	mi := &file_core_wire_automation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -897,7 +1069,7 @@ func (x *RebootNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodes.ProtoReflect.Descriptor instead.
 func (*RebootNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RebootNodes) GetNames() []string {
@@ -924,13 +1096,14 @@ func (x *RebootNodes) GetCancel() bool {
 type WantNodes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	Jobs          []uint64               `protobuf:"varint,2,rep,packed,name=jobs,proto3" json:"jobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WantNodes) Reset() {
 	*x = WantNodes{}
-	mi := &file_core_wire_automation_proto_msgTypes[10]
+	mi := &file_core_wire_automation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +1115,7 @@ func (x *WantNodes) String() string {
 func (*WantNodes) ProtoMessage() {}
 
 func (x *WantNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[10]
+	mi := &file_core_wire_automation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,12 +1128,95 @@ func (x *WantNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantNodes.ProtoReflect.Descriptor instead.
 func (*WantNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WantNodes) GetNames() []string {
 	if x != nil {
 		return x.Names
+	}
+	return nil
+}
+
+func (x *WantNodes) GetJobs() []uint64 {
+	if x != nil {
+		return x.Jobs
+	}
+	return nil
+}
+
+type PowerNodes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	Request       string                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	Addresses     []string               `protobuf:"bytes,5,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PowerNodes) Reset() {
+	*x = PowerNodes{}
+	mi := &file_core_wire_automation_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PowerNodes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PowerNodes) ProtoMessage() {}
+
+func (x *PowerNodes) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_automation_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PowerNodes.ProtoReflect.Descriptor instead.
+func (*PowerNodes) Descriptor() ([]byte, []int) {
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *PowerNodes) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *PowerNodes) GetRequest() string {
+	if x != nil {
+		return x.Request
+	}
+	return ""
+}
+
+func (x *PowerNodes) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *PowerNodes) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *PowerNodes) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
 	}
 	return nil
 }
@@ -992,10 +1248,11 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12*\n" +
 	"\x02at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x121\n" +
-	"\x06events\x18\x04 \x03(\v2\x19.rowel.v1.AutomationEventR\x06events\"5\n" +
+	"\x06events\x18\x04 \x03(\v2\x19.rowel.v1.AutomationEventR\x06events\"O\n" +
 	"\vEventCursor\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\tR\x04slot\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\x04R\x04next\"\xc6\x03\n" +
+	"\x04next\x18\x02 \x01(\x04R\x04next\x12\x18\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\xd6\x04\n" +
 	"\x06Action\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x10\n" +
@@ -1016,7 +1273,12 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\aaccount\x18\x10 \x01(\tR\aaccount\x12\x1a\n" +
 	"\bresource\x18\x11 \x01(\tR\bresource\x12\x18\n" +
 	"\aseconds\x18\x12 \x01(\x03R\aseconds\x12\x16\n" +
-	"\x06remove\x18\x13 \x01(\bR\x06remove\"\xbf\x01\n" +
+	"\x06remove\x18\x13 \x01(\bR\x06remove\x12\x16\n" +
+	"\x06signal\x18\x14 \x01(\x05R\x06signal\x12\x14\n" +
+	"\x05scope\x18\x15 \x01(\tR\x05scope\x12\x18\n" +
+	"\aundrain\x18\x16 \x01(\bR\aundrain\x12\x14\n" +
+	"\x05split\x18\x17 \x01(\bR\x05split\x120\n" +
+	"\arefusal\x18\x18 \x01(\v2\x16.rowel.v1.CodedMessageR\arefusal\"\xbf\x01\n" +
 	"\fApplyActions\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\tR\x04slot\x12\x1e\n" +
 	"\n" +
@@ -1025,7 +1287,7 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x04 \x01(\x04R\x02to\x12+\n" +
 	"\x05state\x18\x05 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\x12*\n" +
-	"\aactions\x18\x06 \x03(\v2\x10.rowel.v1.ActionR\aactions\"\xe0\x01\n" +
+	"\aactions\x18\x06 \x03(\v2\x10.rowel.v1.ActionR\aactions\"\xc1\x03\n" +
 	"\vCommandCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x18\n" +
@@ -1037,7 +1299,19 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\aon_node\x18\b \x01(\bR\x06onNode\x12\x14\n" +
 	"\x05agent\x18\t \x01(\tR\x05agent\x12\x10\n" +
 	"\x03job\x18\n" +
-	" \x01(\x04R\x03job\"k\n" +
+	" \x01(\x04R\x03job\x12*\n" +
+	"\x02at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
+	"\x05power\x18\f \x01(\tR\x05power\x12\x14\n" +
+	"\x05split\x18\r \x01(\bR\x05split\x12\x18\n" +
+	"\aattempt\x18\x0e \x01(\rR\aattempt\x12\x16\n" +
+	"\x06signal\x18\x0f \x01(\x05R\x06signal\x12)\n" +
+	"\x10wait_nanoseconds\x18\x10 \x01(\x03R\x0fwaitNanoseconds\x12\x14\n" +
+	"\x05ended\x18\x11 \x01(\tR\x05ended\x12\x14\n" +
+	"\x05error\x18\x12 \x01(\tR\x05error\"C\n" +
+	"\vControlRuns\x12\x12\n" +
+	"\x04verb\x18\x01 \x01(\tR\x04verb\x12\x10\n" +
+	"\x03ids\x18\x02 \x03(\tR\x03ids\x12\x0e\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\"k\n" +
 	"\x0eCommandOutcome\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\x05R\bexitCode\x12\x14\n" +
@@ -1053,9 +1327,17 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\vRebootNodes\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12(\n" +
 	"\x06reboot\x18\x02 \x01(\v2\x10.rowel.v1.RebootR\x06reboot\x12\x16\n" +
-	"\x06cancel\x18\x03 \x01(\bR\x06cancel\"!\n" +
+	"\x06cancel\x18\x03 \x01(\bR\x06cancel\"5\n" +
 	"\tWantNodes\x12\x14\n" +
-	"\x05names\x18\x01 \x03(\tR\x05namesB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x12\n" +
+	"\x04jobs\x18\x02 \x03(\x04R\x04jobs\"\x82\x01\n" +
+	"\n" +
+	"PowerNodes\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x18\n" +
+	"\arequest\x18\x02 \x01(\tR\arequest\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x0e\n" +
+	"\x02by\x18\x04 \x01(\tR\x02by\x12\x1c\n" +
+	"\taddresses\x18\x05 \x03(\tR\taddressesB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_automation_proto_rawDescOnce sync.Once
@@ -1070,7 +1352,7 @@ func file_core_wire_automation_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_automation_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+	file_core_wire_automation_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 	file_core_wire_automation_proto_goTypes  = []any{
 		(*AutomationEvent)(nil),       // 0: rowel.v1.AutomationEvent
 		(*EventBatch)(nil),            // 1: rowel.v1.EventBatch
@@ -1078,31 +1360,35 @@ var (
 		(*Action)(nil),                // 3: rowel.v1.Action
 		(*ApplyActions)(nil),          // 4: rowel.v1.ApplyActions
 		(*CommandCall)(nil),           // 5: rowel.v1.CommandCall
-		(*CommandOutcome)(nil),        // 6: rowel.v1.CommandOutcome
-		(*FinishCalls)(nil),           // 7: rowel.v1.FinishCalls
-		(*Allowance)(nil),             // 8: rowel.v1.Allowance
-		(*RebootNodes)(nil),           // 9: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 10: rowel.v1.WantNodes
-		(*CodedMessage)(nil),          // 11: rowel.v1.CodedMessage
-		(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
-		(*StateChange)(nil),           // 13: rowel.v1.StateChange
-		(*Reboot)(nil),                // 14: rowel.v1.Reboot
+		(*ControlRuns)(nil),           // 6: rowel.v1.ControlRuns
+		(*CommandOutcome)(nil),        // 7: rowel.v1.CommandOutcome
+		(*FinishCalls)(nil),           // 8: rowel.v1.FinishCalls
+		(*Allowance)(nil),             // 9: rowel.v1.Allowance
+		(*RebootNodes)(nil),           // 10: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 11: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 12: rowel.v1.PowerNodes
+		(*CodedMessage)(nil),          // 13: rowel.v1.CodedMessage
+		(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+		(*StateChange)(nil),           // 15: rowel.v1.StateChange
+		(*Reboot)(nil),                // 16: rowel.v1.Reboot
 	}
 )
 
 var file_core_wire_automation_proto_depIdxs = []int32{
-	11, // 0: rowel.v1.AutomationEvent.coded:type_name -> rowel.v1.CodedMessage
-	12, // 1: rowel.v1.EventBatch.at:type_name -> google.protobuf.Timestamp
+	13, // 0: rowel.v1.AutomationEvent.coded:type_name -> rowel.v1.CodedMessage
+	14, // 1: rowel.v1.EventBatch.at:type_name -> google.protobuf.Timestamp
 	0,  // 2: rowel.v1.EventBatch.events:type_name -> rowel.v1.AutomationEvent
-	13, // 3: rowel.v1.ApplyActions.state:type_name -> rowel.v1.StateChange
-	3,  // 4: rowel.v1.ApplyActions.actions:type_name -> rowel.v1.Action
-	6,  // 5: rowel.v1.FinishCalls.outcomes:type_name -> rowel.v1.CommandOutcome
-	14, // 6: rowel.v1.RebootNodes.reboot:type_name -> rowel.v1.Reboot
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	13, // 3: rowel.v1.Action.refusal:type_name -> rowel.v1.CodedMessage
+	15, // 4: rowel.v1.ApplyActions.state:type_name -> rowel.v1.StateChange
+	3,  // 5: rowel.v1.ApplyActions.actions:type_name -> rowel.v1.Action
+	14, // 6: rowel.v1.CommandCall.at:type_name -> google.protobuf.Timestamp
+	7,  // 7: rowel.v1.FinishCalls.outcomes:type_name -> rowel.v1.CommandOutcome
+	16, // 8: rowel.v1.RebootNodes.reboot:type_name -> rowel.v1.Reboot
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_automation_proto_init() }
@@ -1119,7 +1405,7 @@ func file_core_wire_automation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_automation_proto_rawDesc), len(file_core_wire_automation_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,8 +1,6 @@
 package wire
 
 import (
-	"cmp"
-
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
@@ -90,7 +88,10 @@ func fromCommand(command core.Command) (*Command, error) {
 	if m, err := fromPluginCommand(command); m != nil || err != nil {
 		return m, err
 	}
-	if m := cmp.Or(fromFleetCommand(command), fromAutomationCommand(command)); m != nil {
+	if m, err := fromAutomationCommand(command); m != nil {
+		return m, err
+	}
+	if m := fromFleetCommand(command); m != nil {
 		return m, nil
 	}
 	if m := fromAccessCommand(command); m != nil {
@@ -182,8 +183,8 @@ func toCommand(message *Command) (core.Command, error) {
 	if command := toFleetCommand(message); command != nil {
 		return command, nil
 	}
-	if command := toAutomationCommand(message); command != nil {
-		return command, nil
+	if command, err := toAutomationCommand(message); command != nil {
+		return command, err
 	}
 	if command, err := toAccessCommand(message); command != nil || err != nil {
 		return command, err

@@ -60,6 +60,8 @@ func examples(t testing.TB) map[string]core.Command {
 		"reboot_nodes": core.RebootNodes{
 			Names: []string{"n1"}, Reboot: core.Reboot{By: "ann", Reason: "r", ASAP: true, Next: "resume"}, Cancel: true,
 		},
+		"power_nodes":  core.PowerNodes{Names: []string{"n1"}, Request: core.PowerDown, Reason: "r", By: "ann", Addresses: []string{"10.0.0.1"}},
+		"control_runs": core.ControlRuns{Verb: core.SkipRuns, IDs: []string{"1"}, By: "ann"},
 		"want_nodes":   core.WantNodes{Names: []string{"n1"}},
 		"remove_nodes": core.RemoveNodes{Names: []string{"n1", "n2"}, Force: true, Connected: []string{"n2"}},
 		"revoke_certificates": core.RevokeCertificates{Revocations: []core.Revocation{{

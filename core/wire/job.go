@@ -65,6 +65,7 @@ func setJob(m *Job, j *core.Job, spec *JobSpec) *Job {
 		QuickRequeues:        pause.Backoff.Requeues,
 		DelayedUntil:         FromTime(pause.Backoff.Until),
 		FreedAt:              FromTime(pause.Freed),
+		HeldEnd:              fromHeldEnd(pause.End),
 	}
 	if j.Placed != nil {
 		m.Policy, m.Cycle = j.Placed.Policy, j.Placed.Cycle
@@ -196,9 +197,13 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 	if err != nil {
 		return err
 	}
+	end, err := toHeldEnd(m.GetHeldEnd())
+	if err != nil {
+		return err
+	}
 	job.SetPause(core.Pause{
 		Since: since, Earlier: time.Duration(m.GetSuspendedNanoseconds()), PreemptedBy: core.JobID(m.GetPreemptedBy()),
-		Released: released, Recovery: recovery, Freed: freed,
+		Released: released, Recovery: recovery, Freed: freed, End: end,
 		Backoff: core.Backoff{Requeues: m.GetQuickRequeues(), Until: delayed},
 	})
 	job.EndedAt, err = ToTime(m.GetEndedAt())

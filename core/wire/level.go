@@ -77,6 +77,13 @@ var dispensable = map[protoreflect.FullName]bool{
 
 	"rowel.v1.RegisterNode.spooled": true, // a reboot ends all jobs of the node
 
+	"rowel.v1.WantNodes.jobs": true, // the resume command learns no jobs
+	"rowel.v1.Action.split":   true, // a failing run is retried whole
+	"rowel.v1.Action.undrain": true, // the node stays drained
+	"rowel.v1.Action.signal":  true, // without these three, the action is refused as unknown
+	"rowel.v1.Action.scope":   true,
+	"rowel.v1.Action.refusal": true,
+
 	"rowel.v1.ApplyPlan.promises": true, // each leader makes its own
 	"rowel.v1.ApplyPlan.state":    true, // the policy of plugins.policy, which needs no install, runs without state
 	"rowel.v1.Start.gpus":         true, // shards go to the fullest GPU

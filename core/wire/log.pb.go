@@ -147,9 +147,12 @@ type Command struct {
 	//	*Command_WantNodes
 	//	*Command_EditSpec
 	//	*Command_ResetUsage
+	//	*Command_PowerNodes
+	//	*Command_ControlRuns
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
+	Drafts        []*ActionDraft  `protobuf:"bytes,82,rep,name=drafts,proto3" json:"drafts,omitempty"`   // of apply_actions
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -614,6 +617,24 @@ func (x *Command) GetResetUsage() *ResetUsage {
 	return nil
 }
 
+func (x *Command) GetPowerNodes() *PowerNodes {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_PowerNodes); ok {
+			return x.PowerNodes
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetControlRuns() *ControlRuns {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ControlRuns); ok {
+			return x.ControlRuns
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -624,6 +645,13 @@ func (x *Command) GetEvent() *AuditEvent {
 func (x *Command) GetReceipt() *ReceiptRequest {
 	if x != nil {
 		return x.Receipt
+	}
+	return nil
+}
+
+func (x *Command) GetDrafts() []*ActionDraft {
+	if x != nil {
+		return x.Drafts
 	}
 	return nil
 }
@@ -820,6 +848,14 @@ type Command_ResetUsage struct {
 	ResetUsage *ResetUsage `protobuf:"bytes,120,opt,name=reset_usage,json=resetUsage,proto3,oneof"`
 }
 
+type Command_PowerNodes struct {
+	PowerNodes *PowerNodes `protobuf:"bytes,121,opt,name=power_nodes,json=powerNodes,proto3,oneof"`
+}
+
+type Command_ControlRuns struct {
+	ControlRuns *ControlRuns `protobuf:"bytes,122,opt,name=control_runs,json=controlRuns,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -914,6 +950,71 @@ func (*Command_EditSpec) isCommand_Kind() {}
 
 func (*Command_ResetUsage) isCommand_Kind() {}
 
+func (*Command_PowerNodes) isCommand_Kind() {}
+
+func (*Command_ControlRuns) isCommand_Kind() {}
+
+// The update or the submission of an automation's action.
+type ActionDraft struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Action        uint32                 `protobuf:"varint,1,opt,name=action,proto3" json:"action,omitempty"` // its index
+	Update        *UpdateJobs            `protobuf:"bytes,2,opt,name=update,proto3" json:"update,omitempty"`
+	Submit        *Submission            `protobuf:"bytes,3,opt,name=submit,proto3" json:"submit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActionDraft) Reset() {
+	*x = ActionDraft{}
+	mi := &file_core_wire_log_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActionDraft) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActionDraft) ProtoMessage() {}
+
+func (x *ActionDraft) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActionDraft.ProtoReflect.Descriptor instead.
+func (*ActionDraft) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ActionDraft) GetAction() uint32 {
+	if x != nil {
+		return x.Action
+	}
+	return 0
+}
+
+func (x *ActionDraft) GetUpdate() *UpdateJobs {
+	if x != nil {
+		return x.Update
+	}
+	return nil
+}
+
+func (x *ActionDraft) GetSubmit() *Submission {
+	if x != nil {
+		return x.Submit
+	}
+	return nil
+}
+
 type CreateToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Token         *Token                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
@@ -923,7 +1024,7 @@ type CreateToken struct {
 
 func (x *CreateToken) Reset() {
 	*x = CreateToken{}
-	mi := &file_core_wire_log_proto_msgTypes[2]
+	mi := &file_core_wire_log_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -935,7 +1036,7 @@ func (x *CreateToken) String() string {
 func (*CreateToken) ProtoMessage() {}
 
 func (x *CreateToken) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[2]
+	mi := &file_core_wire_log_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -948,7 +1049,7 @@ func (x *CreateToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateToken.ProtoReflect.Descriptor instead.
 func (*CreateToken) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateToken) GetToken() *Token {
@@ -969,7 +1070,7 @@ type RevokeToken struct {
 
 func (x *RevokeToken) Reset() {
 	*x = RevokeToken{}
-	mi := &file_core_wire_log_proto_msgTypes[3]
+	mi := &file_core_wire_log_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1082,7 @@ func (x *RevokeToken) String() string {
 func (*RevokeToken) ProtoMessage() {}
 
 func (x *RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[3]
+	mi := &file_core_wire_log_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1095,7 @@ func (x *RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeToken.ProtoReflect.Descriptor instead.
 func (*RevokeToken) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RevokeToken) GetId() string {
@@ -1028,7 +1129,7 @@ type RedeemToken struct {
 
 func (x *RedeemToken) Reset() {
 	*x = RedeemToken{}
-	mi := &file_core_wire_log_proto_msgTypes[4]
+	mi := &file_core_wire_log_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1141,7 @@ func (x *RedeemToken) String() string {
 func (*RedeemToken) ProtoMessage() {}
 
 func (x *RedeemToken) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[4]
+	mi := &file_core_wire_log_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1154,7 @@ func (x *RedeemToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemToken.ProtoReflect.Descriptor instead.
 func (*RedeemToken) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RedeemToken) GetId() string {
@@ -1080,7 +1181,7 @@ type RecordCertificate struct {
 
 func (x *RecordCertificate) Reset() {
 	*x = RecordCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[5]
+	mi := &file_core_wire_log_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1092,7 +1193,7 @@ func (x *RecordCertificate) String() string {
 func (*RecordCertificate) ProtoMessage() {}
 
 func (x *RecordCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[5]
+	mi := &file_core_wire_log_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1105,7 +1206,7 @@ func (x *RecordCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordCertificate.ProtoReflect.Descriptor instead.
 func (*RecordCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RecordCertificate) GetCertificate() *Certificate {
@@ -1133,7 +1234,7 @@ type EnrolAgent struct {
 
 func (x *EnrolAgent) Reset() {
 	*x = EnrolAgent{}
-	mi := &file_core_wire_log_proto_msgTypes[6]
+	mi := &file_core_wire_log_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1145,7 +1246,7 @@ func (x *EnrolAgent) String() string {
 func (*EnrolAgent) ProtoMessage() {}
 
 func (x *EnrolAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[6]
+	mi := &file_core_wire_log_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1158,7 +1259,7 @@ func (x *EnrolAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolAgent.ProtoReflect.Descriptor instead.
 func (*EnrolAgent) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *EnrolAgent) GetToken() string {
@@ -1191,7 +1292,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_core_wire_log_proto_msgTypes[7]
+	mi := &file_core_wire_log_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1203,7 +1304,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[7]
+	mi := &file_core_wire_log_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1216,7 +1317,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RevokeCertificates) GetRevocations() []*Revocation {
@@ -1237,7 +1338,7 @@ type RemoveNodes struct {
 
 func (x *RemoveNodes) Reset() {
 	*x = RemoveNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[8]
+	mi := &file_core_wire_log_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1350,7 @@ func (x *RemoveNodes) String() string {
 func (*RemoveNodes) ProtoMessage() {}
 
 func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[8]
+	mi := &file_core_wire_log_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1363,7 @@ func (x *RemoveNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodes.ProtoReflect.Descriptor instead.
 func (*RemoveNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RemoveNodes) GetNames() []string {
@@ -1295,7 +1396,7 @@ type RecordEvents struct {
 
 func (x *RecordEvents) Reset() {
 	*x = RecordEvents{}
-	mi := &file_core_wire_log_proto_msgTypes[9]
+	mi := &file_core_wire_log_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1307,7 +1408,7 @@ func (x *RecordEvents) String() string {
 func (*RecordEvents) ProtoMessage() {}
 
 func (x *RecordEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[9]
+	mi := &file_core_wire_log_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1320,7 +1421,7 @@ func (x *RecordEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEvents.ProtoReflect.Descriptor instead.
 func (*RecordEvents) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RecordEvents) GetEvents() []*AuditEvent {
@@ -1340,7 +1441,7 @@ type Submission struct {
 
 func (x *Submission) Reset() {
 	*x = Submission{}
-	mi := &file_core_wire_log_proto_msgTypes[10]
+	mi := &file_core_wire_log_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1453,7 @@ func (x *Submission) String() string {
 func (*Submission) ProtoMessage() {}
 
 func (x *Submission) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[10]
+	mi := &file_core_wire_log_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1466,7 @@ func (x *Submission) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Submission.ProtoReflect.Descriptor instead.
 func (*Submission) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Submission) GetSpec() *JobSpec {
@@ -1394,7 +1495,7 @@ type SubmitJobs struct {
 
 func (x *SubmitJobs) Reset() {
 	*x = SubmitJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[11]
+	mi := &file_core_wire_log_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1507,7 @@ func (x *SubmitJobs) String() string {
 func (*SubmitJobs) ProtoMessage() {}
 
 func (x *SubmitJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[11]
+	mi := &file_core_wire_log_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1520,7 @@ func (x *SubmitJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobs.ProtoReflect.Descriptor instead.
 func (*SubmitJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SubmitJobs) GetRequestKey() string {
@@ -1462,7 +1563,7 @@ type RepeatedVariables struct {
 
 func (x *RepeatedVariables) Reset() {
 	*x = RepeatedVariables{}
-	mi := &file_core_wire_log_proto_msgTypes[12]
+	mi := &file_core_wire_log_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1474,7 +1575,7 @@ func (x *RepeatedVariables) String() string {
 func (*RepeatedVariables) ProtoMessage() {}
 
 func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[12]
+	mi := &file_core_wire_log_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1487,7 +1588,7 @@ func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatedVariables.ProtoReflect.Descriptor instead.
 func (*RepeatedVariables) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RepeatedVariables) GetJob() uint32 {
@@ -1523,7 +1624,7 @@ type CancelJobs struct {
 
 func (x *CancelJobs) Reset() {
 	*x = CancelJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1535,7 +1636,7 @@ func (x *CancelJobs) String() string {
 func (*CancelJobs) ProtoMessage() {}
 
 func (x *CancelJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1548,7 +1649,7 @@ func (x *CancelJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobs.ProtoReflect.Descriptor instead.
 func (*CancelJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CancelJobs) GetRefs() []*JobRef {
@@ -1590,7 +1691,7 @@ type HoldJobs struct {
 
 func (x *HoldJobs) Reset() {
 	*x = HoldJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1703,7 @@ func (x *HoldJobs) String() string {
 func (*HoldJobs) ProtoMessage() {}
 
 func (x *HoldJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1716,7 @@ func (x *HoldJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobs.ProtoReflect.Descriptor instead.
 func (*HoldJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HoldJobs) GetJobs() *JobSelection {
@@ -1649,7 +1750,7 @@ type ReleaseJobs struct {
 
 func (x *ReleaseJobs) Reset() {
 	*x = ReleaseJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1661,7 +1762,7 @@ func (x *ReleaseJobs) String() string {
 func (*ReleaseJobs) ProtoMessage() {}
 
 func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1674,7 +1775,7 @@ func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobs.ProtoReflect.Descriptor instead.
 func (*ReleaseJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReleaseJobs) GetJobs() *JobSelection {
@@ -1703,7 +1804,7 @@ type RequeueJobs struct {
 
 func (x *RequeueJobs) Reset() {
 	*x = RequeueJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1816,7 @@ func (x *RequeueJobs) String() string {
 func (*RequeueJobs) ProtoMessage() {}
 
 func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1829,7 @@ func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobs.ProtoReflect.Descriptor instead.
 func (*RequeueJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RequeueJobs) GetJobs() *JobSelection {
@@ -1769,7 +1870,7 @@ type SuspendJobs struct {
 
 func (x *SuspendJobs) Reset() {
 	*x = SuspendJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +1882,7 @@ func (x *SuspendJobs) String() string {
 func (*SuspendJobs) ProtoMessage() {}
 
 func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +1895,7 @@ func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobs.ProtoReflect.Descriptor instead.
 func (*SuspendJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SuspendJobs) GetJobs() *JobSelection {
@@ -1821,7 +1922,7 @@ type ResumeJobs struct {
 
 func (x *ResumeJobs) Reset() {
 	*x = ResumeJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1833,7 +1934,7 @@ func (x *ResumeJobs) String() string {
 func (*ResumeJobs) ProtoMessage() {}
 
 func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1846,7 +1947,7 @@ func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobs.ProtoReflect.Descriptor instead.
 func (*ResumeJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ResumeJobs) GetJobs() *JobSelection {
@@ -1877,7 +1978,7 @@ type UpdateJobs struct {
 
 func (x *UpdateJobs) Reset() {
 	*x = UpdateJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +1990,7 @@ func (x *UpdateJobs) String() string {
 func (*UpdateJobs) ProtoMessage() {}
 
 func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +2003,7 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpdateJobs) GetState() []*StateChange {
@@ -1971,7 +2072,7 @@ type JobSize struct {
 
 func (x *JobSize) Reset() {
 	*x = JobSize{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1983,7 +2084,7 @@ func (x *JobSize) String() string {
 func (*JobSize) ProtoMessage() {}
 
 func (x *JobSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1996,7 +2097,7 @@ func (x *JobSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
 func (*JobSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JobSize) GetNodes() uint32 {
@@ -2120,7 +2221,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2132,7 +2233,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2145,7 +2246,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -2218,7 +2319,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2331,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2344,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -2292,7 +2393,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2304,7 +2405,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2317,7 +2418,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -2348,7 +2449,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2461,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2474,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -2429,7 +2530,7 @@ type SharedGPU struct {
 
 func (x *SharedGPU) Reset() {
 	*x = SharedGPU{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2542,7 @@ func (x *SharedGPU) String() string {
 func (*SharedGPU) ProtoMessage() {}
 
 func (x *SharedGPU) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2555,7 @@ func (x *SharedGPU) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedGPU.ProtoReflect.Descriptor instead.
 func (*SharedGPU) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SharedGPU) GetType() string {
@@ -2482,7 +2583,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2494,7 +2595,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2507,7 +2608,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -2536,7 +2637,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2649,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2662,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -2601,7 +2702,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2613,7 +2714,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2626,7 +2727,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -2659,7 +2760,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2671,7 +2772,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2684,7 +2785,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -2802,7 +2903,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2814,7 +2915,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2827,7 +2928,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -2853,7 +2954,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2865,7 +2966,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2878,7 +2979,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -2901,7 +3002,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2913,7 +3014,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2926,7 +3027,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -2974,7 +3075,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2986,7 +3087,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2999,7 +3100,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -3075,7 +3176,7 @@ type JobAttempt struct {
 
 func (x *JobAttempt) Reset() {
 	*x = JobAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3087,7 +3188,7 @@ func (x *JobAttempt) String() string {
 func (*JobAttempt) ProtoMessage() {}
 
 func (x *JobAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3100,7 +3201,7 @@ func (x *JobAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
 func (*JobAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *JobAttempt) GetJob() uint64 {
@@ -3130,7 +3231,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3243,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3256,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DrainNode) GetName() string {
@@ -3202,7 +3303,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3214,7 +3315,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3227,7 +3328,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -3249,7 +3350,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3261,7 +3362,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3274,7 +3375,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *NodeMark) GetName() string {
@@ -3314,7 +3415,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3427,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3440,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -3362,7 +3463,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3374,7 +3475,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3387,7 +3488,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Judgement) GetNode() string {
@@ -3435,7 +3536,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +3548,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +3561,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -3487,7 +3588,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3499,7 +3600,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3512,7 +3613,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -3538,7 +3639,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3550,7 +3651,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3563,7 +3664,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -3585,7 +3686,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3597,7 +3698,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3610,7 +3711,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -3653,7 +3754,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3665,7 +3766,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3678,7 +3779,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -3725,7 +3826,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3737,7 +3838,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3750,7 +3851,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -3839,6 +3940,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Edit
 	//	*SnapshotRecord_Outage
 	//	*SnapshotRecord_Receipt
+	//	*SnapshotRecord_EndedCall
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -3847,7 +3949,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +3961,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +3974,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -4161,6 +4263,15 @@ func (x *SnapshotRecord) GetReceipt() *StoredReceipt {
 	return nil
 }
 
+func (x *SnapshotRecord) GetEndedCall() *CommandCall {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_EndedCall); ok {
+			return x.EndedCall
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -4298,6 +4409,10 @@ type SnapshotRecord_Receipt struct {
 	Receipt *StoredReceipt `protobuf:"bytes,120,opt,name=receipt,proto3,oneof"`
 }
 
+type SnapshotRecord_EndedCall struct {
+	EndedCall *CommandCall `protobuf:"bytes,121,opt,name=ended_call,json=endedCall,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -4364,6 +4479,8 @@ func (*SnapshotRecord_Outage) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_Receipt) isSnapshotRecord_Kind() {}
 
+func (*SnapshotRecord_EndedCall) isSnapshotRecord_Kind() {}
+
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
 type SnapshotHeader struct {
@@ -4381,7 +4498,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4393,7 +4510,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4406,7 +4523,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -4473,7 +4590,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4485,7 +4602,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4498,7 +4615,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -4557,7 +4674,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4569,7 +4686,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4582,7 +4699,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -4631,7 +4748,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4643,7 +4760,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4656,7 +4773,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -4685,7 +4802,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4697,7 +4814,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4710,7 +4827,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -4747,7 +4864,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4759,7 +4876,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4772,7 +4889,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -4817,7 +4934,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4829,7 +4946,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4842,7 +4959,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -4892,7 +5009,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +5021,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +5034,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -4952,7 +5069,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4964,7 +5081,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4977,7 +5094,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -5012,7 +5129,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5024,7 +5141,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5037,7 +5154,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -5058,7 +5175,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5070,7 +5187,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5083,7 +5200,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -5120,7 +5237,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5132,7 +5249,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5145,7 +5262,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -5186,7 +5303,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5198,7 +5315,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5211,7 +5328,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -5237,7 +5354,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x81\x17\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xa5\x18\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -5301,10 +5418,18 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"want_nodes\x18q \x01(\v2\x13.rowel.v1.WantNodesH\x00R\twantNodes\x121\n" +
 	"\tedit_spec\x18r \x01(\v2\x12.rowel.v1.EditSpecH\x00R\beditSpec\x127\n" +
 	"\vreset_usage\x18x \x01(\v2\x14.rowel.v1.ResetUsageH\x00R\n" +
-	"resetUsage\x12*\n" +
+	"resetUsage\x127\n" +
+	"\vpower_nodes\x18y \x01(\v2\x14.rowel.v1.PowerNodesH\x00R\n" +
+	"powerNodes\x12:\n" +
+	"\fcontrol_runs\x18z \x01(\v2\x15.rowel.v1.ControlRunsH\x00R\vcontrolRuns\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
-	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceiptB\x06\n" +
-	"\x04kind\"4\n" +
+	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
+	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
+	"\x04kind\"\x81\x01\n" +
+	"\vActionDraft\x12\x16\n" +
+	"\x06action\x18\x01 \x01(\rR\x06action\x12,\n" +
+	"\x06update\x18\x02 \x01(\v2\x14.rowel.v1.UpdateJobsR\x06update\x12,\n" +
+	"\x06submit\x18\x03 \x01(\v2\x14.rowel.v1.SubmissionR\x06submit\"4\n" +
 	"\vCreateToken\x12%\n" +
 	"\x05token\x18\x01 \x01(\v2\x0f.rowel.v1.TokenR\x05token\"C\n" +
 	"\vRevokeToken\x12\x0e\n" +
@@ -5536,7 +5661,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xc1\f\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xf9\f\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -5572,7 +5697,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\tallowance\x18q \x01(\v2\x13.rowel.v1.AllowanceH\x00R\tallowance\x12*\n" +
 	"\x04edit\x18r \x01(\v2\x14.rowel.v1.StoredEditH\x00R\x04edit\x12*\n" +
 	"\x06outage\x18s \x01(\v2\x10.rowel.v1.OutageH\x00R\x06outage\x123\n" +
-	"\areceipt\x18x \x01(\v2\x17.rowel.v1.StoredReceiptH\x00R\areceipt\x12)\n" +
+	"\areceipt\x18x \x01(\v2\x17.rowel.v1.StoredReceiptH\x00R\areceipt\x126\n" +
+	"\n" +
+	"ended_call\x18y \x01(\v2\x15.rowel.v1.CommandCallH\x00R\tendedCall\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\xeb\x01\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -5657,267 +5784,276 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
-		(*CreateToken)(nil),           // 2: rowel.v1.CreateToken
-		(*RevokeToken)(nil),           // 3: rowel.v1.RevokeToken
-		(*RedeemToken)(nil),           // 4: rowel.v1.RedeemToken
-		(*RecordCertificate)(nil),     // 5: rowel.v1.RecordCertificate
-		(*EnrolAgent)(nil),            // 6: rowel.v1.EnrolAgent
-		(*RevokeCertificates)(nil),    // 7: rowel.v1.RevokeCertificates
-		(*RemoveNodes)(nil),           // 8: rowel.v1.RemoveNodes
-		(*RecordEvents)(nil),          // 9: rowel.v1.RecordEvents
-		(*Submission)(nil),            // 10: rowel.v1.Submission
-		(*SubmitJobs)(nil),            // 11: rowel.v1.SubmitJobs
-		(*RepeatedVariables)(nil),     // 12: rowel.v1.RepeatedVariables
-		(*CancelJobs)(nil),            // 13: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 14: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 15: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 16: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 17: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 18: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 19: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 20: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 21: rowel.v1.ApplyPlan
-		(*Promise)(nil),               // 22: rowel.v1.Promise
-		(*Preempt)(nil),               // 23: rowel.v1.Preempt
-		(*Start)(nil),                 // 24: rowel.v1.Start
-		(*SharedGPU)(nil),             // 25: rowel.v1.SharedGPU
-		(*NodeShare)(nil),             // 26: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 27: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 28: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 29: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 30: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 31: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 32: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 33: rowel.v1.RegisterNode
-		(*JobAttempt)(nil),            // 34: rowel.v1.JobAttempt
-		(*DrainNode)(nil),             // 35: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 36: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 37: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 38: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 39: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 40: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 41: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 42: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 43: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 44: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 45: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 46: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 47: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 48: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 49: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 50: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 51: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 52: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 53: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 54: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 55: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 56: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 57: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 58: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 59: rowel.v1.ResetUsage
-		nil,                           // 60: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 61: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 62: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 63: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 64: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 65: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 66: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 67: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 68: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 69: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 70: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 71: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 72: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 73: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 74: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 75: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 76: rowel.v1.WantNodes
-		(*AuditEvent)(nil),            // 77: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 78: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 79: rowel.v1.Token
-		(*Certificate)(nil),           // 80: rowel.v1.Certificate
-		(*Revocation)(nil),            // 81: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 82: rowel.v1.JobSpec
-		(*Payload)(nil),               // 83: rowel.v1.Payload
-		(*StateChange)(nil),           // 84: rowel.v1.StateChange
-		(*JobRef)(nil),                // 85: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 86: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 87: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 88: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 89: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 90: rowel.v1.CodedMessage
-		JobState(0),                   // 91: rowel.v1.JobState
-		(*Usage)(nil),                 // 92: rowel.v1.Usage
-		(*StepRecord)(nil),            // 93: rowel.v1.StepRecord
-		(*Resources)(nil),             // 94: rowel.v1.Resources
-		(*Member)(nil),                // 95: rowel.v1.Member
-		(*Node)(nil),                  // 96: rowel.v1.Node
-		(*Job)(nil),                   // 97: rowel.v1.Job
-		(*Plugin)(nil),                // 98: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 99: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 100: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 101: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 102: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 103: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 104: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 105: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 106: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 107: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 108: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 109: rowel.v1.Allowance
-		(*Outage)(nil),                // 110: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 111: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 112: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 113: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 114: rowel.v1.EditedBlock
+		(*ActionDraft)(nil),           // 2: rowel.v1.ActionDraft
+		(*CreateToken)(nil),           // 3: rowel.v1.CreateToken
+		(*RevokeToken)(nil),           // 4: rowel.v1.RevokeToken
+		(*RedeemToken)(nil),           // 5: rowel.v1.RedeemToken
+		(*RecordCertificate)(nil),     // 6: rowel.v1.RecordCertificate
+		(*EnrolAgent)(nil),            // 7: rowel.v1.EnrolAgent
+		(*RevokeCertificates)(nil),    // 8: rowel.v1.RevokeCertificates
+		(*RemoveNodes)(nil),           // 9: rowel.v1.RemoveNodes
+		(*RecordEvents)(nil),          // 10: rowel.v1.RecordEvents
+		(*Submission)(nil),            // 11: rowel.v1.Submission
+		(*SubmitJobs)(nil),            // 12: rowel.v1.SubmitJobs
+		(*RepeatedVariables)(nil),     // 13: rowel.v1.RepeatedVariables
+		(*CancelJobs)(nil),            // 14: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 15: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 16: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 17: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 18: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 19: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 20: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 21: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 22: rowel.v1.ApplyPlan
+		(*Promise)(nil),               // 23: rowel.v1.Promise
+		(*Preempt)(nil),               // 24: rowel.v1.Preempt
+		(*Start)(nil),                 // 25: rowel.v1.Start
+		(*SharedGPU)(nil),             // 26: rowel.v1.SharedGPU
+		(*NodeShare)(nil),             // 27: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 28: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 29: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 30: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 31: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 32: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 33: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 34: rowel.v1.RegisterNode
+		(*JobAttempt)(nil),            // 35: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 36: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 37: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 38: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 39: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 40: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 41: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 42: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 43: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 44: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 45: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 46: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 47: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 48: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 49: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 50: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 51: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 52: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 53: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 54: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 55: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 56: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 57: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 58: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 59: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 60: rowel.v1.ResetUsage
+		nil,                           // 61: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 62: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 63: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 64: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 65: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 66: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 67: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 68: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 69: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 70: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 71: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 72: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 73: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 74: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 75: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 76: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 77: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 78: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 79: rowel.v1.ControlRuns
+		(*AuditEvent)(nil),            // 80: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 81: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 82: rowel.v1.Token
+		(*Certificate)(nil),           // 83: rowel.v1.Certificate
+		(*Revocation)(nil),            // 84: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 85: rowel.v1.JobSpec
+		(*Payload)(nil),               // 86: rowel.v1.Payload
+		(*StateChange)(nil),           // 87: rowel.v1.StateChange
+		(*JobRef)(nil),                // 88: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 89: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 90: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 91: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 92: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 93: rowel.v1.CodedMessage
+		JobState(0),                   // 94: rowel.v1.JobState
+		(*Usage)(nil),                 // 95: rowel.v1.Usage
+		(*StepRecord)(nil),            // 96: rowel.v1.StepRecord
+		(*Resources)(nil),             // 97: rowel.v1.Resources
+		(*Member)(nil),                // 98: rowel.v1.Member
+		(*Node)(nil),                  // 99: rowel.v1.Node
+		(*Job)(nil),                   // 100: rowel.v1.Job
+		(*Plugin)(nil),                // 101: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 102: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 103: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 104: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 105: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 106: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 107: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 108: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 109: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 110: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 111: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 112: rowel.v1.Allowance
+		(*Outage)(nil),                // 113: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 114: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 115: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 116: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 117: rowel.v1.EditedBlock
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
-	11,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	13,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	21,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	28,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	33,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	35,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	36,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	41,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	42,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	14,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	15,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	16,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	19,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	61,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	62,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	63,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	64,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	65,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	66,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	67,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	68,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	69,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	70,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	71,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	72,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	43,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	44,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	17,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	18,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	38,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	40,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
-	2,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
-	3,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
-	4,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
-	9,   // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	31,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	30,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
-	5,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
-	6,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
-	7,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
-	8,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	73,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	74,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	75,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	76,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	57,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	59,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	77,  // 47: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	78,  // 48: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	79,  // 49: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	80,  // 50: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	80,  // 51: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	80,  // 52: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	81,  // 53: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	77,  // 54: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	82,  // 55: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	83,  // 56: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	10,  // 57: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	12,  // 58: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	84,  // 59: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	85,  // 60: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	86,  // 61: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	87,  // 62: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	87,  // 63: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	87,  // 64: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	87,  // 65: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	87,  // 66: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	84,  // 67: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	87,  // 68: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	88,  // 69: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	20,  // 70: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	24,  // 71: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	27,  // 72: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	23,  // 73: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	22,  // 74: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	84,  // 75: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	89,  // 76: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	26,  // 77: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	24,  // 78: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	26,  // 79: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	25,  // 80: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	90,  // 81: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	29,  // 82: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	91,  // 83: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	89,  // 84: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	92,  // 85: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	93,  // 86: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	32,  // 87: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	92,  // 88: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	60,  // 89: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	94,  // 90: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	34,  // 91: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	37,  // 92: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	89,  // 93: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	39,  // 94: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	89,  // 95: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	95,  // 96: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	47,  // 97: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	95,  // 98: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	48,  // 99: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	52,  // 100: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	96,  // 101: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	97,  // 102: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	97,  // 103: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	53,  // 104: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	55,  // 105: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	98,  // 106: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	99,  // 107: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	100, // 108: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	101, // 109: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	102, // 110: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	79,  // 111: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	77,  // 112: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	22,  // 113: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	103, // 114: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	104, // 115: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	105, // 116: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	51,  // 117: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	49,  // 118: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	81,  // 119: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	50,  // 120: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	106, // 121: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	107, // 122: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	108, // 123: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	109, // 124: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	58,  // 125: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	110, // 126: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	111, // 127: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	56,  // 128: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	80,  // 129: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	112, // 130: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	83,  // 131: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	54,  // 132: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	113, // 133: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	114, // 134: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	135, // [135:135] is the sub-list for method output_type
-	135, // [135:135] is the sub-list for method input_type
-	135, // [135:135] is the sub-list for extension type_name
-	135, // [135:135] is the sub-list for extension extendee
-	0,   // [0:135] is the sub-list for field type_name
+	12,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
+	14,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	22,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	29,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	34,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	36,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	37,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	42,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	43,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	15,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	16,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	17,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	20,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	62,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	63,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	64,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	65,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	66,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	67,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	68,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	69,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	70,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	71,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	72,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	73,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	44,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	45,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	18,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	19,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	39,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	41,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
+	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
+	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
+	10,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
+	32,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	31,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	6,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
+	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
+	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
+	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
+	74,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	75,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	76,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	77,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	58,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	60,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	78,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	79,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	80,  // 49: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	81,  // 50: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 51: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	20,  // 52: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 53: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	82,  // 54: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	83,  // 55: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	83,  // 56: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	83,  // 57: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	84,  // 58: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	80,  // 59: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	85,  // 60: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	86,  // 61: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	11,  // 62: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	13,  // 63: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	87,  // 64: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	88,  // 65: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	89,  // 66: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	90,  // 67: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	90,  // 68: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	90,  // 69: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	90,  // 70: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	90,  // 71: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	87,  // 72: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	90,  // 73: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 74: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	21,  // 75: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	25,  // 76: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	28,  // 77: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	24,  // 78: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	23,  // 79: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	87,  // 80: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	92,  // 81: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	27,  // 82: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	25,  // 83: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	27,  // 84: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	26,  // 85: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	93,  // 86: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	30,  // 87: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	94,  // 88: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	92,  // 89: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	95,  // 90: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	96,  // 91: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	33,  // 92: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	95,  // 93: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	61,  // 94: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	97,  // 95: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	35,  // 96: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	38,  // 97: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	92,  // 98: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	40,  // 99: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	92,  // 100: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	98,  // 101: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	48,  // 102: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	98,  // 103: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	49,  // 104: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	53,  // 105: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	99,  // 106: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	100, // 107: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	100, // 108: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	54,  // 109: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	56,  // 110: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	101, // 111: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	102, // 112: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	103, // 113: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	104, // 114: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	105, // 115: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	82,  // 116: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	80,  // 117: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	23,  // 118: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	106, // 119: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	107, // 120: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	108, // 121: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	52,  // 122: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	50,  // 123: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	84,  // 124: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	51,  // 125: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	109, // 126: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	110, // 127: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	111, // 128: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	112, // 129: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	59,  // 130: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	113, // 131: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	114, // 132: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	111, // 133: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	57,  // 134: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	83,  // 135: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	115, // 136: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	86,  // 137: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	55,  // 138: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	116, // 139: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	117, // 140: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	141, // [141:141] is the sub-list for method output_type
+	141, // [141:141] is the sub-list for method input_type
+	141, // [141:141] is the sub-list for extension type_name
+	141, // [141:141] is the sub-list for extension extendee
+	0,   // [0:141] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -5983,9 +6119,11 @@ func file_core_wire_log_proto_init() {
 		(*Command_WantNodes)(nil),
 		(*Command_EditSpec)(nil),
 		(*Command_ResetUsage)(nil),
+		(*Command_PowerNodes)(nil),
+		(*Command_ControlRuns)(nil),
 	}
-	file_core_wire_log_proto_msgTypes[13].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[46].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[14].OneofWrappers = []any{}
+	file_core_wire_log_proto_msgTypes[47].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -6017,6 +6155,7 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_Edit)(nil),
 		(*SnapshotRecord_Outage)(nil),
 		(*SnapshotRecord_Receipt)(nil),
+		(*SnapshotRecord_EndedCall)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}
@@ -6025,7 +6164,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   61,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1464,6 +1464,7 @@ type Job struct {
 	DelayedUntil         *timestamppb.Timestamp `protobuf:"bytes,70,opt,name=delayed_until,json=delayedUntil,proto3" json:"delayed_until,omitempty"`     // the end of the delay after its last requeue
 	FreedAt              *timestamppb.Timestamp `protobuf:"bytes,71,opt,name=freed_at,json=freedAt,proto3" json:"freed_at,omitempty"`                    // when a job that it preempted last exited
 	Coded                *CodedMessage          `protobuf:"bytes,72,opt,name=coded,proto3" json:"coded,omitempty"`                                       // the message; not set: free text, or stored below feature level 6
+	HeldEnd              *HeldEnd               `protobuf:"bytes,73,opt,name=held_end,json=heldEnd,proto3" json:"held_end,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1785,6 +1786,74 @@ func (x *Job) GetCoded() *CodedMessage {
 	return nil
 }
 
+func (x *Job) GetHeldEnd() *HeldEnd {
+	if x != nil {
+		return x.HeldEnd
+	}
+	return nil
+}
+
+// Marks a COMPLETING job that has exited, while automations decide about its end.
+type HeldEnd struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Since          *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=since,proto3" json:"since,omitempty"`
+	ExitedAt       *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=exited_at,json=exitedAt,proto3" json:"exited_at,omitempty"`
+	RanNanoseconds int64                  `protobuf:"varint,3,opt,name=ran_nanoseconds,json=ranNanoseconds,proto3" json:"ran_nanoseconds,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *HeldEnd) Reset() {
+	*x = HeldEnd{}
+	mi := &file_core_wire_types_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeldEnd) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeldEnd) ProtoMessage() {}
+
+func (x *HeldEnd) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeldEnd.ProtoReflect.Descriptor instead.
+func (*HeldEnd) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *HeldEnd) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *HeldEnd) GetExitedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExitedAt
+	}
+	return nil
+}
+
+func (x *HeldEnd) GetRanNanoseconds() int64 {
+	if x != nil {
+		return x.RanNanoseconds
+	}
+	return 0
+}
+
 // The usage of an attempt's processes on the node of its script.
 type Usage struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
@@ -1798,7 +1867,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_core_wire_types_proto_msgTypes[13]
+	mi := &file_core_wire_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1810,7 +1879,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[13]
+	mi := &file_core_wire_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1823,7 +1892,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Usage) GetCpuMilliseconds() uint64 {
@@ -1868,7 +1937,7 @@ type GpuUsage struct {
 
 func (x *GpuUsage) Reset() {
 	*x = GpuUsage{}
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1880,7 +1949,7 @@ func (x *GpuUsage) String() string {
 func (*GpuUsage) ProtoMessage() {}
 
 func (x *GpuUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1893,7 +1962,7 @@ func (x *GpuUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuUsage.ProtoReflect.Descriptor instead.
 func (*GpuUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GpuUsage) GetPercent() uint32 {
@@ -1961,7 +2030,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2042,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2055,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Node) GetName() string {
@@ -2150,13 +2219,16 @@ type Power struct {
 	Since         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
 	Wanted        bool                   `protobuf:"varint,3,opt,name=wanted,proto3" json:"wanted,omitempty"` // a job waits until it is powered up
 	Reboot        *Reboot                `protobuf:"bytes,4,opt,name=reboot,proto3" json:"reboot,omitempty"`
+	Request       string                 `protobuf:"bytes,5,opt,name=request,proto3" json:"request,omitempty"` // of an operator: up, down or resume; empty: none
+	Call          string                 `protobuf:"bytes,6,opt,name=call,proto3" json:"call,omitempty"`       // the ID of the run that carries out its last step
+	Job           uint64                 `protobuf:"varint,7,opt,name=job,proto3" json:"job,omitempty"`        // that has last asked for it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2168,7 +2240,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2181,7 +2253,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Power) GetState() string {
@@ -2212,6 +2284,27 @@ func (x *Power) GetReboot() *Reboot {
 	return nil
 }
 
+func (x *Power) GetRequest() string {
+	if x != nil {
+		return x.Request
+	}
+	return ""
+}
+
+func (x *Power) GetCall() string {
+	if x != nil {
+		return x.Call
+	}
+	return ""
+}
+
+func (x *Power) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
 // A request to reboot a node once it is idle.
 type Reboot struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2225,7 +2318,7 @@ type Reboot struct {
 
 func (x *Reboot) Reset() {
 	*x = Reboot{}
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2330,7 @@ func (x *Reboot) String() string {
 func (*Reboot) ProtoMessage() {}
 
 func (x *Reboot) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2343,7 @@ func (x *Reboot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reboot.ProtoReflect.Descriptor instead.
 func (*Reboot) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Reboot) GetBy() string {
@@ -2293,7 +2386,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2305,7 +2398,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2318,7 +2411,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Recovery) GetNodes() string {
@@ -2354,7 +2447,7 @@ type Objection struct {
 
 func (x *Objection) Reset() {
 	*x = Objection{}
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2366,7 +2459,7 @@ func (x *Objection) String() string {
 func (*Objection) ProtoMessage() {}
 
 func (x *Objection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2379,7 +2472,7 @@ func (x *Objection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Objection.ProtoReflect.Descriptor instead.
 func (*Objection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Objection) GetCheck() string {
@@ -2414,7 +2507,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +2519,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +2532,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Claim) GetCheck() string {
@@ -2482,7 +2575,7 @@ type CheckReport struct {
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2494,7 +2587,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2507,7 +2600,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -2591,7 +2684,7 @@ type CheckValues struct {
 
 func (x *CheckValues) Reset() {
 	*x = CheckValues{}
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2603,7 +2696,7 @@ func (x *CheckValues) String() string {
 func (*CheckValues) ProtoMessage() {}
 
 func (x *CheckValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2616,7 +2709,7 @@ func (x *CheckValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckValues.ProtoReflect.Descriptor instead.
 func (*CheckValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CheckValues) GetNode() map[string]float64 {
@@ -2644,7 +2737,7 @@ type JobValues struct {
 
 func (x *JobValues) Reset() {
 	*x = JobValues{}
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2656,7 +2749,7 @@ func (x *JobValues) String() string {
 func (*JobValues) ProtoMessage() {}
 
 func (x *JobValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2669,7 +2762,7 @@ func (x *JobValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobValues.ProtoReflect.Descriptor instead.
 func (*JobValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobValues) GetJob() uint64 {
@@ -2705,7 +2798,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2810,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2823,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Member) GetServerId() string {
@@ -2772,7 +2865,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2877,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2890,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -2831,7 +2924,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2843,7 +2936,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2856,7 +2949,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -2927,7 +3020,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +3032,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3045,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -2986,7 +3079,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2998,7 +3091,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3011,7 +3104,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -3061,7 +3154,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +3166,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +3179,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobChanges) GetName() string {
@@ -3279,7 +3372,7 @@ type SizeChanges struct {
 
 func (x *SizeChanges) Reset() {
 	*x = SizeChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3291,7 +3384,7 @@ func (x *SizeChanges) String() string {
 func (*SizeChanges) ProtoMessage() {}
 
 func (x *SizeChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3304,7 +3397,7 @@ func (x *SizeChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SizeChanges.ProtoReflect.Descriptor instead.
 func (*SizeChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SizeChanges) GetNodes() uint32 {
@@ -3416,7 +3509,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3428,7 +3521,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3441,7 +3534,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Outage) GetNumber() uint64 {
@@ -3519,7 +3612,7 @@ type AgentSettings struct {
 
 func (x *AgentSettings) Reset() {
 	*x = AgentSettings{}
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3531,7 +3624,7 @@ func (x *AgentSettings) String() string {
 func (*AgentSettings) ProtoMessage() {}
 
 func (x *AgentSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3544,7 +3637,7 @@ func (x *AgentSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentSettings.ProtoReflect.Descriptor instead.
 func (*AgentSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AgentSettings) GetKillWaitSeconds() uint32 {
@@ -3719,7 +3812,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xbe\f\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xec\f\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -3769,7 +3862,12 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x0equick_requeues\x18E \x01(\rR\rquickRequeues\x12?\n" +
 	"\rdelayed_until\x18F \x01(\v2\x1a.google.protobuf.TimestampR\fdelayedUntil\x125\n" +
 	"\bfreed_at\x18G \x01(\v2\x1a.google.protobuf.TimestampR\afreedAt\x12,\n" +
-	"\x05coded\x18H \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xa2\x01\n" +
+	"\x05coded\x18H \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\x12,\n" +
+	"\bheld_end\x18I \x01(\v2\x11.rowel.v1.HeldEndR\aheldEnd\"\x9d\x01\n" +
+	"\aHeldEnd\x120\n" +
+	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x127\n" +
+	"\texited_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bexitedAt\x12'\n" +
+	"\x0fran_nanoseconds\x18\x03 \x01(\x03R\x0eranNanoseconds\"\xa2\x01\n" +
 	"\x05Usage\x12)\n" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
@@ -3815,12 +3913,15 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\bset_down\x18! \x01(\bR\asetDown\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x91\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd1\x01\n" +
 	"\x05Power\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x16\n" +
 	"\x06wanted\x18\x03 \x01(\bR\x06wanted\x12(\n" +
-	"\x06reboot\x18\x04 \x01(\v2\x10.rowel.v1.RebootR\x06reboot\"X\n" +
+	"\x06reboot\x18\x04 \x01(\v2\x10.rowel.v1.RebootR\x06reboot\x12\x18\n" +
+	"\arequest\x18\x05 \x01(\tR\arequest\x12\x12\n" +
+	"\x04call\x18\x06 \x01(\tR\x04call\x12\x10\n" +
+	"\x03job\x18\a \x01(\x04R\x03job\"X\n" +
 	"\x06Reboot\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
@@ -4028,7 +4129,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 36)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 37)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -4044,32 +4145,33 @@ var (
 		(*Payload)(nil),               // 11: rowel.v1.Payload
 		(*Placement)(nil),             // 12: rowel.v1.Placement
 		(*Job)(nil),                   // 13: rowel.v1.Job
-		(*Usage)(nil),                 // 14: rowel.v1.Usage
-		(*GpuUsage)(nil),              // 15: rowel.v1.GpuUsage
-		(*Node)(nil),                  // 16: rowel.v1.Node
-		(*Power)(nil),                 // 17: rowel.v1.Power
-		(*Reboot)(nil),                // 18: rowel.v1.Reboot
-		(*Recovery)(nil),              // 19: rowel.v1.Recovery
-		(*Objection)(nil),             // 20: rowel.v1.Objection
-		(*Claim)(nil),                 // 21: rowel.v1.Claim
-		(*CheckReport)(nil),           // 22: rowel.v1.CheckReport
-		(*CheckValues)(nil),           // 23: rowel.v1.CheckValues
-		(*JobValues)(nil),             // 24: rowel.v1.JobValues
-		(*Member)(nil),                // 25: rowel.v1.Member
-		(*JobRef)(nil),                // 26: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 27: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 28: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 29: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 30: rowel.v1.JobChanges
-		(*SizeChanges)(nil),           // 31: rowel.v1.SizeChanges
-		(*Outage)(nil),                // 32: rowel.v1.Outage
-		(*AgentSettings)(nil),         // 33: rowel.v1.AgentSettings
-		nil,                           // 34: rowel.v1.Node.LabelsEntry
-		nil,                           // 35: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 36: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 37: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 38: rowel.v1.CodedMessage
-		(*durationpb.Duration)(nil),   // 39: google.protobuf.Duration
+		(*HeldEnd)(nil),               // 14: rowel.v1.HeldEnd
+		(*Usage)(nil),                 // 15: rowel.v1.Usage
+		(*GpuUsage)(nil),              // 16: rowel.v1.GpuUsage
+		(*Node)(nil),                  // 17: rowel.v1.Node
+		(*Power)(nil),                 // 18: rowel.v1.Power
+		(*Reboot)(nil),                // 19: rowel.v1.Reboot
+		(*Recovery)(nil),              // 20: rowel.v1.Recovery
+		(*Objection)(nil),             // 21: rowel.v1.Objection
+		(*Claim)(nil),                 // 22: rowel.v1.Claim
+		(*CheckReport)(nil),           // 23: rowel.v1.CheckReport
+		(*CheckValues)(nil),           // 24: rowel.v1.CheckValues
+		(*JobValues)(nil),             // 25: rowel.v1.JobValues
+		(*Member)(nil),                // 26: rowel.v1.Member
+		(*JobRef)(nil),                // 27: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 28: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 29: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 30: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 31: rowel.v1.JobChanges
+		(*SizeChanges)(nil),           // 32: rowel.v1.SizeChanges
+		(*Outage)(nil),                // 33: rowel.v1.Outage
+		(*AgentSettings)(nil),         // 34: rowel.v1.AgentSettings
+		nil,                           // 35: rowel.v1.Node.LabelsEntry
+		nil,                           // 36: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 37: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 38: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 39: rowel.v1.CodedMessage
+		(*durationpb.Duration)(nil),   // 40: google.protobuf.Duration
 	}
 )
 
@@ -4077,67 +4179,70 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	37, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	37, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	38, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	38, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
-	26, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	27, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	37, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	38, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
-	14, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
+	15, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
 	4,  // 14: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
 	0,  // 15: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 16: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	12, // 17: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	37, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	37, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	37, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	38, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	38, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	38, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	9,  // 21: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
-	14, // 22: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	37, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	15, // 22: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
+	38, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 24: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	37, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	19, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	37, // 27: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
-	37, // 28: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
-	38, // 29: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
-	15, // 30: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	34, // 31: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 32: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 33: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	37, // 34: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	37, // 35: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	20, // 36: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	21, // 37: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	17, // 38: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	37, // 39: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	18, // 40: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	37, // 41: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	37, // 42: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	37, // 43: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	39, // 44: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	39, // 45: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	23, // 46: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	35, // 47: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	24, // 48: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	36, // 49: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 50: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	26, // 51: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	27, // 52: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 53: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	29, // 54: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	31, // 55: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	37, // 56: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	37, // 57: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 58: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	59, // [59:59] is the sub-list for method output_type
-	59, // [59:59] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	38, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	20, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
+	38, // 27: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
+	38, // 28: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
+	39, // 29: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
+	14, // 30: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
+	38, // 31: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
+	38, // 32: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
+	16, // 33: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	35, // 34: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 35: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 36: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	38, // 37: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	38, // 38: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	21, // 39: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	22, // 40: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	18, // 41: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	38, // 42: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	19, // 43: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	38, // 44: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	38, // 45: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	38, // 46: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	40, // 47: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	40, // 48: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	24, // 49: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	36, // 50: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	25, // 51: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	37, // 52: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 53: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	27, // 54: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	28, // 55: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 56: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	30, // 57: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	32, // 58: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	38, // 59: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	38, // 60: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 61: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	62, // [62:62] is the sub-list for method output_type
+	62, // [62:62] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -4146,17 +4251,17 @@ func file_core_wire_types_proto_init() {
 		return
 	}
 	file_core_wire_message_proto_init()
-	file_core_wire_types_proto_msgTypes[25].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[27].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[29].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[26].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[28].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[30].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[31].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   36,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,6 +1,6 @@
 package abi
 
-// The kinds of Action. Each requires the grant GrantActionPrefix + kind, except ActionRun.
+// The kinds of Action. Each requires the grant GrantActionPrefix + kind, except ActionRun and ActionWarn.
 const (
 	ActionCancel   = "cancel"   // Job
 	ActionRequeue  = "requeue"  // Job, Ahead, KeepSeconds
@@ -13,14 +13,34 @@ const (
 	ActionPower    = "power"    // Nodes, Power, and optionally a command for those whose state changes
 	ActionReboot   = "reboot"   // Nodes, once they are idle; they accept no jobs until then
 	ActionAllow    = "allow"    // Account, Resource, and Seconds or Remove
-	ActionRun      = "run"      // Command, Stdin, Nodes, OnNode, Retry
+	ActionRun      = "run"      // Command, Stdin, Nodes, OnNode, Retry, Split
+
+	// Since ABI 1.5.
+	ActionUpdate          = "update"           // Job, Set
+	ActionSignal          = "signal"           // Job, Signal, Scope
+	ActionSuspend         = "suspend"          // Job
+	ActionResumeJob       = "resume_job"       // Job that this automation has suspended
+	ActionSubmit          = "submit"           // Job to copy, or User; Set; Key and Value annotate the new job
+	ActionRequeueFinished = "requeue_finished" // Job
+	ActionHoldEnd         = "hold_end"         // Job, Seconds: see EventEnding
+	ActionWarn            = "warn"             // Reason is shown by "rowel status" until the next; empty: none
 )
+
+// The values of Action.Scope. Without one, the job's steps get the signal.
+const (
+	ScopeScript = "script" // only the batch script, like scancel --batch
+	ScopeAll    = "all"    // like scancel --full
+)
+
+// MaxEndSeconds bounds how long automations can hold a job's end open.
+const MaxEndSeconds = 3600
 
 // GrantedActions returns the kinds of action that need a grant of their own.
 func GrantedActions() []string {
 	return []string{
 		ActionCancel, ActionRequeue, ActionHold, ActionRelease, ActionNotify, ActionAnnotate, ActionDrain, ActionResume,
-		ActionPower, ActionReboot, ActionAllow,
+		ActionPower, ActionReboot, ActionAllow, ActionUpdate, ActionSignal, ActionSuspend, ActionResumeJob, ActionSubmit,
+		ActionRequeueFinished, ActionHoldEnd,
 	}
 }
 
@@ -48,7 +68,7 @@ type AutomationAnswer struct {
 // Action is one proposal of an automation. One that no longer applies is refused, and the others still take effect.
 type Action struct {
 	Kind   string `json:"kind"`
-	Reason string `json:"reason,omitempty"` // one sentence, for the audit log and for users; required except to run and allow
+	Reason string `json:"reason,omitempty"` // one sentence, for the audit log and for users; required except to run, allow and warn
 	Tag    string `json:"tag,omitempty"`    // returned in EventResult and EventRefused
 
 	Job     uint64 `json:"job,omitempty"`
@@ -71,6 +91,14 @@ type Action struct {
 	Resource string `json:"resource,omitempty"`
 	Seconds  int64  `json:"seconds,omitempty"` // added to Allowance.Left, which starts at 0
 	Remove   bool   `json:"remove,omitempty"`
+
+	// Since ABI 1.5.
+	Set     *Amendment `json:"set,omitempty"`
+	User    string     `json:"user,omitempty"` // the owner of a new job; not root
+	Signal  int32      `json:"signal,omitempty"`
+	Scope   string     `json:"scope,omitempty"`
+	Undrain bool       `json:"undrain,omitempty"` // PoweringDown also ends a drain, whoever began it; requires ActionResume's grant
+	Split   bool       `json:"split,omitempty"`   // with Retry: each line of Stdin is a record, so a failing run can be halved
 }
 
 // Wake asks for a timer call no later than at.

@@ -10,11 +10,18 @@ const (
 	InputNodes      = "nodes"      // AutomationRequest.Nodes
 	InputMeasured   = "measured"   // AutomationRequest.Running
 	InputAllowances = "allowances" // AutomationRequest.Allowances
+
+	// Since ABI 1.5.
+	InputPending  = "pending"  // AutomationRequest.Pending
+	InputRequests = "requests" // JobInfo.Request
 )
 
 // AutomationInputs returns the inputs that an automation can declare, besides state and feeds.
 func AutomationInputs() []string {
-	return []string{InputJobStarts, InputJobEnds, InputNodeEvents, InputHealth, InputNodes, InputMeasured, InputAllowances}
+	return []string{
+		InputJobStarts, InputJobEnds, InputNodeEvents, InputHealth, InputNodes, InputMeasured, InputAllowances, InputPending,
+		InputRequests,
+	}
 }
 
 // The kinds of Event.
@@ -28,15 +35,19 @@ const (
 	EventNodeDown = "node_down"
 	EventDrained  = "drained" // by an operator, an agent or an automation
 	EventResumed  = "resumed"
-	EventPower    = "power"  // NodeInfo.Power changed
+	EventPower    = "power"  // NodeInfo.Power or PowerRequest changed, or its command has ended
 	EventWanted   = "wanted" // a job waits for this node, which is powered down or idle
 
 	EventUnhealthy = "unhealthy"
 	EventHealthy   = "healthy"
 
 	// An automation always gets these two, about its own actions.
-	EventResult  = "result" // of a command with a tag
+	EventResult  = "result" // of a command or a submission with a tag
 	EventRefused = "refused"
+
+	// EventEnding is sent to an automation that has the grant of ActionHoldEnd, when a batch job has exited by itself.
+	// The job stays COMPLETING until this call is committed, or for as long as ActionHoldEnd asks. Since ABI 1.5.
+	EventEnding = "ending"
 )
 
 // The values of NodeInfo.Power. A node that is on has none.
@@ -47,8 +58,17 @@ const (
 	Rebooting    = "rebooting"
 )
 
-// MaxEvents is the most events in one request.
-const MaxEvents = 256
+// The values of NodeInfo.PowerRequest.
+const (
+	PowerUp   = "up"
+	PowerDown = "down"
+)
+
+// The most events and pending jobs in one request.
+const (
+	MaxEvents  = 256
+	MaxPending = 1024
+)
 
 // AutomationRequest is the input of one call of an automation. Times are in Unix milliseconds.
 type AutomationRequest struct {
@@ -61,6 +81,10 @@ type AutomationRequest struct {
 	Nodes      []NodeInfo  `json:"nodes,omitempty"`      // with Timer; requires InputNodes
 	Running    []JobInfo   `json:"running,omitempty"`    // with Timer; requires InputMeasured
 	Allowances []Allowance `json:"allowances,omitempty"` // requires InputAllowances
+
+	// Pending comes with Timer, and requires InputPending. If MorePending is set, the next timer call continues the list.
+	Pending     []JobInfo `json:"pending,omitempty"`
+	MorePending bool      `json:"more_pending,omitempty"`
 
 	Data *Data `json:"-"` // state and feeds
 }
@@ -124,6 +148,12 @@ type JobInfo struct {
 	MemoryBytes     uint64             `json:"memory_bytes,omitempty"` // the peak
 	Values          map[string]float64 `json:"values,omitempty"`       // published by health checks
 
+	// Since ABI 1.5.
+	Reason      string      `json:"reason,omitempty"` // such as "Dependency"
+	Held        bool        `json:"held,omitempty"`
+	Interactive bool        `json:"interactive,omitempty"` // of salloc or srun
+	Request     *Submission `json:"request,omitempty"`     // without Script, Argv and Environment; requires InputRequests
+
 	// JSON is the text from which the SDK decoded the other fields.
 	JSON string `json:"-"`
 }
@@ -146,6 +176,13 @@ type NodeInfo struct {
 	PowerSince int64  `json:"power_since,omitempty"`
 	Wanted     bool   `json:"wanted,omitempty"`         // a job waits until it, or the job's other nodes, are powered up
 	RebootDue  bool   `json:"reboot_pending,omitempty"` // it reboots once it is idle
+
+	// Since ABI 1.5.
+	PowerRequest   string `json:"power_request,omitempty"`   // of an operator: PowerUp or PowerDown
+	CommandPending bool   `json:"command_pending,omitempty"` // the command of its power step or reboot has not ended
+	Cloud          bool   `json:"cloud,omitempty"`           // the specification declares it as a cloud node
+	SetDown        bool   `json:"set_down,omitempty"`        // its drain has also ended its jobs, as State=DOWN does
+	Agent          string `json:"agent,omitempty"`           // changes whenever its agent starts
 
 	Values map[string]float64 `json:"values,omitempty"` // published by health checks
 }

@@ -3,6 +3,7 @@ package plancheck
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -26,12 +27,13 @@ func Actions(actions []abi.Action) error {
 func checkAction(a *abi.Action) error {
 	onJob := []string{
 		abi.ActionCancel, abi.ActionRequeue, abi.ActionHold, abi.ActionRelease, abi.ActionNotify, abi.ActionAnnotate,
+		abi.ActionUpdate, abi.ActionSignal, abi.ActionSuspend, abi.ActionResumeJob, abi.ActionRequeueFinished, abi.ActionHoldEnd,
 	}
 	onNodes := []string{abi.ActionDrain, abi.ActionResume, abi.ActionPower, abi.ActionReboot}
 	switch {
-	case a.Kind != abi.ActionRun && !slices.Contains(abi.GrantedActions(), a.Kind):
-		return fmt.Errorf("unknown kind: use run or one of %s", strings.Join(abi.GrantedActions(), ", "))
-	case a.Reason == "" && a.Kind != abi.ActionRun && a.Kind != abi.ActionAllow:
+	case needsOwnGrant(a) && !slices.Contains(abi.GrantedActions(), a.Kind):
+		return fmt.Errorf("unknown kind: use run, warn or one of %s", strings.Join(abi.GrantedActions(), ", "))
+	case a.Reason == "" && needsOwnGrant(a) && a.Kind != abi.ActionAllow:
 		return errors.New("a reason is required")
 	case len(a.Reason) > abi.MaxSentence || len(a.Tag) > abi.MaxTagBytes:
 		return fmt.Errorf("a reason has at most %d bytes, and a tag %d", abi.MaxSentence, abi.MaxTagBytes)
@@ -43,6 +45,65 @@ func checkAction(a *abi.Action) error {
 		return errors.New("it names no command")
 	case a.Command != "" && a.Kind != abi.ActionRun && a.Kind != abi.ActionPower:
 		return errors.New("only run and power take a command")
+	case a.Split && !a.Retry:
+		return errors.New("split requires retry")
+	case a.Undrain && a.Power != abi.PoweringDown:
+		return errors.New("undrain requires the power state powering_down")
+	}
+	return checkJobAction(a)
+}
+
+// needsOwnGrant reports whether an action requires a grant for its kind.
+func needsOwnGrant(a *abi.Action) bool { return a.Kind != abi.ActionRun && a.Kind != abi.ActionWarn }
+
+func checkJobAction(a *abi.Action) error {
+	switch {
+	case a.Set != nil && a.Kind != abi.ActionUpdate && a.Kind != abi.ActionSubmit:
+		return errors.New("only update and submit take set")
+	case a.User != "" && a.Kind != abi.ActionSubmit:
+		return errors.New("only submit takes a user")
+	case a.Kind == abi.ActionUpdate:
+		return checkUpdate(a.Set)
+	case a.Kind == abi.ActionSubmit && (a.Job == 0) == (a.User == ""):
+		return errors.New("name either a job to copy or a user")
+	case a.User != "" && (a.Set == nil || a.Set.WorkDir == nil || a.Set.Script == nil && a.Set.Argv == nil):
+		return errors.New("a new job requires chdir, and script or argv")
+	case a.Kind == abi.ActionSignal && (a.Signal < 1 || a.Signal > 64):
+		return errors.New("the signal must be a number from 1 to 64")
+	case a.Scope != "" && a.Scope != abi.ScopeScript && a.Scope != abi.ScopeAll:
+		return errors.New("the scope must be script, all or empty")
+	case a.Kind == abi.ActionHoldEnd && (a.Seconds < 0 || a.Seconds > abi.MaxEndSeconds):
+		return fmt.Errorf("seconds must be from 0 to %d", abi.MaxEndSeconds)
+	}
+	return nil
+}
+
+// UpdatableFields returns the names of the fields of an abi.Amendment that an update can set.
+func UpdatableFields() []string {
+	return strings.Fields(`job_name comment admin_comment partition account qos reservation time_seconds time_min_seconds
+		nice priority begin deadline dependency constraint nodelist exclude nodes max_nodes ntasks cpus_per_task
+		ntasks_per_node mincpus mem_mib mem_per_cpu_mib gres gres_per_job gres_per_task licenses requeue output error mail_user`)
+}
+
+// setFields returns the names of the fields that an amendment sets.
+func setFields(set *abi.Amendment) (names []string) {
+	for field, value := range reflect.ValueOf(*set).Fields() {
+		if !value.IsNil() {
+			names = append(names, strings.TrimSuffix(field.Tag.Get("json"), ",omitempty"))
+		}
+	}
+	return names
+}
+
+func checkUpdate(set *abi.Amendment) error {
+	if set == nil || *set == (abi.Amendment{}) {
+		return errors.New("it sets no field")
+	}
+	updatable := UpdatableFields()
+	for _, name := range setFields(set) {
+		if !slices.Contains(updatable, name) {
+			return fmt.Errorf("an update cannot set %s, only %s", name, strings.Join(updatable, ", "))
+		}
 	}
 	return nil
 }
@@ -60,8 +121,11 @@ func Granted(actions []abi.Action, grants []string) error {
 }
 
 func requiredGrants(a *abi.Action) (grants []string) {
-	if a.Kind != abi.ActionRun {
+	if needsOwnGrant(a) {
 		grants = append(grants, abi.GrantActionPrefix+a.Kind)
+	}
+	if a.Undrain {
+		grants = append(grants, abi.GrantActionPrefix+abi.ActionResume)
 	}
 	switch {
 	case a.Command == "":

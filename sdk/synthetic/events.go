@@ -19,10 +19,29 @@ func Declared(r abi.AutomationRequest, inputs []string) *abi.AutomationRequest {
 	if !r.Timer || !slices.Contains(inputs, abi.InputMeasured) {
 		r.Running = nil
 	}
+	if !r.Timer || !slices.Contains(inputs, abi.InputPending) {
+		r.Pending, r.MorePending = nil, false
+	}
 	if !slices.Contains(inputs, abi.InputAllowances) {
 		r.Allowances = nil
 	}
+	if !slices.Contains(inputs, abi.InputRequests) {
+		r.Running, r.Pending = withoutRequests(r.Running), withoutRequests(r.Pending)
+		for i, e := range r.Events {
+			if e.Job != nil {
+				r.Events[i].Job = &withoutRequests([]abi.JobInfo{*e.Job})[0]
+			}
+		}
+	}
 	return &r
+}
+
+func withoutRequests(jobs []abi.JobInfo) []abi.JobInfo {
+	jobs = slices.Clone(jobs)
+	for i := range jobs {
+		jobs[i].Request = nil
+	}
+	return jobs
 }
 
 // EventInput returns the input that selects a kind of event, or "" if none is required.

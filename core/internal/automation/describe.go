@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -19,8 +20,13 @@ func millis(t time.Time) int64 {
 	return t.UnixMilli()
 }
 
-func jobInfo(rules *cluster.Rules, job *core.Job, now time.Time) *abi.JobInfo {
-	spec := job.Spec
+func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.JobInfo {
+	if job.EndHeld() { // as it would end
+		ended := *job
+		ended.State, ended.EndedAt = job.Result, job.Paused().End.ExitedAt
+		job = &ended
+	}
+	rules, spec := view.Rules(), job.Spec
 	size := cluster.Held(spec, job.Placements)
 	if len(job.Placements) == 0 {
 		size = cluster.Asked(spec, spec.Nodes)
@@ -35,6 +41,10 @@ func jobInfo(rules *cluster.Rules, job *core.Job, now time.Time) *abi.JobInfo {
 		Shards:      uint64(size.Gres.Count(core.GresShard)),
 		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(max(job.Ran(now), 0) / time.Second),
 		Submitted: millis(job.SubmittedAt), Start: millis(job.StartedAt), End: millis(job.EndedAt),
+		Reason: string(job.Reason), Held: job.Held != core.NotHeld, Interactive: job.Interactive,
+	}
+	if r.reads(abi.InputRequests) {
+		info.Request = new(plugin.Submission(&core.Submission{Spec: *spec}))
 	}
 	if path := slices.Collect(rules.AccountPath(spec.Account)); len(path) > 1 {
 		info.Parents = path[1:]
@@ -50,7 +60,7 @@ func jobInfo(rules *cluster.Rules, job *core.Job, now time.Time) *abi.JobInfo {
 }
 
 func (r *Runner) measuredInfo(view *state.View, job *core.Job, now time.Time) *abi.JobInfo {
-	info := jobInfo(view.Rules(), job, now)
+	info := r.jobInfo(view, job, now)
 	if r.Measurements != nil {
 		at, cpu, memory, values := r.Measurements.MeasureJob(job)
 		info.Measured, info.CPUMilliseconds, info.MemoryBytes, info.Values = millis(at), uint64(cpu.Milliseconds()), memory, values
@@ -58,14 +68,16 @@ func (r *Runner) measuredInfo(view *state.View, job *core.Job, now time.Time) *a
 	return info
 }
 
-func (r *Runner) nodeInfo(view *state.View, node *core.Node) *abi.NodeInfo {
+func (r *Runner) nodeInfo(view *state.View, node *core.Node, now time.Time) *abi.NodeInfo {
 	info := &abi.NodeInfo{
 		Name: node.Name, CPUs: node.Capacity.CPUs, GPUs: node.Capacity.Gres.Count("gpu"), Down: node.Down, Reason: node.Why(),
-		Power: string(node.Power.State), PowerSince: millis(node.Power.Since), Wanted: node.Power.Wanted,
-		RebootDue: node.Power.Reboot.By != "" && node.Power.State == "",
+		Power: string(node.Power.State), Wanted: view.Wanted(node), RebootDue: node.Power.Reboot.By != "" && node.Power.State == "",
+		Cloud: view.Rules().IsCloud(node.Name), SetDown: node.SetDown, Agent: node.Agent,
+		CommandPending: node.Power.Call != "" && view.CommandCall(node.Power.Call) != nil,
 	}
-	if state := node.Power.State; state != "" && state != core.PoweredDown { // only a leader can complete these
-		info.PowerSince = max(info.PowerSince, millis(r.idle.began))
+	info.PowerSince = r.powerSince(node, info.CommandPending, now)
+	if request := node.Power.Request; request != core.PowerResume {
+		info.PowerRequest = string(request)
 	}
 	rules := view.Rules()
 	for i := range rules.Spec().Partitions {
@@ -91,6 +103,23 @@ func (r *Runner) nodeInfo(view *state.View, node *core.Node) *abi.NodeInfo {
 		info.Values = r.Measurements.NodeValues(node.Name)
 	}
 	return info
+}
+
+// powerSince returns the time from which the deadline of a node's power step runs. That is when its command began, but
+// a node cannot finish powering down before its command has ended.
+func (r *Runner) powerSince(node *core.Node, pending bool, now time.Time) int64 {
+	since, state := millis(node.Power.Since), node.Power.State
+	if state == "" || state == core.PoweredDown {
+		return since
+	}
+	id, began := node.Power.Call, time.Time{}
+	if r.Runs != nil {
+		id, began = r.Runs.Began(node.Name)
+	}
+	if pending && (id != node.Power.Call || state == core.PoweringDown) {
+		return now.UnixMilli()
+	}
+	return max(since, millis(began), millis(r.idle.began)) // only a leader can complete a step
 }
 
 // idleTimes knows when each node last had a job. That changes too often for the log, so a new runner counts from its

@@ -2,8 +2,6 @@ package automation
 
 import (
 	"context"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -16,7 +14,6 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 const (
@@ -24,76 +21,110 @@ const (
 	maxNodeRuns  = 1024 // of one command on all nodes
 	maxRetry     = time.Minute
 
-	// reconnectWait is how long a call waits for the agent of a node that is not down, as after a failover.
-	reconnectWait = 2 * time.Minute
+	// A run of several records is halved after so many failures, unless maxSplit runs of its automation are failing.
+	// That many suggest an outage of the receiver, not a record that it rejects.
+	splitAfter = 3
+	maxSplit   = 1024
 )
 
 // Executor runs the commands that the state lists, and records their outcomes. Set the exported fields before use.
+//
+// Runs that name the same node start in order, each after the last has ended. A run that waits to be repeated holds
+// neither its nodes nor its place.
 type Executor struct {
 	Commands []program.Command // of this controller's configuration
 	// RunOnNode is dispatch.Dispatch.RunOnNode.
 	RunOnNode func(context.Context, *core.CommandCall) (core.CommandOutcome, error)
 	Mail      func(ctx context.Context, job *core.Job, message string) error
-	View      func() *state.View
-	Proposer  Proposer
-	Logger    hclog.Logger
+	Signal    func(job *core.Job, signal int32, scope wire.SignalScope) error
+	// Barrier confirms that this controller leads, and that its view has all committed changes.
+	Barrier  func(context.Context) error
+	View     func() *state.View
+	Clock    func() time.Time
+	Proposer Proposer
+	Logger   hclog.Logger
 
-	mu      sync.Mutex
-	failing map[string]string // guarded by mu; the last error of each command whose last run failed
+	mu       sync.Mutex
+	runs     map[string]*run   // guarded by mu, like their fields; by ID
+	began    map[string]start  // guarded by mu; by node
+	failures map[string]string // guarded by mu; the error of each command whose last run has failed for good
 }
 
-// run is a call that this leader has started.
+// run is what this leader knows of an unfinished call.
 type run struct {
-	queue   string // calls of one queue share a limit
-	cancel  context.CancelFunc
-	outcome chan core.CommandOutcome // holds it until it is committed
+	call    *core.CommandCall // nil: the state no longer lists it
+	nodes   []string
+	queue   queue
+	due     time.Time            // of its next start
+	cancel  context.CancelFunc   // set while it runs
+	outcome *core.CommandOutcome // set from its end until that is committed
+
+	failures uint32
+	last     core.CommandOutcome // of its last failure
+	backoff  *retry.Backoff
+}
+
+// queue names the runs that share a limit.
+type queue struct {
+	command string
+	onNode  bool
+}
+
+func (q queue) limit() int {
+	if q.onNode {
+		return maxNodeRuns
+	}
+	return maxLocalRuns
+}
+
+type start struct {
+	id string
+	at time.Time
 }
 
 // Run executes calls until ctx is done, and then returns nil. It is a task of the leader.
 func (x *Executor) Run(ctx context.Context) error {
 	var group sync.WaitGroup
+	x.reset()
+	defer x.reset()
 	defer group.Wait()
-	runs, finished := map[string]*run{}, make(chan struct{}, 1)
+	finished := make(chan struct{}, 1)
+	launch := func(r *run) {
+		ctx, cancel := context.WithCancel(ctx)
+		call := r.call
+		r.cancel = cancel
+		group.Go(func() {
+			x.record(ctx, r, x.execute(ctx, call))
+			select {
+			case finished <- struct{}{}:
+			default:
+			}
+		})
+	}
 	for {
-		view, busy := x.View(), map[string]int{}
-		x.settle(ctx, view, runs)
-		for _, r := range runs {
-			if len(r.outcome) == 0 {
-				busy[r.queue]++
-			}
+		view := x.View()
+		commands, count := x.step(view, launch)
+		for _, command := range commands {
+			x.propose(ctx, command)
 		}
-		for call := range x.View().CommandCalls() {
-			queue, limit := fmt.Sprint(call.Command, call.OnNode), maxLocalRuns
-			if call.OnNode {
-				limit = maxNodeRuns
-			}
-			if runs[call.ID] != nil || busy[queue] >= limit {
-				continue
-			}
-			ctx, cancel := context.WithCancel(ctx)
-			r := &run{queue, cancel, make(chan core.CommandOutcome, 1)}
-			runs[call.ID], busy[queue] = r, busy[queue]+1
-			group.Go(func() {
-				if outcome := x.execute(ctx, call); ctx.Err() == nil {
-					r.outcome <- outcome
-				}
-				select {
-				case finished <- struct{}{}:
-				default:
-				}
-			})
-		}
-		if !x.wait(ctx, view, finished, len(runs) > 0) {
+		if !wait(ctx, view, finished, count) {
 			return nil
 		}
 	}
 }
 
+func (x *Executor) reset() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.runs, x.began, x.failures = map[string]*run{}, map[string]start{}, map[string]string{}
+}
+
 // wait returns when there may be work, or false once ctx is done.
-func (x *Executor) wait(ctx context.Context, view *state.View, finished <-chan struct{}, running bool) bool {
-	var again <-chan time.Time // an outcome may have failed to commit
-	if running {
-		again = time.After(time.Second)
+func wait(ctx context.Context, view *state.View, finished <-chan struct{}, runs int) bool {
+	const costOfRun = 10 * time.Microsecond // keeps the steps of a long queue to a small share of a CPU
+	var again <-chan time.Time
+	if runs > 0 {
+		again = time.After(time.Second / 4)
 	} else if !retry.Sleep(ctx, pace/2) {
 		return false
 	}
@@ -103,32 +134,10 @@ func (x *Executor) wait(ctx context.Context, view *state.View, finished <-chan s
 	case <-again:
 	case <-ctx.Done():
 	}
-	return retry.Sleep(ctx, pace/10)
+	return retry.Sleep(ctx, max(pace/10, time.Duration(runs)*costOfRun))
 }
 
-// settle commits the outcomes, and stops the runs of calls that are no longer listed.
-func (x *Executor) settle(ctx context.Context, view *state.View, runs map[string]*run) {
-	if len(runs) == 0 {
-		return
-	}
-	listed := map[string]bool{}
-	var command core.FinishCalls
-	for call := range view.CommandCalls() {
-		if listed[call.ID] = true; runs[call.ID] != nil && len(runs[call.ID].outcome) > 0 && len(command.Outcomes) < maxQueued {
-			outcome := <-runs[call.ID].outcome
-			runs[call.ID].outcome <- outcome
-			command.Outcomes = append(command.Outcomes, outcome)
-		}
-	}
-	for id, r := range runs {
-		if !listed[id] {
-			r.cancel()
-			delete(runs, id)
-		}
-	}
-	if len(command.Outcomes) == 0 {
-		return
-	}
+func (x *Executor) propose(ctx context.Context, command core.Command) {
 	bounded, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	if _, err := x.Proposer.Propose(bounded, command); err != nil && ctx.Err() == nil {
@@ -136,114 +145,134 @@ func (x *Executor) settle(ctx context.Context, view *state.View, runs map[string
 	}
 }
 
-// execute runs a call, and repeats it if it asks for that.
-func (x *Executor) execute(ctx context.Context, call *core.CommandCall) core.CommandOutcome {
-	backoff := retry.New(time.Second, maxRetry, retry.QuarterJitter)
-	for {
-		outcome := x.once(ctx, call)
-		if ctx.Err() != nil {
-			return outcome
-		}
-		x.note(call, outcome.Error)
-		if outcome.Error == "" || !call.Retry || !retry.Sleep(ctx, backoff.Next()) {
-			return outcome
-		}
-	}
-}
-
-func (x *Executor) once(ctx context.Context, call *core.CommandCall) core.CommandOutcome {
-	outcome, err := core.CommandOutcome{ID: call.ID}, error(nil)
-	switch {
-	case call.Command == core.MailCommand:
-		if job := x.View().Job(call.Job); job != nil {
-			err = x.Mail(ctx, job, call.Stdin)
-		}
-	case call.OnNode:
-		outcome, err = x.onNode(ctx, call)
-	default:
-		outcome, err = x.locally(ctx, call)
-	}
-	if err != nil {
-		return core.CommandOutcome{ID: call.ID, ExitCode: -1, Error: wire.ValidText(err.Error())}
-	}
-	return outcome
-}
-
-func (x *Executor) locally(ctx context.Context, call *core.CommandCall) (core.CommandOutcome, error) {
-	at := slices.IndexFunc(x.Commands, func(c program.Command) bool { return c.Name == call.Command })
-	if at < 0 {
-		return core.CommandOutcome{}, core.Errorf(core.NotFound,
-			"undefined command %s: add a command block to the configuration of every controller", call.Command)
-	}
-	return x.Commands[at].RunCall(ctx, call), nil
-}
-
-// onNode runs a call on its node. A reboot that the agent cannot do falls back to the controller's command.
-func (x *Executor) onNode(ctx context.Context, call *core.CommandCall) (core.CommandOutcome, error) {
-	reboot := call.Slot == ""
-	for late := time.Now().Add(reconnectWait); ; {
-		node := x.View().Node(call.Nodes)
-		if reboot && (node == nil || node.Power.State != core.Rebooting || node.Agent != call.Agent) {
-			return core.CommandOutcome{ID: call.ID}, nil
-		}
-		outcome, err := x.RunOnNode(ctx, call)
-		switch kind := core.KindOf(err); {
-		case err == nil && reboot && strings.HasPrefix(outcome.Error, "killed by"), kind == core.Unknown && reboot:
-			return core.CommandOutcome{ID: call.ID}, nil // by the shutdown
-		case err == nil:
-			return outcome, nil
-		case kind != core.NotFound && node != nil && !node.Down && time.Now().Before(late) && retry.Sleep(ctx, pace):
-			continue
-		case !reboot:
-			return outcome, err
-		}
-		remote := *call
-		remote.OnNode = false
-		if outcome, missing := x.locally(ctx, &remote); missing == nil {
-			return outcome, nil
-		}
-		if core.KindOf(err) == core.Unavailable && !node.Down { // an earlier leader may have rebooted it
-			return core.CommandOutcome{ID: call.ID}, nil
-		}
-		return outcome, err
-	}
-}
-
-// note logs a failure, and keeps it for Warnings if the command runs on the leader.
-func (x *Executor) note(call *core.CommandCall, failure string) {
-	if failure != "" {
-		x.Logger.Warn("command failed", "command", call.Command, "plugin", call.Slot, "nodes", call.Nodes, "error", failure)
-	}
+// step launches the runs whose turn has come. It returns the commands to propose, and the number of runs.
+func (x *Executor) step(view *state.View, launch func(*run)) (commands []core.Command, count int) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if delete(x.failing, call.Command); failure == "" || call.OnNode || call.Command == core.MailCommand {
-		return
+	now := x.Clock()
+	listed, failing := x.follow(view, now), map[string]int{}
+	for _, r := range listed {
+		failing[r.call.Slot] += int(min(r.failures, 1))
 	}
-	if x.failing == nil {
-		x.failing = map[string]string{}
+	var finish core.FinishCalls
+	split := core.ControlRuns{Verb: core.SplitRuns}
+	var ready []*run
+	for _, r := range listed {
+		switch {
+		case r.cancel != nil:
+		case r.outcome != nil:
+			finish.Outcomes = append(finish.Outcomes, *r.outcome)
+		case r.call.Command == core.EndCommand:
+			if !now.Before(r.due) {
+				finish.Outcomes = append(finish.Outcomes, core.CommandOutcome{ID: r.call.ID})
+			}
+		case r.shouldSplit() && failing[r.call.Slot] < maxSplit:
+			split.IDs = append(split.IDs, r.call.ID)
+		case !now.Before(r.due):
+			ready = append(ready, r)
+		}
 	}
-	x.failing[call.Command] = failure
+	x.launchInOrder(ready, launch)
+	if len(finish.Outcomes) > 0 {
+		finish.Outcomes = finish.Outcomes[:min(len(finish.Outcomes), maxQueued)]
+		commands = append(commands, finish)
+	}
+	if len(split.IDs) > 0 {
+		commands = append(commands, split)
+	}
+	return commands, len(x.runs)
 }
 
-// Warnings names the granted commands that this controller lacks, and those whose last run failed.
-func (x *Executor) Warnings() (warnings []string) {
-	x.mu.Lock()
-	failing := maps.Clone(x.failing)
-	x.mu.Unlock()
-	for _, slot := range x.View().PluginSlots(core.PluginAutomation) {
-		if slot.Active == nil || slot.Name == core.ShadowSlot {
-			continue
+func (r *run) shouldSplit() bool {
+	several := func() bool { return strings.Contains(strings.TrimSuffix(r.call.Stdin, "\n"), "\n") }
+	return r.call.Split && r.call.Power == "" && r.failures >= splitAfter && r.last.ExitCode > 0 && several()
+}
+
+// follow returns the runs of the calls that a view lists, oldest first. It stops those that are no longer listed.
+func (x *Executor) follow(view *state.View, now time.Time) (listed []*run) {
+	seen := make(map[*run]bool, len(x.runs))
+	for call := range view.CommandCalls() {
+		r := x.runs[call.ID]
+		if r == nil {
+			r = &run{queue: queue{call.Command, call.OnNode}, backoff: retry.New(time.Second, maxRetry, retry.QuarterJitter)}
+			r.nodes, _ = core.ExpandHosts(call.Nodes) // FoldHosts has made the list
+			x.runs[call.ID] = r
 		}
-		for _, grant := range slot.Active.Grants {
-			switch name, isCommand := strings.CutPrefix(grant, abi.GrantCommandPrefix); {
-			case !isCommand:
-			case !slices.ContainsFunc(x.Commands, func(c program.Command) bool { return c.Name == name }):
-				warnings = append(warnings, fmt.Sprintf(
-					"automation %s needs the command %s: add a command block to this controller's configuration", slot.Name, name))
-			case failing[name] != "":
-				warnings = append(warnings, fmt.Sprintf("command %s of automation %s failed: %s", name, slot.Name, failing[name]))
+		if r.call != call && (r.call == nil || *r.call != *call) { // it is new, replayed or extended
+			r.due = now.Add(call.Wait) // a new leader starts the wait again
+			r.backoff.Reset()
+			if r.outcome != nil && r.outcome.Error != "" {
+				r.outcome = nil
 			}
 		}
+		r.call, seen[r] = call, true
+		listed = append(listed, r)
 	}
-	return warnings
+	for id, r := range x.runs {
+		switch {
+		case seen[r]:
+		case r.cancel != nil: // it holds its nodes until it has exited
+			r.call = nil
+			r.cancel()
+		default:
+			delete(x.runs, id)
+		}
+	}
+	return listed
+}
+
+// launchInOrder launches first attempts, and then repetitions. Those leave one place of each command free.
+func (x *Executor) launchInOrder(ready []*run, launch func(*run)) {
+	busy, taken := map[queue]int{}, map[string]bool{}
+	take := func(r *run) {
+		for _, node := range r.nodes {
+			taken[node] = true
+		}
+	}
+	for _, r := range x.runs {
+		if r.cancel != nil {
+			busy[r.queue]++
+			take(r)
+		}
+	}
+	repeated := func(r *run) int { return int(min(r.failures, 1)) }
+	slices.SortStableFunc(ready, func(a, b *run) int {
+		if a.failures > 0 && b.failures > 0 {
+			return a.due.Compare(b.due)
+		}
+		return repeated(a) - repeated(b)
+	})
+	for _, r := range ready {
+		if busy[r.queue]+repeated(r) < r.queue.limit() && !slices.ContainsFunc(r.nodes, func(node string) bool { return taken[node] }) {
+			busy[r.queue]++
+			launch(r)
+		}
+		take(r)
+	}
+}
+
+// record notes how one attempt of a run has ended. It has no effect if the run was stopped.
+func (x *Executor) record(ctx context.Context, r *run, outcome core.CommandOutcome) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	stopped := ctx.Err() != nil
+	r.cancel()
+	r.cancel = nil
+	if stopped {
+		return
+	}
+	call := r.call
+	if outcome.Error != "" {
+		x.Logger.Warn("command failed", "command", call.Command, "plugin", call.Slot, "nodes", call.Nodes, "run", call.ID, "error", outcome.Error)
+	}
+	if outcome.Error != "" && call.Retry {
+		// A long queue is repeated more slowly, at about ten runs a second.
+		delay := max(r.backoff.Next(), time.Duration(min(r.failures, 1))*time.Duration(len(x.runs))*pace)
+		r.failures, r.last, r.due = r.failures+1, outcome, x.Clock().Add(delay)
+		return
+	}
+	r.outcome, r.failures = &outcome, 0
+	if !call.OnNode && !call.Internal() {
+		x.failures[call.Command] = outcome.Error
+	}
 }

@@ -235,3 +235,18 @@ func (s *site) MeasureJob(job *core.Job) (time.Time, time.Duration, uint64, map[
 }
 
 func (s *site) NodeValues(string) map[string]float64 { return nil }
+
+// once activates the automation "test", which proposes the actions of a queue at its next call.
+func (s *site) once(grants []string, actions ...abi.Action) (queue *[]abi.Action) {
+	s.native("test", nil, grants, func(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
+		answer.Actions, actions = actions, nil
+		answer.Wake(r.Now)
+	})
+	return &actions
+}
+
+func (s *site) cloud(nodes string) {
+	s.specify(func(spec *core.ClusterSpec) {
+		spec.Nodes = []core.NodeSpec{{Nodes: nodes, Cloud: core.CloudNode{CPUs: 4, MemoryMiB: 1000}}}
+	})
+}

@@ -1,6 +1,7 @@
 package automation
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -41,7 +42,7 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 	}
 	if request.Timer && r.reads(abi.InputNodes) {
 		for node := range view.Nodes() {
-			request.Nodes = append(request.Nodes, *r.nodeInfo(view, node))
+			request.Nodes = append(request.Nodes, *r.nodeInfo(view, node, now))
 		}
 	}
 	if request.Timer && r.reads(abi.InputMeasured) {
@@ -49,10 +50,34 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 			request.Running = append(request.Running, *r.measuredInfo(view, job, now))
 		}
 	}
+	if request.Timer && r.reads(abi.InputPending) {
+		r.addPending(request, view, now)
+	}
 	if r.reads(abi.InputAllowances) {
 		request.Allowances = allowancesOf(view, r.Activation.Name)
 	}
 	return request, next
+}
+
+// addPending lists pending jobs in the order of their IDs, from where the last list has stopped.
+func (r *Runner) addPending(request *abi.AutomationRequest, view *state.View, now time.Time) {
+	const maxBytes = 1 << 20
+	var jobs []*core.Job
+	for job := range view.Pending() {
+		if job.ID > r.listed {
+			jobs = append(jobs, job)
+		}
+	}
+	slices.SortFunc(jobs, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
+	size := 0
+	for _, job := range jobs {
+		if len(request.Pending) == abi.MaxPending || size >= maxBytes {
+			request.MorePending = true
+			return
+		}
+		info := r.jobInfo(view, job, now)
+		request.Pending, size = append(request.Pending, *info), size+textBytes(info)
+	}
 }
 
 func (r *Runner) addEvents(request *abi.AutomationRequest, view *state.View, now time.Time) (next uint64) {
@@ -87,6 +112,9 @@ func textBytes(job *abi.JobInfo) int {
 	for _, text := range slices.Concat(job.Hints, job.Nodes) {
 		size += len(text)
 	}
+	if q := job.Request; q != nil {
+		size = 2*size + len(q.Dependency) + len(q.NodeList) + len(q.Exclude) + len(q.Constraint) + len(q.Output) + len(q.Error)
+	}
 	return size
 }
 
@@ -108,6 +136,8 @@ func (r *Runner) eventOf(
 		return nil, true
 	case e.Slot == "" && e.Job != 0 && job == nil:
 		return nil, batch.Index == view.Restored() // a restore has removed the job
+	case e.Kind == core.EventEnding && (job == nil || job.Attempt != e.Attempt || r.Shadow == nil && !job.EndHeld()):
+		return nil, true // its time is up, or another has decided
 	case e.Node != "" && view.Node(e.Node) == nil: // it was removed
 		return nil, true
 	}
@@ -115,13 +145,13 @@ func (r *Runner) eventOf(
 		Kind: e.Kind, At: batch.At.UnixMilli(), Check: e.Check, Reason: e.Reason, Tag: e.Tag, ExitCode: e.ExitCode, Output: e.Output,
 	}
 	if event.Nodes, _ = core.ExpandHosts(e.Nodes); job != nil { // a refused list may be invalid
-		event.Job = jobInfo(view.Rules(), job, now)
+		event.Job = r.jobInfo(view, job, now)
 		if e.Split && r.reads(abi.InputAllowances) { // it adds up the run times
 			event.Job.RunSeconds = e.RunSeconds
 		}
 	}
 	if e.Node != "" {
-		event.Node = r.nodeInfo(view, view.Node(e.Node))
+		event.Node = r.nodeInfo(view, view.Node(e.Node), now)
 	}
 	return event, true
 }

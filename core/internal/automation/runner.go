@@ -22,7 +22,7 @@ const (
 	lazyEvents = 4096
 	lazyTime   = 10 * time.Second
 
-	// maxQueued is how many unfinished commands keep an automation from being called.
+	// maxQueued is how many unfinished commands keep an automation from being called. Failing ones do not count.
 	maxQueued = 256
 )
 
@@ -43,6 +43,14 @@ type Listener interface {
 	Listening() (duration time.Duration, settled bool)
 }
 
+// Runs is what the leader knows of commands beyond the state.
+type Runs interface {
+	// Failing returns how many unfinished runs of an automation have failed.
+	Failing(slot string) int
+	// Began returns the last run that this leader has started for a power step of a node, and when.
+	Began(node string) (id string, at time.Time)
+}
+
 // Runner calls one activation of an automation. Set the exported fields; only one goroutine may use it.
 type Runner struct {
 	Slot       string
@@ -55,7 +63,10 @@ type Runner struct {
 	Proposer     Proposer
 	Measurements Measurements // may be nil
 	Listener     Listener     // nil: the nodes are always heard
+	Runs         Runs         // nil: commands begin when they are queued, and none is repeated
 	PerMinute    int          // actions on jobs and nodes; 0: no limit
+
+	BeginAdmission func(context.Context) (Admission, error) // nil: there are no admission rules
 
 	// Shadow, if set, is told of the actions instead of the cluster. The plugin's state is then kept in memory.
 	Shadow func(core.ShadowFinding)
@@ -73,8 +84,9 @@ type Runner struct {
 	notBefore time.Time // of the next call
 	paid      time.Time // when the rate limit has allowed all actions so far
 
-	timerHeld bool // the leader has not heard the nodes yet
-	missed    bool // events are missing from the last request
+	listed    core.JobID // the last pending job of a list that continues
+	timerHeld bool       // the leader has not heard the nodes yet
+	missed    bool       // events are missing from the last request
 
 	idle       idleTimes
 	data       plugindata.Reader
@@ -97,8 +109,8 @@ func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ er
 	if now.Before(r.notBefore) {
 		return r.notBefore, nil
 	}
-	if queued(view, r.Slot) >= maxQueued {
-		return time.Time{}, nil
+	if r.mustPause(view) {
+		return now.Add(minTimer), nil // a run that fails changes no view
 	}
 	request, next := r.request(view, now)
 	var answer abi.AutomationAnswer
@@ -135,13 +147,19 @@ func (r *Runner) followListener(now time.Time) {
 	r.timerHeld = !settled
 }
 
-func queued(view *state.View, slot string) (count int) {
+// mustPause reports whether the automation has too many unfinished commands. Its events wait meanwhile. A call that
+// might not fit in the state is not made, because the refusal of its commands would lose their input.
+func (r *Runner) mustPause(view *state.View) bool {
+	count, size, failing := 0, 0, 0
 	for call := range view.CommandCalls() {
-		if call.Slot == slot {
-			count++
+		if call.Slot == r.Slot && call.Command != core.EndCommand {
+			count, size = count+1, size+len(call.Stdin)
 		}
 	}
-	return count
+	if r.Runs != nil {
+		failing = r.Runs.Failing(r.Slot)
+	}
+	return count-failing >= maxQueued || count+abi.MaxActions > core.MaxCommandCalls || size+abi.MaxAnswerBytes > core.MaxCommandCallBytes
 }
 
 // commit proposes a call's effects together with the position after its events.
@@ -149,6 +167,7 @@ func (r *Runner) commit(
 	ctx context.Context, view *state.View, request *abi.AutomationRequest, answer *abi.AutomationAnswer, next uint64, now time.Time,
 ) error {
 	command := core.ApplyActions{Slot: r.Slot, Activation: r.Activation.Index, From: r.committed, To: next}
+	answer.Actions = withoutIdleWarnings(view, r.Slot, answer.Actions)
 	for i := range answer.Actions {
 		command.Actions = append(command.Actions, actionOf(&answer.Actions[i]))
 	}
@@ -164,7 +183,13 @@ func (r *Runner) commit(
 		r.saved = now
 	}
 	overdue := next-r.committed >= lazyEvents || next > r.committed && now.Sub(r.saved) >= lazyTime
-	if len(command.Actions)+len(command.State) > 0 || overdue || request.Behind {
+	holdsEnd := slices.ContainsFunc(request.Events, func(e abi.Event) bool { return e.Kind == abi.EventEnding })
+	if len(command.Actions)+len(command.State) > 0 || overdue || request.Behind || holdsEnd {
+		end, err := r.draft(ctx, &command, answer.Actions, now)
+		if err != nil {
+			return err
+		}
+		defer end()
 		if _, err := r.Proposer.Propose(ctx, command); err != nil {
 			return err
 		}
@@ -173,6 +198,23 @@ func (r *Runner) commit(
 	r.next = next
 	r.pay(command.Actions, now)
 	return nil
+}
+
+// withoutIdleWarnings keeps only an answer's last warning, and only if it differs from the present one.
+func withoutIdleWarnings(view *state.View, slot string, actions []abi.Action) []abi.Action {
+	var kept []abi.Action
+	var warning *abi.Action
+	for i := range actions {
+		if actions[i].Kind == abi.ActionWarn {
+			warning = &actions[i]
+		} else {
+			kept = append(kept, actions[i])
+		}
+	}
+	if warning != nil && warning.Reason != view.EventCursor(slot).Warning && view.Level() >= core.OperatorActionsLevel {
+		kept = append(kept, *warning)
+	}
+	return kept
 }
 
 func (r *Runner) tellShadow(actions []core.Action) {
@@ -188,7 +230,7 @@ func (r *Runner) tellShadow(actions []core.Action) {
 }
 
 // pay delays the next call until the rate limit has allowed the actions. Unused time counts for up to a minute.
-// Commands and allowances are free: the queue bounds the first, and the second follow the jobs that end.
+// Commands, allowances and held ends are free: the queue bounds the first, and the others follow the jobs that end.
 func (r *Runner) pay(actions []core.Action, now time.Time) {
 	if earliest := now.Add(-time.Minute); r.paid.Before(earliest) {
 		r.paid = earliest
@@ -198,7 +240,7 @@ func (r *Runner) pay(actions []core.Action, now time.Time) {
 		if r.Actions != nil {
 			r.Actions(kind)
 		}
-		if r.PerMinute > 0 && kind != core.ActionRun && kind != core.ActionAllow {
+		if r.PerMinute > 0 && kind != core.ActionRun && kind != core.ActionAllow && kind != core.ActionHoldEnd {
 			r.paid = r.paid.Add(time.Minute / time.Duration(r.PerMinute))
 		}
 	}
@@ -211,7 +253,11 @@ func (r *Runner) schedule(request *abi.AutomationRequest, answer *abi.Automation
 		r.Lost++
 	}
 	if request.Timer {
-		r.timer, r.lastTimer = time.Time{}, now
+		r.timer, r.lastTimer, r.listed = time.Time{}, now, 0
+	}
+	if request.MorePending {
+		r.listed = core.JobID(request.Pending[len(request.Pending)-1].ID)
+		answer.Wake(now.UnixMilli())
 	}
 	if answer.WakeAt != 0 {
 		r.timer = earlier(r.timer, time.UnixMilli(max(answer.WakeAt, r.lastTimer.Add(minTimer).UnixMilli())))
@@ -241,5 +287,6 @@ func actionOf(a *abi.Action) core.Action {
 		Ahead: a.Ahead, KeepSeconds: a.KeepSeconds, Nodes: a.Nodes, Power: core.PowerState(a.Power),
 		Command: a.Command, Stdin: a.Stdin, OnNode: a.OnNode, Retry: a.Retry,
 		Account: a.Account, Resource: a.Resource, Seconds: a.Seconds, Remove: a.Remove,
+		Signal: a.Signal, Scope: a.Scope, Undrain: a.Undrain, Split: a.Split,
 	}
 }

@@ -170,7 +170,7 @@ func TestCoreAndABIAgreeOnKinds(t *testing.T) {
 		id := s.submit(1)
 		s.native("site", nil, (&core.Action{Kind: kind}).Grants(), func(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 			if r.Timer {
-				answer.Do(abi.Action{Kind: kind, Job: uint64(id)})
+				answer.Do(abi.Action{Kind: kind, Job: uint64(id), Set: &abi.Amendment{Comment: new("")}})
 			}
 			for _, e := range r.Events {
 				if e.Kind != abi.EventRefused || strings.Contains(e.Reason, "unknown action") {

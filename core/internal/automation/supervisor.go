@@ -43,9 +43,12 @@ type Supervisor struct {
 	Proposer     Proposer
 	Measurements Measurements
 	Listener     Listener
+	Runs         Runs
 	Clock        func() time.Time
 	PerMinute    int
 	Logger       hclog.Logger
+
+	BeginAdmission func(context.Context) (Admission, error)
 
 	mu      sync.Mutex
 	actions map[[2]string]uint64 // guarded by mu; by slot and kind
@@ -99,6 +102,7 @@ func (s *Supervisor) start(ctx context.Context, slot string, a core.Activation, 
 	r := &Runner{
 		Slot: slot, Activation: a, Inputs: guest.Manifest().Inputs, View: s.View, Proposer: s, Measurements: s.Measurements,
 		Listener: s.Listener, PerMinute: s.PerMinute, Actions: func(kind string) { s.count(slot, kind) },
+		Runs: s.Runs, BeginAdmission: s.BeginAdmission,
 	}
 	r.React = func(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
 		if guest.Open() { // until an operator resets it; its events are kept
@@ -184,8 +188,14 @@ func (s *Supervisor) Actions() map[[2]string]uint64 {
 	return maps.Clone(s.actions)
 }
 
-// Warnings names the automations that have recently lost events.
+// Warnings has those of the automations, and names the ones that have recently lost events.
 func (s *Supervisor) Warnings() (warnings []string) {
+	view := s.View()
+	for _, slot := range view.ActiveSlots(core.PluginAutomation) {
+		if cursor := view.EventCursor(slot.Name); cursor != nil && cursor.Warning != "" {
+			warnings = append(warnings, fmt.Sprintf("automation %s: %s", slot.Name, cursor.Warning))
+		}
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, slot := range slices.Sorted(maps.Keys(s.lost)) {

@@ -13,8 +13,6 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/rowelhq/rowel/core"
 )
 
 // Command is a program of the configuration.
@@ -159,19 +157,3 @@ func (c *Command) prepare(call *Call) (*exec.Cmd, error) {
 }
 
 func validText(data []byte) string { return strings.ToValidUTF8(string(data), "\uFFFD") }
-
-// RunCall runs the command for a call of an automation or for a reboot.
-func (c *Command) RunCall(ctx context.Context, call *core.CommandCall) core.CommandOutcome {
-	run := Call{
-		Stdin: call.Stdin, Detach: true,
-		Env: []string{"ROWEL_IDEMPOTENCY_KEY=" + call.ID, "ROWEL_NODES=" + call.Nodes, "ROWEL_AUTOMATION=" + call.Slot},
-	}
-	if call.OnNode {
-		run.Env = append(run.Env, "SLURMD_NODENAME="+call.Nodes)
-	} else if call.Nodes != "" {
-		run.Args = []string{call.Nodes}
-	}
-	result := c.Run(ctx, run)
-	output := strings.ToValidUTF8(result.Stdout[:min(len(result.Stdout), core.MaxCommandOutputBytes)], "")
-	return core.CommandOutcome{ID: call.ID, ExitCode: int32(result.ExitCode), Error: result.Failure(), Output: output}
-}

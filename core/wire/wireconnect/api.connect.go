@@ -32,6 +32,8 @@ const (
 	NodeAdminServiceName = "rowel.v1.NodeAdminService"
 	// NodePowerServiceName is the fully-qualified name of the NodePowerService service.
 	NodePowerServiceName = "rowel.v1.NodePowerService"
+	// AutomationServiceName is the fully-qualified name of the AutomationService service.
+	AutomationServiceName = "rowel.v1.AutomationService"
 	// ClusterServiceName is the fully-qualified name of the ClusterService service.
 	ClusterServiceName = "rowel.v1.ClusterService"
 	// StatisticsServiceName is the fully-qualified name of the StatisticsService service.
@@ -102,6 +104,14 @@ const (
 	NodeAdminServiceRemoveProcedure = "/rowel.v1.NodeAdminService/Remove"
 	// NodePowerServiceRebootProcedure is the fully-qualified name of the NodePowerService's Reboot RPC.
 	NodePowerServiceRebootProcedure = "/rowel.v1.NodePowerService/Reboot"
+	// AutomationServicePowerProcedure is the fully-qualified name of the AutomationService's Power RPC.
+	AutomationServicePowerProcedure = "/rowel.v1.AutomationService/Power"
+	// AutomationServiceListRunsProcedure is the fully-qualified name of the AutomationService's
+	// ListRuns RPC.
+	AutomationServiceListRunsProcedure = "/rowel.v1.AutomationService/ListRuns"
+	// AutomationServiceControlRunsProcedure is the fully-qualified name of the AutomationService's
+	// ControlRuns RPC.
+	AutomationServiceControlRunsProcedure = "/rowel.v1.AutomationService/ControlRuns"
 	// ClusterServiceStatusProcedure is the fully-qualified name of the ClusterService's Status RPC.
 	ClusterServiceStatusProcedure = "/rowel.v1.ClusterService/Status"
 	// ClusterServiceEventsProcedure is the fully-qualified name of the ClusterService's Events RPC.
@@ -1040,6 +1050,134 @@ type UnimplementedNodePowerServiceHandler struct{}
 
 func (UnimplementedNodePowerServiceHandler) Reboot(context.Context, *connect.Request[wire.RebootNodesRequest]) (*connect.Response[wire.RebootNodesResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.NodePowerService.Reboot is not implemented"))
+}
+
+// AutomationServiceClient is a client for the rowel.v1.AutomationService service.
+type AutomationServiceClient interface {
+	// Power orders nodes to be powered up or down, for all or none. An automation carries that out.
+	Power(context.Context, *connect.Request[wire.PowerNodesRequest]) (*connect.Response[wire.PowerNodesResponse], error)
+	// ListRuns returns the unfinished runs of commands, and the failed and skipped ones that are kept, oldest first.
+	ListRuns(context.Context, *connect.Request[wire.ListRunsRequest]) (*connect.Response[wire.ListRunsResponse], error)
+	// ControlRuns skips or replays runs, all or none.
+	ControlRuns(context.Context, *connect.Request[wire.ControlRunsRequest]) (*connect.Response[wire.ControlRunsResponse], error)
+}
+
+// NewAutomationServiceClient constructs a client for the rowel.v1.AutomationService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewAutomationServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) AutomationServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	automationServiceMethods := wire.File_core_wire_api_proto.Services().ByName("AutomationService").Methods()
+	return &automationServiceClient{
+		power: connect.NewClient[wire.PowerNodesRequest, wire.PowerNodesResponse](
+			httpClient,
+			baseURL+AutomationServicePowerProcedure,
+			connect.WithSchema(automationServiceMethods.ByName("Power")),
+			connect.WithClientOptions(opts...),
+		),
+		listRuns: connect.NewClient[wire.ListRunsRequest, wire.ListRunsResponse](
+			httpClient,
+			baseURL+AutomationServiceListRunsProcedure,
+			connect.WithSchema(automationServiceMethods.ByName("ListRuns")),
+			connect.WithClientOptions(opts...),
+		),
+		controlRuns: connect.NewClient[wire.ControlRunsRequest, wire.ControlRunsResponse](
+			httpClient,
+			baseURL+AutomationServiceControlRunsProcedure,
+			connect.WithSchema(automationServiceMethods.ByName("ControlRuns")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// automationServiceClient implements AutomationServiceClient.
+type automationServiceClient struct {
+	power       *connect.Client[wire.PowerNodesRequest, wire.PowerNodesResponse]
+	listRuns    *connect.Client[wire.ListRunsRequest, wire.ListRunsResponse]
+	controlRuns *connect.Client[wire.ControlRunsRequest, wire.ControlRunsResponse]
+}
+
+// Power calls rowel.v1.AutomationService.Power.
+func (c *automationServiceClient) Power(ctx context.Context, req *connect.Request[wire.PowerNodesRequest]) (*connect.Response[wire.PowerNodesResponse], error) {
+	return c.power.CallUnary(ctx, req)
+}
+
+// ListRuns calls rowel.v1.AutomationService.ListRuns.
+func (c *automationServiceClient) ListRuns(ctx context.Context, req *connect.Request[wire.ListRunsRequest]) (*connect.Response[wire.ListRunsResponse], error) {
+	return c.listRuns.CallUnary(ctx, req)
+}
+
+// ControlRuns calls rowel.v1.AutomationService.ControlRuns.
+func (c *automationServiceClient) ControlRuns(ctx context.Context, req *connect.Request[wire.ControlRunsRequest]) (*connect.Response[wire.ControlRunsResponse], error) {
+	return c.controlRuns.CallUnary(ctx, req)
+}
+
+// AutomationServiceHandler is an implementation of the rowel.v1.AutomationService service.
+type AutomationServiceHandler interface {
+	// Power orders nodes to be powered up or down, for all or none. An automation carries that out.
+	Power(context.Context, *connect.Request[wire.PowerNodesRequest]) (*connect.Response[wire.PowerNodesResponse], error)
+	// ListRuns returns the unfinished runs of commands, and the failed and skipped ones that are kept, oldest first.
+	ListRuns(context.Context, *connect.Request[wire.ListRunsRequest]) (*connect.Response[wire.ListRunsResponse], error)
+	// ControlRuns skips or replays runs, all or none.
+	ControlRuns(context.Context, *connect.Request[wire.ControlRunsRequest]) (*connect.Response[wire.ControlRunsResponse], error)
+}
+
+// NewAutomationServiceHandler builds an HTTP handler from the service implementation. It returns
+// the path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewAutomationServiceHandler(svc AutomationServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	automationServiceMethods := wire.File_core_wire_api_proto.Services().ByName("AutomationService").Methods()
+	automationServicePowerHandler := connect.NewUnaryHandler(
+		AutomationServicePowerProcedure,
+		svc.Power,
+		connect.WithSchema(automationServiceMethods.ByName("Power")),
+		connect.WithHandlerOptions(opts...),
+	)
+	automationServiceListRunsHandler := connect.NewUnaryHandler(
+		AutomationServiceListRunsProcedure,
+		svc.ListRuns,
+		connect.WithSchema(automationServiceMethods.ByName("ListRuns")),
+		connect.WithHandlerOptions(opts...),
+	)
+	automationServiceControlRunsHandler := connect.NewUnaryHandler(
+		AutomationServiceControlRunsProcedure,
+		svc.ControlRuns,
+		connect.WithSchema(automationServiceMethods.ByName("ControlRuns")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.AutomationService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case AutomationServicePowerProcedure:
+			automationServicePowerHandler.ServeHTTP(w, r)
+		case AutomationServiceListRunsProcedure:
+			automationServiceListRunsHandler.ServeHTTP(w, r)
+		case AutomationServiceControlRunsProcedure:
+			automationServiceControlRunsHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedAutomationServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedAutomationServiceHandler struct{}
+
+func (UnimplementedAutomationServiceHandler) Power(context.Context, *connect.Request[wire.PowerNodesRequest]) (*connect.Response[wire.PowerNodesResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.AutomationService.Power is not implemented"))
+}
+
+func (UnimplementedAutomationServiceHandler) ListRuns(context.Context, *connect.Request[wire.ListRunsRequest]) (*connect.Response[wire.ListRunsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.AutomationService.ListRuns is not implemented"))
+}
+
+func (UnimplementedAutomationServiceHandler) ControlRuns(context.Context, *connect.Request[wire.ControlRunsRequest]) (*connect.Response[wire.ControlRunsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.AutomationService.ControlRuns is not implemented"))
 }
 
 // ClusterServiceClient is a client for the rowel.v1.ClusterService service.

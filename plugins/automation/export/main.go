@@ -40,7 +40,7 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 	count := 0
 	flush := func() {
 		if count > 0 {
-			answer.Do(abi.Action{Kind: abi.ActionRun, Command: "export", Stdin: string(lines), Retry: true})
+			answer.Do(abi.Action{Kind: abi.ActionRun, Command: "export", Stdin: string(lines), Retry: true, Split: true})
 		}
 		lines, count = lines[:0], 0
 	}

@@ -4,7 +4,10 @@ package main
 
 import (
 	_ "embed"
+	"errors"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -14,18 +17,28 @@ import (
 //go:embed schema.json
 var schema string
 
-// settings has its times in milliseconds.
+// settings has its times in milliseconds. A negative one means never.
 var settings struct {
 	idle, suspend, resume int64
-	idleIn                map[string]int64 // by partition; negative: never
+	retry                 int64            // until a cloud node that did not come up is tried again
+	idleIn                map[string]int64 // by partition
 	excluded              map[string]bool
+	keepDown, keepDrained bool   // such nodes stay on
+	undrain               bool   // powering down ends a drain
 	spare                 int    // idle nodes that stay up
 	onFailure             string // a command
 }
 
+const (
+	self = "plugin:power"
+
+	repairTime = 3600_000 // for which a node stays on after another automation has drained it
+	recheck    = 10_000   // for a node that is due once its last job has ended
+)
+
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "power", Version: "0.1.1", ConfigSchema: schema,
+		Name: "power", Version: "0.2.0", ConfigSchema: schema,
 		Description: "Powers idle nodes down, and powers nodes up for waiting jobs.",
 	},
 	Inputs:    []string{abi.InputNodes, abi.InputNodeEvents},
@@ -45,8 +58,17 @@ func configure(v json.Value) error {
 	for partition, seconds := range v.Get("partition_idle_seconds").Fields() {
 		s.idleIn[partition] = 1000 * seconds.Int(0)
 	}
-	for _, name := range v.Get("exclude_nodes").Texts() {
-		s.excluded[name] = true
+	states := v.Get("exclude_states").Texts()
+	s.keepDown, s.keepDrained = slices.Contains(states, "down"), slices.Contains(states, "drained")
+	s.undrain, s.retry = v.Get("idle_on_suspend").Bool(false), 1000*v.Get("retry_seconds").Int(600)
+	for _, list := range v.Get("exclude_nodes").Texts() {
+		names, err := sdk.ExpandHosts(list)
+		if err != nil {
+			return errors.New("exclude_nodes: " + err.Error())
+		}
+		for _, name := range names {
+			s.excluded[name] = true
+		}
 	}
 	return nil
 }
@@ -54,39 +76,113 @@ func configure(v json.Value) error {
 // round collects the nodes for each step of one call.
 type round struct {
 	*abi.AutomationAnswer
-	now                          int64
-	suspend, off, resume, failed []string
+	now int64
+
+	idle, lost, ordered []string // to power down
+	off, resume         []string
+	failed, drain       []string // that did not come up, and those of them that are in service
+	retry               []string
 }
 
 func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 	c := round{AutomationAnswer: answer, now: r.Now}
 	for _, e := range r.Events {
 		switch n := e.Node; {
-		case e.Kind == abi.EventNodeUp && n.DrainedBy == "plugin:power":
+		case n == nil:
+		case e.Kind == abi.EventNodeUp && n.DrainedBy == self:
 			answer.Do(abi.Action{Kind: abi.ActionResume, Nodes: []string{n.Name}, Reason: "it has come up after all"})
-		case e.Kind == abi.EventWanted && !r.Timer:
+			answer.Wake(r.Now)
+		case r.Timer:
+		case n.Power != "" || n.PowerRequest != "":
 			c.advance(n)
+			if e.Kind == abi.EventDrained || e.Kind == abi.EventResumed { // the warning may change
+				answer.Wake(r.Now)
+			}
+		case e.Kind != abi.EventWanted && e.Kind != abi.EventPower: // all nodes decide about this one
+			answer.Wake(r.Now)
 		}
 	}
-	spare := settings.spare
-	for i := range r.Nodes {
-		n := &r.Nodes[i]
-		limit := idleLimit(n)
-		if n.Wanted && limit >= 0 { // its job's other nodes need this long
-			limit = max(limit, settings.suspend+settings.resume)
-		}
-		switch isIdle := len(n.Jobs) == 0 && n.Reason == "" && !n.Down && n.DrainedBy == "" && !n.RebootDue; {
-		case n.Power != "":
-			c.advance(n)
-		case limit < 0 || !isIdle:
-		case spare > 0:
-			spare--
-		case c.after(n.IdleSince, limit):
-			c.suspend = append(c.suspend, n.Name)
-		}
+	if r.Timer {
+		c.review(r.Nodes)
 	}
 	c.act()
 	answer.Wake(r.Now + shortestLimit()) // no node that is busy now is due earlier
+}
+
+// review looks at all nodes, and warns of those that need an operator.
+func (c *round) review(nodes []abi.NodeInfo) {
+	var failed, warnings []string
+	outage := sharedOutage(nodes)
+	if len(outage) > 0 {
+		warnings = append(warnings, "many nodes are down at once, so they are not powered down; look for a shared cause: "+some(outage))
+	}
+	spare := settings.spare
+	for i := range nodes {
+		n := &nodes[i]
+		if n.DrainedBy == self {
+			failed = append(failed, n.Name)
+		}
+		limit := idleLimit(n)
+		if n.Wanted && limit >= 0 && !n.Down { // its job's other nodes need this long
+			limit = max(limit, settings.suspend+settings.resume)
+		}
+		if strings.HasPrefix(n.DrainedBy, "plugin:") && n.DrainedBy != self && limit >= 0 {
+			limit = max(limit, repairTime)
+		}
+		switch {
+		case n.Power != "" || n.PowerRequest != "":
+			c.advance(n)
+		case limit < 0 || staysOn(n) || n.Down && !n.Cloud && len(outage) > 0:
+		case len(n.Jobs) > 0 && n.Down:
+			c.Wake(c.now + recheck)
+		case len(n.Jobs) > 0:
+		case n.Down && n.Cloud: // its machine is gone, or of no use
+			c.lost = append(c.lost, n.Name)
+		case spare > 0 && n.Reason == "" && n.DrainedBy == "" && !n.Down:
+			spare--
+		case c.after(n.IdleSince, limit):
+			c.idle = append(c.idle, n.Name)
+		}
+	}
+	if len(failed) > 0 {
+		warnings = append(warnings, "nodes did not come up, and are drained; check the command resume: "+some(failed))
+	}
+	c.Do(abi.Action{Kind: abi.ActionWarn, Reason: strings.Join(warnings, ". Also, ")})
+}
+
+// staysOn reports whether a node is never powered down in its present state. Health checks cannot clear a node that is
+// off, but a cloud node comes back as a new machine.
+func staysOn(n *abi.NodeInfo) bool {
+	down := n.Down || n.SetDown
+	checked := n.Reason != "" && n.DrainedBy == "" && !n.Down && len(n.Unhealthy) == 0 // a check has exclusive use
+	return n.RebootDue || checked || len(n.Unhealthy) > 0 && !n.Cloud || down && settings.keepDown ||
+		n.DrainedBy != "" && !n.SetDown && settings.keepDrained
+}
+
+// sharedOutage returns the site's own machines that are down, if they are so many that the network may be the cause.
+// Their jobs may then still be running.
+func sharedOutage(nodes []abi.NodeInfo) (down []string) {
+	on := 0
+	for i := range nodes {
+		if n := &nodes[i]; !n.Cloud && n.Power == "" {
+			on++
+			if n.Down {
+				down = append(down, n.Name)
+			}
+		}
+	}
+	if len(down) < 3 || 5*len(down) <= on {
+		return nil
+	}
+	return down
+}
+
+func some(names []string) string {
+	const shown = 5
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return strings.Join(names[:shown], ", ") + " and " + strconv.Itoa(len(names)-shown) + " more"
 }
 
 // after reports whether a time has passed, and otherwise asks for a call when it has.
@@ -97,35 +193,55 @@ func (c *round) after(since, duration int64) bool {
 	return c.now >= since+duration
 }
 
-// advance takes a node that is not on to its next state.
+// advance takes a node that is not on, or that has an operator's order, to its next state.
 func (c *round) advance(n *abi.NodeInfo) {
+	if n.PowerRequest == abi.PowerDown && n.Power != abi.PoweringDown {
+		if len(n.Jobs) == 0 && n.Power != abi.Rebooting {
+			c.ordered = append(c.ordered, n.Name)
+		}
+		return
+	}
 	isOff := n.Power == abi.PoweredDown
-	if n.Power == abi.PoweringDown && c.after(n.PowerSince, settings.suspend) {
+	if n.Power == abi.PoweringDown && !n.CommandPending && c.after(n.PowerSince, settings.suspend) {
 		c.off, isOff = append(c.off, n.Name), true
 	}
-	if isOff && n.Wanted && n.DrainedBy == "" {
+	switch {
+	case isOff && (n.PowerRequest == abi.PowerUp || n.Wanted && n.DrainedBy == ""):
 		c.resume = append(c.resume, n.Name)
-	}
-	if n.Power == abi.PoweringUp && c.after(n.PowerSince, settings.resume) {
+	case n.Power == abi.PoweredDown && n.DrainedBy == self && n.Cloud && settings.retry >= 0 && c.after(n.PowerSince, settings.retry):
+		c.retry = append(c.retry, n.Name)
+	case n.Power == abi.PoweringUp && c.after(n.PowerSince, settings.resume):
 		c.failed = append(c.failed, n.Name)
+		if n.DrainedBy == "" {
+			c.drain = append(c.drain, n.Name)
+		}
 	}
 }
 
 func (c *round) act() {
 	do := func(nodes []string, action abi.Action, next int64) {
-		if action.Nodes = slices.Compact(slices.Sorted(slices.Values(nodes))); len(nodes) > 0 {
+		action.Nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+		if len(nodes) > 0 {
 			c.Do(action)
 			c.Wake(c.now + next)
 		}
 	}
-	const late = "it did not come up in time"
 	power := func(state, command, reason string) abi.Action {
 		return abi.Action{Kind: abi.ActionPower, Power: state, Command: command, Reason: reason}
 	}
+	suspend := func(nodes []string, reason string) {
+		action := power(abi.PoweringDown, "suspend", reason)
+		action.Undrain = settings.undrain
+		do(nodes, action, settings.suspend)
+	}
+	const late = "it did not come up in time"
 	do(c.off, power(abi.PoweredDown, "", "its time to power down has passed"), shortestLimit())
-	do(c.resume, power(abi.PoweringUp, "resume", "a job waits for it"), settings.resume)
-	do(c.suspend, power(abi.PoweringDown, "suspend", "it is idle"), settings.suspend)
-	do(c.failed, abi.Action{Kind: abi.ActionDrain, Reason: late}, settings.suspend)
+	do(c.resume, power(abi.PoweringUp, "resume", "a job or an operator has asked for it"), settings.resume)
+	do(c.retry, abi.Action{Kind: abi.ActionResume, Reason: "the cloud may have capacity again"}, 0)
+	suspend(c.idle, "it is idle")
+	suspend(c.lost, "it is down")
+	suspend(c.ordered, "an operator has asked for it")
+	do(c.drain, abi.Action{Kind: abi.ActionDrain, Reason: late}, 0)
 	do(c.failed, power(abi.PoweringDown, "suspend", late), settings.suspend)
 	if settings.onFailure != "" {
 		do(c.failed, abi.Action{Kind: abi.ActionRun, Command: settings.onFailure}, settings.suspend)

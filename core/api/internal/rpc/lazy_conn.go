@@ -20,6 +20,7 @@ type LazyConn struct {
 	Steps        func() wireconnect.StepServiceClient
 	Nodes        func() wireconnect.NodeServiceClient
 	SpecEdit     func() wireconnect.SpecEditServiceClient
+	Automations  func() wireconnect.AutomationServiceClient
 	NodePower    func() wireconnect.NodePowerServiceClient
 	NodeAdmin    func() wireconnect.NodeAdminServiceClient
 	Cluster      func() wireconnect.ClusterServiceClient
@@ -51,23 +52,24 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 	// Compressing recorded cycles would take CPU time from the leader's scheduler.
 	uncompressed := connect.WithAcceptCompression("gzip", nil, nil)
 	return &LazyConn{
-		endpoint:  e,
-		Jobs:      lazily(wireconnect.NewJobServiceClient, e, options, connect.WithReadMaxBytes(maxListBytes)),
-		Steps:     lazily(wireconnect.NewStepServiceClient, e, options),
-		Nodes:     lazily(wireconnect.NewNodeServiceClient, e, options),
-		SpecEdit:  lazily(wireconnect.NewSpecEditServiceClient, e, options),
-		NodePower: lazily(wireconnect.NewNodePowerServiceClient, e, options),
-		NodeAdmin: lazily(wireconnect.NewNodeAdminServiceClient, e, options),
-		Cluster:   lazily(wireconnect.NewClusterServiceClient, e, options),
-		Agents:    lazily(wireconnect.NewAgentServiceClient, e, options),
-		Plugins:   lazily(wireconnect.NewPluginServiceClient, e, options),
-		Members:   lazily(wireconnect.NewMemberServiceClient, e, options),
-		Snapshots: lazily(wireconnect.NewSnapshotServiceClient, e, options),
-		Data:      lazily(wireconnect.NewDataServiceClient, e, options, uncompressed),
-		Cycles:    lazily(wireconnect.NewCycleServiceClient, e, options, uncompressed),
-		StepLinks: lazily(wireconnect.NewStepLinkServiceClient, e, options),
-		Spec:      lazily(wireconnect.NewSpecServiceClient, e, options),
-		Access:    lazily(wireconnect.NewAccessServiceClient, e, options),
+		endpoint:    e,
+		Jobs:        lazily(wireconnect.NewJobServiceClient, e, options, connect.WithReadMaxBytes(maxListBytes)),
+		Steps:       lazily(wireconnect.NewStepServiceClient, e, options),
+		Nodes:       lazily(wireconnect.NewNodeServiceClient, e, options),
+		SpecEdit:    lazily(wireconnect.NewSpecEditServiceClient, e, options),
+		Automations: lazily(wireconnect.NewAutomationServiceClient, e, options),
+		NodePower:   lazily(wireconnect.NewNodePowerServiceClient, e, options),
+		NodeAdmin:   lazily(wireconnect.NewNodeAdminServiceClient, e, options),
+		Cluster:     lazily(wireconnect.NewClusterServiceClient, e, options),
+		Agents:      lazily(wireconnect.NewAgentServiceClient, e, options),
+		Plugins:     lazily(wireconnect.NewPluginServiceClient, e, options),
+		Members:     lazily(wireconnect.NewMemberServiceClient, e, options),
+		Snapshots:   lazily(wireconnect.NewSnapshotServiceClient, e, options),
+		Data:        lazily(wireconnect.NewDataServiceClient, e, options, uncompressed),
+		Cycles:      lazily(wireconnect.NewCycleServiceClient, e, options, uncompressed),
+		StepLinks:   lazily(wireconnect.NewStepLinkServiceClient, e, options),
+		Spec:        lazily(wireconnect.NewSpecServiceClient, e, options),
+		Access:      lazily(wireconnect.NewAccessServiceClient, e, options),
 
 		Certificates: lazily(wireconnect.NewCertificateServiceClient, e, options),
 		LiveJobs:     lazily(wireconnect.NewLiveJobServiceClient, e, options),

@@ -89,6 +89,17 @@ func (l *Limiter) ProposeEach(ctx context.Context, commands []core.Command) []co
 	return results
 }
 
+// Check returns why a job does not fit in the queue of a view, or nil. It reserves nothing, and leaves the headroom to users.
+func (l *Limiter) Check(view *state.View, job *core.Submission) error {
+	var queued amount
+	queued.jobs, queued.bytes = view.Queued()
+	more := requestsOf([]core.Command{core.SubmitJobs{Jobs: []core.Submission{*job}}})[0].amount
+	if problem := cmp.Or(l.problem(queued, more), l.memory()); problem != "" {
+		return core.Refuse(core.Exhausted, core.CodeQueueFull, problem)
+	}
+	return nil
+}
+
 // request is a submission among the commands of one call.
 type request struct {
 	place int

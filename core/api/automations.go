@@ -1,0 +1,78 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// automationService answers rowel.v1.AutomationService; see core/wire/api.proto for the contract.
+type automationService struct{ server *Server }
+
+// Power orders nodes to be powered up or down.
+func (s automationService) Power(
+	ctx context.Context, request *connect.Request[wire.PowerNodesRequest],
+) (*connect.Response[wire.PowerNodesResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.AutomationServiceClient.Power,
+		func(ctx context.Context, id identity, q *wire.PowerNodesRequest) (*wire.PowerNodesResponse, error) {
+			if len(q.GetNames()) == 0 {
+				return nil, core.Refuse(core.Invalid, "node_missing")
+			}
+			_, err := s.server.config.Replica.Propose(ctx, core.PowerNodes{
+				Names: q.GetNames(), Request: core.PowerRequest(q.GetRequest()), Addresses: q.GetAddresses(),
+				Reason: cmp.Or(q.GetReason(), "power down requested"), By: cmp.Or(id.User, "unknown"),
+			})
+			return &wire.PowerNodesResponse{}, err
+		})
+}
+
+// ListRuns returns runs of commands. Only the leader knows which have begun.
+func (s automationService) ListRuns(
+	ctx context.Context, request *connect.Request[wire.ListRunsRequest],
+) (*connect.Response[wire.ListRunsResponse], error) {
+	return read(ctx, s.server, false, request, wireconnect.AutomationServiceClient.ListRuns, s.listRuns)
+}
+
+func (s automationService) listRuns(_ context.Context, q *wire.ListRunsRequest) (*wire.ListRunsResponse, error) {
+	answer := &wire.ListRunsResponse{}
+	if s.server.config.Runs == nil {
+		return answer, nil
+	}
+	ids := slices.Sorted(slices.Values(q.GetIds()))
+	for _, run := range s.server.config.Runs() {
+		_, named := slices.BinarySearch(ids, run.ID)
+		if len(ids) > 0 && !named || q.GetAutomation() != "" && run.Slot != q.GetAutomation() {
+			continue
+		}
+		if !q.GetWithInput() {
+			run.Stdin = ""
+		}
+		answer.Runs = append(answer.Runs, &wire.CommandRun{
+			Call: wire.FromCommandCall(&run.CommandCall), State: string(run.State), Failures: run.Failures,
+		})
+	}
+	return answer, nil
+}
+
+// ControlRuns skips or replays runs.
+func (s automationService) ControlRuns(
+	ctx context.Context, request *connect.Request[wire.ControlRunsRequest],
+) (*connect.Response[wire.ControlRunsResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.AutomationServiceClient.ControlRuns,
+		func(ctx context.Context, id identity, q *wire.ControlRunsRequest) (*wire.ControlRunsResponse, error) {
+			if len(q.GetIds()) == 0 {
+				return nil, core.Refuse(core.Invalid, "runs_missing")
+			}
+			if verb := q.GetVerb(); verb != core.SkipRuns && verb != core.ReplayRuns {
+				return nil, core.Refuse(core.Invalid, "action_unknown", verb)
+			}
+			_, err := s.server.config.Replica.Propose(ctx, core.ControlRuns{Verb: q.GetVerb(), IDs: q.GetIds(), By: id.User})
+			return &wire.ControlRunsResponse{}, err
+		})
+}

@@ -1,0 +1,62 @@
+package sdk
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+)
+
+// maxHosts is the most names that a host list can stand for.
+const maxHosts = 1 << 16
+
+// ExpandHosts returns the names of a host list, as a configuration may have it: "n[01-02,7],login" is n01, n02, n7 and
+// login. It does not check that they are valid names.
+func ExpandHosts(list string) (names []string, _ error) {
+	depth, begin, valid := 0, 0, true
+	for i, c := range list + "," {
+		switch {
+		case c == '[':
+			depth++
+		case c == ']':
+			depth--
+		case c == ',' && depth == 0:
+			valid = valid && appendHosts(&names, "", list[begin:i])
+			begin = i + 1
+		}
+	}
+	if !valid || depth != 0 {
+		return nil, errors.New("invalid host list " + strconv.Quote(list) + ": write it like n[1-3,7],login, with at most 65536 names")
+	}
+	return names, nil
+}
+
+// appendHosts appends the names that begin with prefix and continue as pattern says.
+func appendHosts(names *[]string, prefix, pattern string) (valid bool) {
+	before, rest, bracketed := strings.Cut(pattern, "[")
+	if !bracketed {
+		*names = append(*names, prefix+pattern)
+		return prefix+pattern != "" && len(*names) <= maxHosts
+	}
+	ranges, rest, _ := strings.Cut(rest, "]")
+	for span := range strings.SplitSeq(ranges, ",") {
+		from, to, isRange := strings.Cut(span, "-")
+		if !isRange {
+			to = from
+		}
+		first, errFirst := strconv.ParseUint(from, 10, 32)
+		last, errLast := strconv.ParseUint(to, 10, 32)
+		if errFirst != nil || errLast != nil || last < first {
+			return false
+		}
+		for n := first; n <= last; n++ {
+			digits := strconv.FormatUint(n, 10)
+			if from[0] == '0' {
+				digits = strings.Repeat("0", max(0, len(from)-len(digits))) + digits
+			}
+			if !appendHosts(names, prefix+before+digits, rest) {
+				return false
+			}
+		}
+	}
+	return true
+}
