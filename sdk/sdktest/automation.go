@@ -16,8 +16,8 @@ import (
 )
 
 // Runner calls an automation as the leader does: with the inputs that it declares, and with the state that its earlier
-// calls have left. A malformed answer or an action without its grant fails the test. Actions are not applied, so the
-// test sets the fields below between calls.
+// calls have left. A malformed answer fails the test. So does an action without its grant, or one that the cluster would
+// refuse for a job or node as the test has described it. Actions do not change the fields below: the test sets them.
 type Runner struct {
 	Now    int64     // the clock, in Unix milliseconds
 	WakeAt int64     // when the timer is due; 0: it is not set
@@ -25,8 +25,13 @@ type Runner struct {
 
 	Nodes      []abi.NodeInfo // for timer calls
 	Running    []abi.JobInfo  // for timer calls
+	Pending    []abi.JobInfo  // for timer calls
 	Allowances []abi.Allowance
 
+	// AllowRefusals puts the actions that the cluster would refuse in Reaction.Refused, and lets the test continue.
+	AllowRefusals bool
+
+	owned      map[subject]bool
 	t          testing.TB
 	automation sdk.Automation
 	config     string
@@ -40,7 +45,7 @@ func Automate(t testing.TB, automation sdk.Automation, config string, extraGrant
 		config = cmp.Or(config, "{}") // another test may have configured it
 	}
 	return &Runner{
-		Now: Now, Data: new(abi.Data),
+		Now: Now, Data: new(abi.Data), owned: map[subject]bool{},
 		t: t, automation: automation, config: config, grants: slices.Concat(automation.Grants, extraGrants),
 	}
 }
@@ -66,14 +71,14 @@ func (r *Runner) Advance(d time.Duration) *Reaction {
 	return r.Timer()
 }
 
-// Call makes one call. The runner supplies the state and the feeds, and the time, nodes, running jobs and allowances
+// Call makes one call. The runner supplies the state and the feeds, and the time, nodes, jobs and allowances
 // that the request omits. If the automation declares none of the events and no timer is due, it is not called.
 func (r *Runner) Call(request abi.AutomationRequest) *Reaction {
 	r.t.Helper()
 	r.Now = cmp.Or(request.Now, r.Now)
 	request.Now, request.Timer = r.Now, request.Timer || r.WakeAt != 0 && r.WakeAt <= r.Now
 	request.Nodes, request.Running = orElse(request.Nodes, r.Nodes), orElse(request.Running, r.Running)
-	request.Allowances = orElse(request.Allowances, r.Allowances)
+	request.Allowances, request.Pending = orElse(request.Allowances, r.Allowances), orElse(request.Pending, r.Pending)
 	declared := synthetic.Declared(request, r.automation.Inputs)
 	if len(declared.Events) > abi.MaxEvents {
 		r.t.Fatalf("too many events for one call: %d, the limit is %d", len(declared.Events), abi.MaxEvents)
@@ -88,6 +93,10 @@ func (r *Runner) Call(request abi.AutomationRequest) *Reaction {
 		declared.Events[i].At = cmp.Or(declared.Events[i].At, r.Now)
 	}
 	reaction := r.react(declared)
+	reaction.Refused = newCluster(r.automation.Name, &request, r.owned).apply(reaction.Actions)
+	if len(reaction.Refused) > 0 && !r.AllowRefusals {
+		r.t.Errorf("the cluster would refuse an action: %s", reaction.Refused[0].Reason)
+	}
 	timer := abi.AutomationAnswer{WakeAt: reaction.WakeAt}
 	if !declared.Timer && r.WakeAt != 0 {
 		timer.Wake(r.WakeAt)
@@ -141,6 +150,9 @@ func withAutomationData(a sdk.Automation, data *abi.Data) sdk.Automation {
 type Reaction struct {
 	abi.AutomationAnswer
 	State []abi.Entry // the call's writes
+
+	// Refused has the events that the automation would get for refused actions; see Runner.AllowRefusals.
+	Refused []abi.Event
 
 	t testing.TB
 }

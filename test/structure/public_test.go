@@ -30,7 +30,7 @@ var frozen = strings.Fields(`
 	core/history core/history/postgres core/history/postgres/postgrestest core/inputfile core/lobby core/lobby/lobbytest
 	core/mail core/oidc core/oidc/oidctest core/pki core/plugin core/plugin/meter core/probe core/recording
 	core/scaffold core/scheduler core/shadow core/simulation core/state core/supervisor core/trial
-	examples/cookbook/admission examples/cookbook/check examples/cookbook/policy plugins
+	examples/cookbook/admission examples/cookbook/automation examples/cookbook/check examples/cookbook/policy plugins
 	kubernetes/node kubernetes/operator kubernetes/test/plane test/network test/testenv test/testguest`)
 
 // A release freezes every name that another module can import. This covers kubernetes/ too.
