@@ -109,6 +109,37 @@ groups:
         annotations:
           summary: "The circuit breaker of policy {{ $labels.policy }} is open"
           description: "Fix the policy, then run `rowel plugin reset NAME`."
+      - alert: RowelAutomationCircuitOpen
+        expr: max by (plugin) (rowel_automation_circuit_open) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The automation {{ $labels.plugin }} is not running"
+          description: "Its events wait. `rowel plugin show NAME` has the fault. Fix it, then run `rowel plugin reset NAME`."
+      - alert: RowelAutomationBacklog
+        expr: |
+          max by (plugin) (rowel_automation_backlog_events) > 10000
+          or min by (plugin) (rowel_automation_runs{state="waiting"}) > 100
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The automation {{ $labels.plugin }} is falling behind"
+          description: "Beyond 100,000 waiting events it loses them. `rowel plugin runs` shows whether a command is slow."
+      - alert: RowelAutomationRunsFail
+        expr: max by (plugin) (rowel_automation_runs{state="retrying"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} runs of the automation {{ $labels.plugin }} keep failing"
+          description: "`rowel plugin runs` has their errors. Fix the command, or skip the runs."
+      - alert: RowelDrainLimitReached
+        expr: |
+          max(rowel_plugin_drains{of="drained"}) >= max(rowel_plugin_drains{of="limit"}) > 0
+          or max(rowel_plugin_drains{of="withheld"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Plugins have reached the drain limit
+          description: "Further unhealthy nodes stay in service. `rowel nodes` has the reasons; look for a shared cause."
       - alert: RowelNothingStarts
         expr: |
           sum(max by (partition) (rowel_queue_jobs{state="PENDING"})) > 0

@@ -121,3 +121,32 @@ tests:
         eval_time: 2m
         exp_samples:
           - {labels: '{alertname="RowelControllerStorageFault", member="ctl-2"}', value: 1}
+
+  - name: automations are stuck
+    interval: 15s
+    input_series:
+      - series: 'rowel_automation_circuit_open{instance="ctl-1", job="rowel", plugin="heal"}'
+        values: 1x80
+      - series: 'rowel_automation_backlog_events{instance="ctl-1", job="rowel", plugin="heal"}'
+        values: 20000x80
+      - series: 'rowel_automation_runs{instance="ctl-1", job="rowel", plugin="export", state="retrying"}'
+        values: 200x80
+      - series: 'rowel_automation_runs{instance="ctl-1", job="rowel", plugin="export", state="waiting"}'
+        values: 0x80
+      - series: 'rowel_automation_runs{instance="ctl-2", job="rowel", plugin="export", state="waiting"}'
+        values: 200x80
+      - series: 'rowel_automation_runs{instance="ctl-1", job="rowel", plugin="power", state="waiting"}'
+        values: 256x80
+      - series: 'rowel_plugin_drains{instance="ctl-1", job="rowel", of="drained"}'
+        values: 2x80
+      - series: 'rowel_plugin_drains{instance="ctl-1", job="rowel", of="limit"}'
+        values: 2x80
+    promql_expr_test:
+      - expr: count by (alertname, plugin) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="RowelAutomationCircuitOpen", plugin="heal"}', value: 1}
+          - {labels: '{alertname="RowelAutomationBacklog", plugin="heal"}', value: 1}
+          - {labels: '{alertname="RowelAutomationBacklog", plugin="power"}', value: 1}
+          - {labels: '{alertname="RowelAutomationRunsFail", plugin="export"}', value: 1}
+          - {labels: '{alertname="RowelDrainLimitReached"}', value: 1}
