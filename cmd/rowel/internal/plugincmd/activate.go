@@ -176,6 +176,7 @@ policy.`,
 			if err := client.DeactivatePlugin(c.Context, name, partition); err != nil {
 				return err
 			}
+			warnOfSkippedRuns(c, client, name)
 			return command.Printf(c, pluginDeactivateOutput{Name: name, Partition: view.OrNull(partition)},
 				"Deactivated %s\n", name)
 		}),

@@ -41,6 +41,7 @@ func Plugin() *cli.Command {
 			pluginListCommand(),
 			pluginShowCommand(),
 			pluginHistoryCommand(),
+			pluginRunsCommand(),
 			pluginDataCommand(),
 			pluginStateCommand(),
 			pluginRemoveCommand(),
