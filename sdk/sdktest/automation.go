@@ -31,7 +31,7 @@ type Runner struct {
 	// AllowRefusals puts the actions that the cluster would refuse in Reaction.Refused, and lets the test continue.
 	AllowRefusals bool
 
-	owned      map[subject]bool
+	refusals   plancheck.Refusals
 	t          testing.TB
 	automation sdk.Automation
 	config     string
@@ -45,7 +45,7 @@ func Automate(t testing.TB, automation sdk.Automation, config string, extraGrant
 		config = cmp.Or(config, "{}") // another test may have configured it
 	}
 	return &Runner{
-		Now: Now, Data: new(abi.Data), owned: map[subject]bool{},
+		Now: Now, Data: new(abi.Data),
 		t: t, automation: automation, config: config, grants: slices.Concat(automation.Grants, extraGrants),
 	}
 }
@@ -93,7 +93,7 @@ func (r *Runner) Call(request abi.AutomationRequest) *Reaction {
 		declared.Events[i].At = cmp.Or(declared.Events[i].At, r.Now)
 	}
 	reaction := r.react(declared)
-	reaction.Refused = newCluster(r.automation.Name, &request, r.owned).apply(reaction.Actions)
+	reaction.Refused = r.refusals.For(r.automation.Name, &request)(reaction.Actions)
 	if len(reaction.Refused) > 0 && !r.AllowRefusals {
 		r.t.Errorf("the cluster would refuse an action: %s", reaction.Refused[0].Reason)
 	}

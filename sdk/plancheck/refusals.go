@@ -1,4 +1,4 @@
-package sdktest
+package plancheck
 
 import (
 	"cmp"
@@ -24,6 +24,17 @@ const (
 type subject struct {
 	job  uint64
 	node string
+}
+
+// Refusals predicts which actions of one automation the controller refuses, from call to call. The zero value is ready.
+type Refusals struct{ owned map[subject]bool }
+
+// For returns a function that takes the actions of a call in order, and returns the events of the refused ones.
+func (r *Refusals) For(automation string, request *abi.AutomationRequest) func([]abi.Action) []abi.Event {
+	if r.owned == nil {
+		r.owned = map[subject]bool{}
+	}
+	return newCluster(automation, request, r.owned).apply
 }
 
 // cluster is the jobs and nodes that one request describes. It refuses an action as the controller does, but knows
