@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -107,7 +108,10 @@ func TestSpecificationInstallsPluginsFromTheirSources(t *testing.T) {
 
 	apply(0, "Applied", spec)
 	expect(0, `unknown partition "mian"`, "status")
-	expect(0, "Already installed", "plugin", "install", "oci://"+address+"/hpc/limits@"+strings.Fields(strings.Split(block, ")")[0])[4])
+	byDigest := "oci://" + address + "/hpc/limits@" + regexp.MustCompile(`sha256:\w+`).FindString(block)
+	expect(0, "Already installed", "plugin", "install", byDigest)
+	spec = regexp.MustCompile(`"oci://.*\n.*sha256.*`).ReplaceAllString(spec, `"`+byDigest+`"`) // the digest is the pin
+	apply(0, "Applied", spec)
 	expect(0, "Already active: moody@1.0.0", "plugin", "activate", "moody")
 
 	server.kill()

@@ -17,7 +17,7 @@ func (t Trust) Check(module []byte, signature string) error {
 		return nil
 	}
 	if signature == "" {
-		return core.Errorf(core.Denied, "the plugin is not signed, but plugins.trusted_keys requires a signature: sign it with minisign -S and install it with --signature")
+		return core.Errorf(core.Denied, "the plugin is not signed, but plugins.trusted_keys requires a signature: sign it with minisign -S, and install or push it with the .minisig file beside it")
 	}
 	var parsed minisign.Signature
 	if err := parsed.UnmarshalText([]byte(signature)); err != nil {
