@@ -118,6 +118,9 @@ func TestShippedPluginsHaveTheirNamesChecked(t *testing.T) {
 	for _, test := range []struct{ plugin, config, want string }{
 		{"limits", `{"partitions": {"gpu": {}, "x": {}}}`, `partition "x"`},
 		{"budget", `{"accounts": {"physics": {"cpu_hours": 1}, "x": {}}}`, `account "x"`},
+		{"power", `{"exclude_nodes": ["n[01-02]", "c[1-2]"], "failure_command": "notify"}`, `node "c[1-2]"`},
+		{"heal", `{"checks": ["disk", "x"], "test_command": "test"}`, `active health check "x"`},
+		{"idle", `{"partitions": ["gpu"], "exempt_users": ["x"]}`, `user "x"`},
 		{"gpu-count", `{"nodes": {"n01": 1, "x": 1}}`, `node "x"`},
 		{"fair", `{"users": {"ann": {}, "x": {}}}`, `user "x"`},
 		{"fair", `{"topology": {"conf": "# Nodes=old\nSwitchName=a Nodes=n[01-04] # Nodes=old\nSwitchName=b nodes=\"n05\""}}`, `node "n[04-05]"`},
