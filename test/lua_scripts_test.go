@@ -11,15 +11,32 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-const secondScript = `
+// rescueScript holds the end of a job open until it has submitted a copy, which it then renames and releases.
+const rescueScript = `
 rowel.automation {
-  inputs = { "job-ends" },
-  config = { partitions = {} },
+  inputs = { "pending", "requests" },
+  grants = { "action:hold_end", "action:submit", "action:update" },
+  config = { name = "", partitions = {} },
   names = { partitions = "partition" },
-  run = function(request)
+  run = function(request, config)
     for _, event in ipairs(request.events) do
-      rowel.act { kind = "notify", job = event.job.id, reason = "grüß Gott" }
+      local job = event.job
+      assert(event.kind ~= "refused", event.reason)
+      if event.kind == "ending" and job.comment == "" then
+        rowel.act { kind = "hold_end", job = job.id, seconds = 3600, reason = "a copy is on its way" }
+        rowel.act { kind = "submit", job = job.id, reason = "once more", set = {
+          comment = job.id, begin = request.now + 86400000, time_seconds = job.request.time_seconds * 2,
+        } }
+        rowel.wake(request.now + 1)
+      end
     end
+    for _, job in ipairs(request.pending) do
+      if job.comment ~= "" then
+        rowel.act { kind = "update", job = job.id, set = { job_name = config.name, begin = request.now }, reason = "its turn" }
+        rowel.act { kind = "hold_end", job = tonumber(job.comment), seconds = 0, reason = "the copy is queued" }
+      end
+    end
+    if request.timer then rowel.act { kind = "warn", reason = "watching as " .. config.name } end
   end,
 }`
 
@@ -46,7 +63,6 @@ func TestLuaScriptsOfTheManual(t *testing.T) {
 	}
 	c.addAgent("n1", 2)
 	c.tryAutomation()
-	c.trySpecification()
 	c.tryCheck()
 	c.tryGate()
 }
@@ -65,35 +81,21 @@ func (c scriptCluster) wrap(script string, options ...string) (id core.JobID) {
 }
 
 func (c scriptCluster) tryAutomation() {
-	settings := []string{"streak.lua", "--grant", "action:notify", "--config", writeFile(c.t, c.dir, "streak.json", `{"limit": 1}`, 0o644)}
-	c.rowel(append([]string{"plugin", "shadow"}, settings...)...)
-	eventually(c.t, hangTimeout, "the shadow automation has seen a failure", func() bool {
-		c.finish(c.wrap("false"), hangTimeout)
-		return strings.Contains(c.rowel("plugin", "shadow", "report", "streak"), "1 of your jobs failed in a row")
-	})
-	if audit := c.rowel("audit"); strings.Contains(audit, "plugin:streak") {
-		c.t.Errorf("the shadow automation acted:\n%s", audit)
+	writeFile(c.t, c.dir, "rescue.lua", rescueScript, 0o644)
+	c.rowel("plugin", "shadow", "rescue.lua", "--grant", "action:hold_end", "--grant", "action:submit", "--grant", "action:update",
+		"--config", writeFile(c.t, c.dir, "rescue.json", `{"name": "a shadow"}`, 0o644))
+	c.awaitOutput("plugin shadow report rescue", "watching as a shadow")
+	if status := c.rowel("status"); strings.Contains(status, "watching") {
+		c.t.Errorf("the shadow automation acted:\n%s", status)
 	}
 	c.rowel("plugin", "shadow", "stop")
-	c.rowel(append([]string{"plugin", "activate"}, settings...)...)
-	c.finish(c.wrap("false"), hangTimeout)
-	c.awaitOutput("audit", "plugin:streak.*notify")
-}
 
-// trySpecification has two scripts at work at once, and restores one from an export.
-func (c scriptCluster) trySpecification() {
-	writeFile(c.t, c.dir, "second.lua", secondScript, 0o644)
 	spec := writeFile(c.t, c.dir, "spec.hcl", `
 		partition "main" { default = true }
-		plugin "streak" {
-		  source = "streak.lua"
-		  grants = ["action:notify"]
-		  config = { limit = 2 }
-		}
-		plugin "helper" {
-		  source = "second.lua"
-		  grants = ["action:notify"]
-		  config = { partitions = ["mian"] }
+		plugin "rescue" {
+		  source = "rescue.lua"
+		  grants = ["action:hold_end", "action:submit", "action:update"]
+		  config = { name = "größer", partitions = ["mian"] }
 		}`, 0o644)
 	if _, stderr, code := cli(c.t, c.cluster, "", "apply", "--yes", spec); code != 0 || !strings.Contains(stderr, "mian") {
 		c.t.Fatalf("apply, with an unknown partition in a script's configuration: exit %d, %s", code, stderr)
@@ -101,15 +103,17 @@ func (c scriptCluster) trySpecification() {
 	export := c.rowel("export")
 	c.rowel("apply", "--yes", spec)
 	if again := c.rowel("export"); again != export {
-		c.t.Errorf("applying the same scripts changed\n%s\nto\n%s", export, again)
+		c.t.Errorf("applying the same script changed\n%s\nto\n%s", export, again)
 	}
-	c.rowel("plugin", "deactivate", "helper")
-	c.rowel("plugin", "remove", "helper@"+regexp.MustCompile(`(?s)plugin "helper".*?version += "(.*?)"`).FindStringSubmatch(export)[1])
+	c.rowel("plugin", "deactivate", "rescue")
+	c.rowel("plugin", "remove", "rescue@"+regexp.MustCompile(`0\.0\.0-lua-\w+`).FindString(export))
 	_, body, _ := strings.Cut(export, "\n") // without the index, which is outdated
 	c.rowel("apply", "--yes", writeFile(c.t, c.dir, "export.hcl", body, 0o644))
-	c.finish(c.wrap("false"), hangTimeout)
-	c.awaitOutput("audit", "plugin:streak.*2 of your jobs")
-	c.awaitOutput("audit", "plugin:helper")
+
+	first := c.finish(c.wrap("true", "-t5"), hangTimeout)
+	c.awaitOutput(fmt.Sprint("job show ", first.ID+1), "(?s)JobName=größer.*TimeLimit=00:10:00")
+	c.awaitOutput("audit", "(?s)plugin:rescue[^\n]*hold_end.*plugin:rescue[^\n]*update.*plugin:rescue[^\n]*submit")
+	c.rowel("plugin", "deactivate", "rescue")
 }
 
 func (c scriptCluster) tryCheck() {

@@ -114,10 +114,10 @@ func (c *call) readFile(path string) (string, error) {
 
 // checkInput raises an error for a field of the request that is empty only because its input is not declared.
 func (c *call) checkInput(l *lua.LState, of reflect.Type, field string) {
-	if c.request == nil || of != reflect.TypeOf(c.request).Elem() {
-		return
-	}
 	switch {
+	case of == reflect.TypeFor[abi.JobInfo]() && field == "request":
+		c.require(l, abi.InputRequests)
+	case of != reflect.TypeOf(c.request).Elem():
 	case field == "running" && c.declared.kind == abi.KindAutomation:
 		c.require(l, abi.InputMeasured)
 	case slices.Contains(inputsOf(c.declared.kind), field):

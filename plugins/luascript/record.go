@@ -85,7 +85,7 @@ type records struct {
 	metatable *lua.LTable
 }
 
-// newRecords calls check before a script reads a list or a record from a record.
+// newRecords calls check before a script reads a field that is a list, a record or nil.
 func newRecords(state *lua.LState, check func(l *lua.LState, of reflect.Type, field string)) *records {
 	r := &records{state: state}
 	r.metatable = state.SetFuncs(state.NewTable(), functions{
@@ -95,7 +95,7 @@ func newRecords(state *lua.LState, check func(l *lua.LState, of reflect.Type, fi
 				return interp.Return(l, converted)
 			}
 			value := r.field(l, rec, name)
-			if kind := value.Type(); kind == lua.LTTable || kind == lua.LTUserData {
+			if kind := value.Type(); kind == lua.LTTable || kind == lua.LTUserData || kind == lua.LTNil {
 				check(l, rec.Type(), name)
 				if rec.tables == nil {
 					rec.tables = map[string]lua.LValue{}

@@ -63,6 +63,8 @@ type tester struct {
 	tests   []testCase
 	printed []string
 
+	refusals plancheck.Refusals
+
 	now    int64
 	config json.Value
 	data   *abi.Data
@@ -160,11 +162,12 @@ func (t *tester) call(l *lua.LState) int {
 	case abi.KindCheck:
 		request, answer = t.checkRequest(l), new(abi.CheckAnswer)
 	default:
-		r := t.automationRequest(l)
+		described := t.automationRequest(l)
+		r := synthetic.Declared(*described, t.script.Inputs)
 		if !r.Timer && len(r.Events) == 0 {
 			l.RaiseError("the script would not be called: set timer = true, or give an event that its inputs select")
 		}
-		request, answer, around.vet = r, new(abi.AutomationAnswer), t.vet
+		request, answer, around.vet = r, new(abi.AutomationAnswer), t.vet(described)
 	}
 	must(l, t.script.run(request, answer, around))
 	t.data.Commit(data.Changes())
@@ -202,15 +205,25 @@ func (t *tester) automationRequest(l *lua.LState) *abi.AutomationRequest {
 	t.setClock(&r.Now)
 	for i := range r.Events {
 		r.Events[i].At = cmp.Or(r.Events[i].At, r.Now)
+		if grant := abi.GrantActionPrefix + abi.ActionHoldEnd; r.Events[i].Kind == abi.EventEnding && !slices.Contains(t.grants, grant) {
+			l.RaiseError("the event ending requires the grant %q: add it to grants", grant)
+		}
 	}
-	return synthetic.Declared(r, t.script.Inputs)
+	return &r
 }
 
-func (t *tester) vet(action abi.Action) error {
-	if err := plancheck.Granted([]abi.Action{action}, t.grants); err != nil {
-		return fmt.Errorf("%s: add it to grants, in the script or with given", oneAction(err))
+// vet returns a function that judges the actions of one call as the cluster would.
+func (t *tester) vet(described *abi.AutomationRequest) func(abi.Action) error {
+	refusals := t.refusals.For(t.script.name, described)
+	return func(action abi.Action) error {
+		if err := plancheck.Granted([]abi.Action{action}, t.grants); err != nil {
+			return fmt.Errorf("%s: add it to grants, in the script or with given", oneAction(err))
+		}
+		if refused := refusals([]abi.Action{action}); len(refused) > 0 {
+			return errors.New("the cluster would refuse " + refused[0].Reason)
+		}
+		return nil
 	}
-	return nil
 }
 
 // access returns the error of the host for a path that no grant covers.
