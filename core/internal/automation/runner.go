@@ -4,6 +4,7 @@
 package automation
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -221,7 +222,7 @@ func (r *Runner) tellShadow(actions []core.Action) {
 	for _, a := range actions {
 		finding := core.ShadowFinding{Outcome: a.Kind, Reason: a.Reason}
 		a.Reason = ""
-		finding.Subject = a.Describe()
+		finding.Subject = cmp.Or(a.Describe(), "for the cluster") // a finding without one is only counted
 		if slices.ContainsFunc(a.Grants(), func(grant string) bool { return !slices.Contains(r.Activation.Grants, grant) }) {
 			finding.Outcome += " (not granted)"
 		}
