@@ -84,7 +84,8 @@ func (c scriptCluster) tryAutomation() {
 	writeFile(c.t, c.dir, "rescue.lua", rescueScript, 0o644)
 	c.rowel("plugin", "shadow", "rescue.lua", "--grant", "action:hold_end", "--grant", "action:submit", "--grant", "action:update",
 		"--config", writeFile(c.t, c.dir, "rescue.json", `{"name": "a shadow"}`, 0o644))
-	c.awaitOutput("plugin shadow report rescue", "watching as a shadow")
+	c.finish(c.wrap("true"), hangTimeout)
+	c.awaitOutput("plugin shadow report rescue", "(?s)watching as a shadow.*submit job 1: once more")
 	if status := c.rowel("status"); strings.Contains(status, "watching") {
 		c.t.Errorf("the shadow automation acted:\n%s", status)
 	}
