@@ -49,6 +49,7 @@ var transientFaults = []chaosKind{
 	{"isolate", true, whileItLasts, (*chaos).isolateHost},
 	{"reboot without a disk", true, whileItLasts, (*chaos).rebootDiskless},
 	{"step the clock", true, harmless, (*chaos).stepClock},
+	{"order a power-down or a reboot", true, harmless, (*chaos).orderPower},
 	{"fill the spool", true, untilRecovery, (*chaos).fillSpool},
 }
 

@@ -63,13 +63,15 @@ func (c *chaos) startLoad(seed uint64) *chaosLoad {
 	return l
 }
 
-// resumeNodes is an operator who resumes the nodes that a full spool has drained, once it has room again.
+// resumeNodes is an operator who resumes the nodes that a full spool has drained, once it has room again, and those
+// that wait for the end of a reboot which the stand-in command never begins.
 func (l *chaosLoad) resumeNodes(ctx context.Context) {
 	for waitFor(ctx, time.Second) {
 		ask, cancel := context.WithTimeout(ctx, 3*time.Second)
 		nodes, _ := l.client.Nodes(ask, false)
 		for _, node := range nodes {
-			if l.fillers.Load() == 0 && strings.Contains(node.DrainReason, "no space left on device") {
+			hasRoom := l.fillers.Load() == 0 && strings.Contains(node.DrainReason, "no space left on device")
+			if hasRoom || node.Power.State == core.Rebooting {
 				_, _ = l.client.Resume(ask, []string{node.Name}) // repeated if it fails
 			}
 		}
@@ -151,10 +153,12 @@ func (l *chaosLoad) check() {
 		l.t.Fatal("no submission was acknowledged")
 	}
 	l.awaitEmptyQueue()
-	checked := 0
+	checked, runs := 0, l.powerRuns()
 	for _, job := range jobs {
 		if !l.rolledBack(job) {
-			l.checkJob(job, l.finish(job.id, chaosRecovery))
+			ended := l.finish(job.id, chaosRecovery)
+			l.checkJob(job, ended)
+			l.checkUntouched(job, ended, runs)
 			checked++
 		}
 	}
@@ -170,7 +174,7 @@ func (l *chaosLoad) check() {
 	if err != nil || slices.ContainsFunc(nodes, func(n *core.Node) bool { return n.Allocated != (core.Resources{}) }) {
 		l.t.Errorf("resources are still allocated (%v)", err)
 	}
-	l.logf("%d acknowledged jobs ended, %d of them untouched by a restore", len(jobs), checked)
+	l.logf("%d acknowledged jobs ended, %d of them untouched by a restore; %d power and reboot commands ran", len(jobs), checked, len(runs))
 }
 
 func (l *chaosLoad) awaitEmptyQueue() {

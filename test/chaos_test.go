@@ -102,7 +102,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 			mountSpool(t, m.data)
 		}
 	}
-	c.blocks = c.exportCommand()
+	c.blocks = c.exportCommand() + c.powerCommands()
 	c.startAll(func(i int) []int {
 		if c.grown {
 			return c.all()[:min(i, 1)]
@@ -116,6 +116,9 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 	}
 	c.addReservations()
 	c.activateAutomation("export", "")
+	if seed%2 == 0 {
+		c.activateAutomation("power", `{"idle_seconds": 0, "suspend_seconds": 0}`)
+	}
 	if c.random.IntN(4) == 0 {
 		c.activateAutomation("heal", `{"keep_seconds": 1, "max_job_failures": 0}`)
 	}
