@@ -221,4 +221,11 @@ type HeldEnd struct {
 // EndHeld reports whether automations hold the job's end open.
 func (j *Job) EndHeld() bool { return j.Pause != nil && !j.Pause.End.Since.IsZero() }
 
+// AsEnded returns a copy of a job whose end is held open, with the state and the time of its exit.
+func (j *Job) AsEnded() *Job {
+	ended := *j
+	ended.State, ended.EndedAt = j.Result, j.Paused().End.ExitedAt
+	return &ended
+}
+
 func (ApplyActions) command() {}

@@ -69,6 +69,28 @@ func (r *replica) addAutomationRecords() {
 	}
 }
 
+// addOperatorRecords adds a record of each kind that feature level 6 brings for automations.
+func (r *replica) addOperatorRecords() {
+	r.activate(activationAsOperator("mender"))
+	r.addNode("ending", 1, 0)
+	id := r.submit(job(func(s *core.JobSpec) { s.Account = "again" }))[0]
+	r.mustStart(id, "ending")
+	r.report(id, core.JobFailed)
+	r.accepted(core.ControlRuns{Verb: core.SkipRuns, IDs: []string{slices.Collect(r.View().CommandCalls())[0].ID}, By: "ann"})
+	r.accepted(core.WantNodes{Names: []string{"cloud1"}, Jobs: []core.JobID{id}})
+	r.accepted(actions(r.View(), "mender",
+		core.Action{Kind: core.ActionWarn, Reason: "a shared outage"},
+		core.Action{Kind: core.ActionPower, Nodes: []string{"cloud1"}, Power: core.PoweringUp, Command: "site"},
+	))
+	r.accepted(core.PowerNodes{Names: []string{"cloud1"}, Request: core.PowerDown})
+	v := r.View()
+	power := v.Node("cloud1").Power
+	if !v.Job(id).EndHeld() || len(slices.Collect(v.EndedCalls())) != 1 || v.EventCursor("mender").Warning == "" ||
+		power.Call == "" || power.Job == 0 || power.Request == "" {
+		r.t.Fatal("a record of automations is missing")
+	}
+}
+
 func (r *random) automationCommand(v *View) core.Command {
 	name, node := pick(r, automationNames), pick(r, nodeNames)
 	switch n := r.IntN(100); {

@@ -13,6 +13,10 @@ func (e *entry) transition(job *core.Job, next core.JobState) {
 // end makes a staged record terminal, frees what it holds and lets go of its payload.
 // How it ended besides, the caller has set or will set.
 func (e *entry) end(job *core.Job, state core.JobState) {
+	if job.EndHeld() { // a restore ends it
+		e.takeHeldEnd(job)
+		job.Result = 0
+	}
 	if job.State.Allocated() {
 		e.free(job)
 	}

@@ -96,5 +96,6 @@ func busyAtLevel6(t *testing.T) *replica {
 		requeueRunning(r, id)
 	}
 	r.addReceipts()
+	r.addOperatorRecords()
 	return r
 }

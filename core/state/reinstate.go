@@ -127,6 +127,9 @@ func (e *entry) keep(now *entry, tables ...string) {
 func (e *entry) endWhatEnded(now *entry) {
 	for _, saved := range slices.Collect(e.tables.jobs.in(phaseAllocated)) {
 		present := now.job(saved.ID)
+		if present != nil && present.EndHeld() { // its agent has reported, and will not do so again
+			present = present.AsEnded()
+		}
 		switch {
 		case present != nil && present.Attempt == saved.Attempt && present.State.Allocated():
 		case present != nil && present.Attempt == saved.Attempt && present.State.Terminal():

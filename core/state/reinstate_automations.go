@@ -33,6 +33,9 @@ func (e *entry) keepWork(now *entry, foreign bool) string {
 	w.reviewSavedCalls()
 	w.keepPresentCalls()
 	w.keepPresentEvents()
+	for _, call := range collect[core.CommandCall](now.txn, tableEndedCalls, indexID, nil) {
+		must(e.txn.Insert(tableEndedCalls, call))
+	}
 	if e.automated() {
 		e.events = append(e.events, core.AutomationEvent{Kind: core.EventRestored})
 	} else {

@@ -96,3 +96,28 @@ func TestRestoreKeepsTheEventsOfItsOwnEntry(t *testing.T) {
 	r.apply(report, core.RestoreState{Upload: r.uploadState(saved)})
 	want(t, "events", waitingEnds(r.View(), "mender"), []string{"1 COMPLETED"})
 }
+
+func TestRestoreKeepsHeldEndsAndSkippedRuns(t *testing.T) {
+	r := atLevel(core.OperatorActionsLevel, newReplica(t))
+	r.automate("mender")
+	r.activate(activationAsOperator("mender"))
+	r.addNode("n1", 4, 0)
+	heldThen, heldNow, heldStill := r.run("n1"), r.run("n1"), r.run("n1")
+	r.report(heldThen, core.JobFailed)
+	r.report(heldStill, core.JobFailed)
+	saved := snapshot(t, r.Store)
+	r.accepted(actions(r.View(), "mender", core.Action{Kind: core.ActionHoldEnd, Job: heldThen}))
+	r.report(heldNow, core.JobCompleted)
+	r.queueCommand("mender", core.Action{Stdin: "export"})
+	r.accepted(core.ControlRuns{Verb: core.SkipRuns, IDs: []string{slices.Collect(r.View().CommandCalls())[0].ID}})
+
+	r.restoreState(saved, false)
+	v := r.View()
+	for id, state := range map[core.JobID]core.JobState{heldThen: core.JobFailed, heldNow: core.JobCompleted, heldStill: core.JobFailed} {
+		want(t, "state", v.Job(id).State, state)
+		want(t, "held", v.Job(id).EndHeld(), false)
+	}
+	want(t, "unfinished runs", len(slices.Collect(v.CommandCalls())), 0)
+	want(t, "skipped runs", len(slices.Collect(v.EndedCalls())), 1)
+	checkInvariants(t, v)
+}

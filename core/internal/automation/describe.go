@@ -21,10 +21,8 @@ func millis(t time.Time) int64 {
 }
 
 func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.JobInfo {
-	if job.EndHeld() { // as it would end
-		ended := *job
-		ended.State, ended.EndedAt = job.Result, job.Paused().End.ExitedAt
-		job = &ended
+	if job.EndHeld() {
+		job = job.AsEnded()
 	}
 	rules, spec := view.Rules(), job.Spec
 	size := cluster.Held(spec, job.Placements)
