@@ -31,11 +31,15 @@ type eventStream struct {
 func (t *trial) reactions() (questions []question) {
 	s := &eventStream{trial: t, state: t.data}
 	for _, step := range streamSteps(t.config.Nodes, t.config.Jobs) {
-		if r := synthetic.Declared(step.request(nil), t.report.Manifest.Inputs); r.Timer || len(r.Events) > 0 {
+		if r := t.visible(step.request(nil)); r.Timer || len(r.Events) > 0 {
 			questions = append(questions, s.question(step))
 		}
 	}
 	return questions
+}
+
+func (t *trial) visible(r abi.AutomationRequest) *abi.AutomationRequest {
+	return synthetic.Granted(synthetic.Declared(r, t.report.Manifest.Inputs), t.grants())
 }
 
 // question gives every round the same request and state. Only the first round advances the stream.
@@ -45,7 +49,7 @@ func (s *eventStream) question(step streamStep) question {
 	return question{step.name, func(ctx context.Context) ([]byte, string, error) {
 		first := request == nil
 		if first {
-			request, before = synthetic.Declared(step.request(s.tagged), s.report.Manifest.Inputs), s.state
+			request, before = s.visible(step.request(s.tagged)), s.state
 		}
 		request.Data = before.Clone()
 		answer, fault, err := s.plugin.React(ctx, request)
@@ -63,7 +67,8 @@ func (s *eventStream) question(step streamStep) question {
 		if answer.WakeAt != 0 {
 			words += ", " + timerText(request.Now, answer.WakeAt)
 		}
-		return fmt.Appendf(nil, "%#v %q", answer, changes), words, nil
+		text, err := json.Marshal(answer)
+		return fmt.Appendf(text, " %q", changes), words, err
 	}}
 }
 
@@ -95,7 +100,10 @@ func actionText(action abi.Action) string {
 			format = " %s=%q"
 		}
 		isEmpty := field.IsZero() || field.Kind() == reflect.Slice && field.Len() == 0
-		if !isEmpty && name != "kind" && name != "reason" {
+		if set, isSet := field.Interface().(*abi.Amendment); isSet && !isEmpty {
+			fields, _ := json.Marshal(set) // it always encodes
+			text += " set=" + string(fields)
+		} else if !isEmpty && name != "kind" && name != "reason" {
 			text += fmt.Sprintf(format, name, field.Interface())
 		}
 	}

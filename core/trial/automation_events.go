@@ -36,7 +36,8 @@ func streamSteps(nodeCount, jobCount int) (steps []streamStep) {
 	}
 	timer := func(name string, after time.Duration) {
 		nodes, running := syntheticCluster(4, 1, now+after.Milliseconds())
-		add(name, after, abi.AutomationRequest{Timer: true, Nodes: nodes, Running: running}, nil)
+		pending := []abi.JobInfo{*syntheticJob(20, "PENDING", "", now)}
+		add(name, after, abi.AutomationRequest{Timer: true, Nodes: nodes, Running: running, Pending: pending}, nil)
 	}
 	job := func(kind string, id uint64, state string) abi.Event {
 		return abi.Event{Kind: kind, Job: syntheticJob(id, state, "n1", now+time.Minute.Milliseconds())}
@@ -58,6 +59,7 @@ func streamSteps(nodeCount, jobCount int) (steps []streamStep) {
 	timer("an hour later", time.Hour)
 	send("jobs fail on one node", job(abi.EventEnded, 4, "FAILED"), job(abi.EventEnded, 5, "FAILED"),
 		job(abi.EventEnded, 6, "FAILED"))
+	send("ends are held open", job(abi.EventEnding, 7, "COMPLETED"), job(abi.EventEnding, 8, "OUT_OF_MEMORY"))
 	send("a health check fails", node(abi.EventUnhealthy,
 		abi.NodeInfo{Name: "n1", Jobs: []uint64{1}, Unhealthy: []string{"gpu"}, Reason: "3 of 4 GPUs found"}))
 	send("a node goes down", node(abi.EventNodeDown, abi.NodeInfo{Name: "n1", Down: true, Reason: "not responding"}),
@@ -78,6 +80,9 @@ func streamSteps(nodeCount, jobCount int) (steps []streamStep) {
 	const gap = 24 * time.Hour
 	large := abi.AutomationRequest{Timer: true, Behind: true, More: true}
 	large.Nodes, large.Running = syntheticCluster(nodeCount, jobCount, now+gap.Milliseconds())
+	for i := range min(jobCount, abi.MaxPending) {
+		large.Pending = append(large.Pending, *syntheticJob(uint64(2*jobCount+1000+i), "PENDING", "", now))
+	}
 	for i := range abi.MaxEvents {
 		ended := syntheticJob(uint64(jobCount+100+i), "COMPLETED", "n1", now+gap.Milliseconds())
 		large.Events = append(large.Events, abi.Event{Kind: abi.EventEnded, Job: ended})
@@ -128,6 +133,10 @@ func syntheticJob(id uint64, state, node string, now int64) *abi.JobInfo {
 	job := &abi.JobInfo{
 		ID: id, Name: "sim", User: "ada", UID: 1000, Account: "lab", Partition: "default", WorkDir: "/home/ada",
 		State: state, CPUs: 4, MemoryMiB: 8000, GPUs: 1, Billing: 4, TimeSeconds: 3 * 86_400, Submitted: synthetic.Now,
+		Request: &abi.Submission{JobName: "sim", Partition: "default", Nodes: 1, Tasks: 1, CPUsPerTask: 4, MemoryMiB: 8000},
+	}
+	if state == "PENDING" {
+		job.Reason = "Resources"
 	}
 	if state != "PENDING" && state != "CANCELLED" {
 		job.Attempt, job.Nodes, job.Start = 1, []string{node}, synthetic.Now+time.Minute.Milliseconds()

@@ -194,3 +194,26 @@ func mirrorsEveryField(t *testing.T, module []byte) {
 		t.Errorf("got %+v and the state %q, want %+v", got, data.Changes(), want)
 	}
 }
+
+func TestStreamHasTheInputsAndEventsThatAnAutomationCanGet(t *testing.T) {
+	for _, grants := range [][]string{nil, {"action:hold_end"}} {
+		manifest := abi.Manifest{Kind: abi.KindAutomation, Inputs: abi.AutomationInputs(), Grants: grants}
+		ending, pending, tried := false, false, &trial{report: Report{Manifest: manifest}}
+		for _, step := range streamSteps(4, 4) {
+			r := tried.visible(step.request(nil))
+			pending = pending || len(r.Pending) > 0 && r.Pending[0].Request != nil
+			for _, e := range r.Events {
+				ending = ending || e.Kind == abi.EventEnding
+				if e.Job != nil && e.Job.Request == nil {
+					t.Errorf("%s: job %d has no request", step.name, e.Job.ID)
+				}
+			}
+		}
+		if !pending || ending != (grants != nil) {
+			t.Errorf("with the grants %q: pending jobs %t, held ends %t", grants, pending, ending)
+		}
+	}
+	if text := actionText(abi.Action{Kind: abi.ActionUpdate, Set: &abi.Amendment{Nice: new(uint32(1))}}); text != `update set={"nice":1}` {
+		t.Error(text)
+	}
+}

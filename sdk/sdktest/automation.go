@@ -79,13 +79,13 @@ func (r *Runner) Call(request abi.AutomationRequest) *Reaction {
 	request.Now, request.Timer = r.Now, request.Timer || r.WakeAt != 0 && r.WakeAt <= r.Now
 	request.Nodes, request.Running = orElse(request.Nodes, r.Nodes), orElse(request.Running, r.Running)
 	request.Allowances, request.Pending = orElse(request.Allowances, r.Allowances), orElse(request.Pending, r.Pending)
-	declared := synthetic.Declared(request, r.automation.Inputs)
+	declared := synthetic.Granted(synthetic.Declared(request, r.automation.Inputs), r.grants)
 	if len(declared.Events) > abi.MaxEvents {
 		r.t.Fatalf("too many events for one call: %d, the limit is %d", len(declared.Events), abi.MaxEvents)
 	}
 	if len(declared.Events) == 0 && !declared.Timer {
 		for _, e := range request.Events {
-			r.t.Logf("not called: the event %s requires the input %q", e.Kind, synthetic.EventInput(e.Kind))
+			r.t.Logf("not called: the event %s requires %q", e.Kind, cmp.Or(synthetic.EventInput(e.Kind), "action:hold_end"))
 		}
 		return &Reaction{t: r.t}
 	}

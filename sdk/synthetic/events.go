@@ -36,6 +36,14 @@ func Declared(r abi.AutomationRequest, inputs []string) *abi.AutomationRequest {
 	return &r
 }
 
+// Granted removes from the result of Declared the events that require a grant which the automation lacks.
+func Granted(r *abi.AutomationRequest, grants []string) *abi.AutomationRequest {
+	if !slices.Contains(grants, abi.GrantActionPrefix+abi.ActionHoldEnd) {
+		r.Events = slices.DeleteFunc(r.Events, func(e abi.Event) bool { return e.Kind == abi.EventEnding })
+	}
+	return r
+}
+
 func withoutRequests(jobs []abi.JobInfo) []abi.JobInfo {
 	jobs = slices.Clone(jobs)
 	for i := range jobs {
