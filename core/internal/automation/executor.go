@@ -71,7 +71,7 @@ type queue struct {
 }
 
 func (q queue) limit() int {
-	if q.onNode {
+	if q.onNode || q.command == core.SignalCommand { // these can wait for an agent
 		return maxNodeRuns
 	}
 	return maxLocalRuns
@@ -185,7 +185,7 @@ func (x *Executor) step(view *state.View, launch func(*run)) (commands []core.Co
 
 func (r *run) shouldSplit() bool {
 	several := func() bool { return strings.Contains(strings.TrimSuffix(r.call.Stdin, "\n"), "\n") }
-	return r.call.Split && r.call.Power == "" && r.failures >= splitAfter && r.last.ExitCode > 0 && several()
+	return r.call.Split && r.call.Power == "" && r.failures >= splitAfter && several()
 }
 
 // follow returns the runs of the calls that a view lists, oldest first. It stops those that are no longer listed.
