@@ -188,6 +188,10 @@ func readNodeInfo(d *json.Decoder, n *abi.NodeInfo) {
 			n.SetDown = d.Bool()
 		case "agent":
 			n.Agent = d.Text()
+		case "failing":
+			n.Failing = d.Texts()
+		case "check_seconds":
+			n.CheckSeconds = d.Int()
 		case "values":
 			n.Values = readValues(d)
 		case "jobs":

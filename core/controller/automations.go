@@ -7,9 +7,12 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/internal/automation"
 	"github.com/rowelhq/rowel/core/internal/program"
 )
+
+var _ automation.Verdicts = (*health.Monitor)(nil)
 
 // automations is the leader's two tasks for them.
 type automations struct {

@@ -140,6 +140,23 @@ func (m *Monitor) words(view *state.View, name string) (reports []core.CheckRepo
 	return reports
 }
 
+// FailingChecks returns the active checks whose last run on a node has failed, whether or not that has drained it.
+func (m *Monitor) FailingChecks(node string) (checks []string) {
+	view := m.view()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	unfit := func(r core.CheckReport) bool { return r.Verdict == core.VerdictUnfit }
+	if b := m.beats[node]; b == nil || !slices.ContainsFunc(b.vitals.Checks, unfit) && !slices.ContainsFunc(b.examined, unfit) {
+		return nil // most nodes
+	}
+	for _, report := range m.words(view, node) {
+		if unfit(report) {
+			checks = append(checks, report.Check)
+		}
+	}
+	return checks
+}
+
 // Verdicts counts nodes by the last verdict of each active check that this controller has heard.
 func (m *Monitor) Verdicts() map[string]map[core.Verdict]int {
 	view := m.view()

@@ -63,6 +63,9 @@ func TestVerdictCountsOnceItIsRepeated(t *testing.T) {
 			if w.word("n1", "disk", step.verdict, step.inARow); w.state("n1") != step.want {
 				t.Errorf("%s for the %d. time: the node is %s, want %s", step.verdict, step.inARow, w.state("n1"), step.want)
 			}
+			if failing := w.monitor.FailingChecks("n1"); (len(failing) == 1) != (step.verdict == core.VerdictUnfit) {
+				t.Errorf("%s for the %d. time: the failing checks are %v", step.verdict, step.inARow, failing)
+			}
 		}
 		if w.judged != 2 {
 			t.Errorf("%d commands for two changes", w.judged)

@@ -184,6 +184,10 @@ type NodeInfo struct {
 	SetDown        bool   `json:"set_down,omitempty"`        // its drain has also ended its jobs, as State=DOWN does
 	Agent          string `json:"agent,omitempty"`           // changes whenever its agent starts
 
+	// Since ABI 1.5. Failing also has the checks that have not failed often enough yet, or that the drain limit holds back.
+	Failing      []string `json:"failing,omitempty"`       // the health checks whose last run failed
+	CheckSeconds int64    `json:"check_seconds,omitempty"` // the longest interval of the checks in Unhealthy and Failing
+
 	Values map[string]float64 `json:"values,omitempty"` // published by health checks
 }
 

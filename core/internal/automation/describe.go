@@ -90,6 +90,16 @@ func (r *Runner) nodeInfo(view *state.View, node *core.Node, now time.Time) *abi
 	for _, objection := range node.Objections {
 		info.Unhealthy = append(info.Unhealthy, objection.Check)
 	}
+	info.Failing = info.Unhealthy
+	if verdicts, known := r.Measurements.(Verdicts); known {
+		info.Failing = verdicts.FailingChecks(node.Name)
+	}
+	for _, check := range slices.Concat(info.Unhealthy, info.Failing) {
+		if slot := view.PluginSlot(core.PluginCheck, check); slot != nil && slot.Active != nil {
+			interval := time.Duration(slot.Active.Routine.WithDefaults().Interval)
+			info.CheckSeconds = max(info.CheckSeconds, int64(interval/time.Second))
+		}
+	}
 	if node.Jobs == 0 {
 		info.IdleSince = r.idle.of(node)
 	} else {

@@ -38,6 +38,11 @@ type Measurements interface {
 	NodeValues(node string) map[string]float64
 }
 
+// Verdicts is a Measurements that also knows the last run of each health check.
+type Verdicts interface {
+	FailingChecks(node string) []string
+}
+
 // Listener knows how long this leader has been able to hear the nodes.
 type Listener interface {
 	// Listening returns that duration, and whether all nodes have been heard or have had the time to reconnect.
