@@ -52,6 +52,7 @@ type Node struct {
 
 	RegisteredAt time.Time
 	ChangedAt    time.Time // when Down, Drain or the presence of Objections last changed
+	LastBusyAt   time.Time // when its last job ended; from feature level 6
 	ModifyIndex  uint64
 }
 

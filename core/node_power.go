@@ -27,6 +27,10 @@ type Power struct {
 	Request PowerRequest // PowerUp or PowerDown, until an automation takes that step; or PowerResume
 	Call    string       // the CommandCall of the step to State; it may have ended
 	Job     JobID        // that has last asked for the node, until it is up or powers down
+
+	// These are what an operator or a cloud's program has set to identify the node's machine. A cloud node loses them
+	// when it is powered down. Connections use Node.Address.
+	Address, Hostname string
 }
 
 // PowerRequest is an operator's order about a node's power. An automation carries it out.
@@ -43,13 +47,14 @@ const (
 	PowerResume PowerRequest = "resume"
 )
 
-// PowerNodes gives an order about the power of nodes, or records the addresses of machines that are starting, or both.
+// PowerNodes gives an order about the power of nodes, or records the addresses of their machines, or both.
 // It changes all or none. Result: nil.
 type PowerNodes struct {
 	Names      []string
 	Request    PowerRequest // empty: none
 	Reason, By string
-	Addresses  []string // none, or one for each name; those of nodes that are on are ignored
+
+	Addresses, Hostnames []string // each has none, or one for each name
 }
 
 // Reboot is a request to reboot a node once it is idle. It lasts until the node is back.

@@ -11,7 +11,7 @@ func TestCompletionOffersWhatMayFollow(t *testing.T) {
 	for typed, want := range map[string]string{
 		"que":                    "queue",
 		"he":                     "help",
-		"node ":                  "show drain resume reboot remove inspect",
+		"node ":                  "show drain resume reboot power remove inspect",
 		"node show --st":         "--stale",
 		"member ":                "list add promote demote remove transfer",
 		"queue --st":             "--states --start --stale",

@@ -58,6 +58,8 @@ func TestScontrolChanges(t *testing.T) {
 		"hold":                            "too few arguments",
 		"update NodeName=n1 State=FUTURE": "State=FUTURE is not supported", "update x": "write KEY=VALUE",
 		"update NodeName=n1 State=DRAIN": "must specify a reason", "create reservation": "needs StartTime",
+		"power": "invalid power request", "power up asap n1": "invalid power request", "power up n1 Reason=x": "invalid power request",
+		"power down n1 Action=x": "takes only Reason", "update NodeName=n1 NodeAddr=": "cannot be empty",
 	} {
 		f.scontrol(t, request).fails(t, 64, want)
 	}

@@ -3,6 +3,7 @@ package activation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -19,6 +20,22 @@ func (r *Room) Automation(slot string) (*plugin.Plugin, core.Activation, func())
 		return s.guest.plugin, s.at, r.hold(s.guest)
 	}
 	return nil, core.Activation{}, func() {}
+}
+
+// CheckPowerOrders returns a Conflict error if every automation that powers nodes is too old to know operators' orders.
+func (r *Room) CheckPowerOrders() (err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for at, s := range r.seats {
+		if at == (place{core.PluginAutomation, core.ShadowSlot}) || s.guest == nil || !slices.Contains(s.at.Grants, "action:"+core.ActionPower) {
+			continue
+		}
+		if s.guest.plugin.KnowsPowerOrders() {
+			return nil
+		}
+		err = core.Refuse(core.Conflict, "power_orders_unknown", s.at.PluginRef.String())
+	}
+	return err
 }
 
 // rehearseAutomation makes a timer call on an empty cluster, and drops its effects.

@@ -24,8 +24,13 @@ func (s automationService) Power(
 			if len(q.GetNames()) == 0 {
 				return nil, core.Refuse(core.Invalid, "node_missing")
 			}
+			if check := s.server.config.CheckPowerOrders; check != nil && q.GetRequest() != "" {
+				if err := check(); err != nil {
+					return nil, err
+				}
+			}
 			_, err := s.server.config.Replica.Propose(ctx, core.PowerNodes{
-				Names: q.GetNames(), Request: core.PowerRequest(q.GetRequest()), Addresses: q.GetAddresses(),
+				Names: q.GetNames(), Request: core.PowerRequest(q.GetRequest()), Addresses: q.GetAddresses(), Hostnames: q.GetHostnames(),
 				Reason: cmp.Or(q.GetReason(), "power down requested"), By: cmp.Or(id.User, "unknown"),
 			})
 			return &wire.PowerNodesResponse{}, err

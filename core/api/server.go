@@ -95,6 +95,8 @@ type Config struct {
 	Forecast  Forecast
 	// Runs lists the commands of automations; nil: there are none.
 	Runs func() []core.Run
+	// CheckPowerOrders returns an error if the active automations would ignore an operator's order; nil: no check.
+	CheckPowerOrders func() error
 	// CheckQueue returns why the queue of a view has no room for a job of an automation; nil: it has no limit.
 	CheckQueue func(*state.View, *core.Submission) error
 	// SyncedAt returns a time such that View has every write that was acknowledged before it, or zero if the replica has

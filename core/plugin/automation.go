@@ -50,3 +50,9 @@ func validateAutomationGrant(grant string) error {
 	}
 	return nil
 }
+
+// minorOfPowerOrders is the ABI version from which an automation sees a node's power_request.
+const minorOfPowerOrders = 5
+
+// KnowsPowerOrders reports whether the module is built for an ABI in which operators order nodes up and down.
+func (p *Plugin) KnowsPowerOrders() bool { return p.minor >= minorOfPowerOrders }

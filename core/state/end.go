@@ -52,4 +52,7 @@ func (e *entry) release(placement core.Placement) {
 	node := e.editNode(placement.Node)
 	node.Allocated = node.Allocated.Minus(placement.Resources)
 	node.Jobs--
+	if node.Jobs == 0 && e.level >= core.OperatorActionsLevel {
+		node.LastBusyAt = e.at
+	}
 }

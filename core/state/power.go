@@ -22,6 +22,7 @@ func (e *entry) setPower(node *core.Node, state core.PowerState) {
 	}
 	if e.level >= core.OperatorActionsLevel && state == core.PoweredDown && e.rules.IsCloud(node.Name) {
 		node.Address, node.Objections = "", nil // those of a machine that no longer exists
+		power.Address, power.Hostname = "", ""
 	}
 }
 

@@ -14,11 +14,14 @@ func (e *entry) unmanaged() bool {
 // powerNodes records an operator's order for the automation that powers nodes.
 func (e *entry) powerNodes(c core.PowerNodes) error {
 	down := slices.Contains([]core.PowerRequest{core.PowerDown, core.PowerDownASAP, core.PowerDownForce}, c.Request)
-	tooLong := func(address string) bool { return len(address) > core.MaxNameBytes }
+	invalid := func(list []string) bool {
+		tooLong := func(address string) bool { return len(address) > core.MaxNameBytes }
+		return len(list) > 0 && len(list) != len(c.Names) || slices.ContainsFunc(list, tooLong)
+	}
 	switch {
-	case !down && c.Request != core.PowerUp && (c.Request != "" || len(c.Addresses) == 0):
+	case !down && c.Request != core.PowerUp && (c.Request != "" || len(c.Addresses)+len(c.Hostnames) == 0):
 		return core.Refuse(core.Invalid, "power_request_invalid", c.Request)
-	case len(c.Addresses) > 0 && len(c.Addresses) != len(c.Names) || slices.ContainsFunc(c.Addresses, tooLong):
+	case invalid(c.Addresses) || invalid(c.Hostnames):
 		return core.Refuse(core.Invalid, "node_addresses_invalid", len(c.Names), core.MaxNameBytes)
 	case down && e.unmanaged():
 		return core.Refuse(core.Conflict, "power_unmanaged")
@@ -29,8 +32,11 @@ func (e *entry) powerNodes(c core.PowerNodes) error {
 		}
 	}
 	for i, name := range c.Names {
-		if len(c.Addresses) > 0 && e.node(name).Power.Asleep() {
-			e.editNode(name).Address = c.Addresses[i]
+		if len(c.Addresses) > 0 {
+			e.editNode(name).Power.Address = c.Addresses[i]
+		}
+		if len(c.Hostnames) > 0 {
+			e.editNode(name).Power.Hostname = c.Hostnames[i]
 		}
 		if down {
 			e.requestDown(name, &c)

@@ -3575,7 +3575,8 @@ type PowerNodesRequest struct {
 	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
 	Request       string                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"` // up, down, down_asap or down_force; empty: only set the addresses
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Addresses     []string               `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"` // none, or one for each name; those of nodes that are on are ignored
+	Addresses     []string               `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"` // none, or one for each name
+	Hostnames     []string               `protobuf:"bytes,5,rep,name=hostnames,proto3" json:"hostnames,omitempty"` // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3634,6 +3635,13 @@ func (x *PowerNodesRequest) GetReason() string {
 func (x *PowerNodesRequest) GetAddresses() []string {
 	if x != nil {
 		return x.Addresses
+	}
+	return nil
+}
+
+func (x *PowerNodesRequest) GetHostnames() []string {
+	if x != nil {
+		return x.Hostnames
 	}
 	return nil
 }
@@ -5357,12 +5365,13 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x04asap\x18\x03 \x01(\bR\x04asap\x12\x12\n" +
 	"\x04next\x18\x04 \x01(\tR\x04next\x12\x16\n" +
 	"\x06cancel\x18\x05 \x01(\bR\x06cancel\"\x15\n" +
-	"\x13RebootNodesResponse\"y\n" +
+	"\x13RebootNodesResponse\"\x97\x01\n" +
 	"\x11PowerNodesRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\tR\arequest\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1c\n" +
-	"\taddresses\x18\x04 \x03(\tR\taddresses\"\x14\n" +
+	"\taddresses\x18\x04 \x03(\tR\taddresses\x12\x1c\n" +
+	"\thostnames\x18\x05 \x03(\tR\thostnames\"\x14\n" +
 	"\x12PowerNodesResponse\"b\n" +
 	"\x0fListRunsRequest\x12\x1e\n" +
 	"\n" +

@@ -26,7 +26,7 @@ func fromAutomationCommand(command core.Command) (*Command, error) {
 		return &Command{Kind: &Command_WantNodes{&WantNodes{Names: c.Names, Jobs: jobs}}}, nil
 	case core.PowerNodes:
 		return &Command{Kind: &Command_PowerNodes{&PowerNodes{
-			Names: c.Names, Request: string(c.Request), Reason: c.Reason, By: c.By, Addresses: c.Addresses,
+			Names: c.Names, Request: string(c.Request), Reason: c.Reason, By: c.By, Addresses: c.Addresses, Hostnames: c.Hostnames,
 		}}}, nil
 	}
 	return nil, nil
@@ -58,7 +58,7 @@ func toAutomationCommand(message *Command) (core.Command, error) {
 		m := kind.PowerNodes
 		return core.PowerNodes{
 			Names: m.GetNames(), Request: core.PowerRequest(m.GetRequest()), Reason: m.GetReason(), By: m.GetBy(),
-			Addresses: m.GetAddresses(),
+			Addresses: m.GetAddresses(), Hostnames: m.GetHostnames(),
 		}, nil
 	}
 	return nil, nil
@@ -125,7 +125,7 @@ func fromPower(p *core.Power) *Power {
 	}
 	return &Power{
 		State: string(p.State), Since: FromTime(p.Since), Wanted: p.Wanted, Reboot: fromReboot(&p.Reboot),
-		Request: string(p.Request), Call: p.Call, Job: uint64(p.Job),
+		Request: string(p.Request), Call: p.Call, Job: uint64(p.Job), Address: p.Address, Hostname: p.Hostname,
 	}
 }
 
@@ -134,6 +134,7 @@ func toPower(m *Power) (core.Power, error) {
 	return core.Power{
 		State: core.PowerState(m.GetState()), Since: since, Wanted: m.GetWanted(), Reboot: toReboot(m.GetReboot()),
 		Request: core.PowerRequest(m.GetRequest()), Call: m.GetCall(), Job: core.JobID(m.GetJob()),
+		Address: m.GetAddress(), Hostname: m.GetHostname(),
 	}, err
 }
 

@@ -1152,6 +1152,7 @@ type PowerNodes struct {
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
 	Addresses     []string               `protobuf:"bytes,5,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	Hostnames     []string               `protobuf:"bytes,6,rep,name=hostnames,proto3" json:"hostnames,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1217,6 +1218,13 @@ func (x *PowerNodes) GetBy() string {
 func (x *PowerNodes) GetAddresses() []string {
 	if x != nil {
 		return x.Addresses
+	}
+	return nil
+}
+
+func (x *PowerNodes) GetHostnames() []string {
+	if x != nil {
+		return x.Hostnames
 	}
 	return nil
 }
@@ -1330,14 +1338,15 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x06cancel\x18\x03 \x01(\bR\x06cancel\"5\n" +
 	"\tWantNodes\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x12\n" +
-	"\x04jobs\x18\x02 \x03(\x04R\x04jobs\"\x82\x01\n" +
+	"\x04jobs\x18\x02 \x03(\x04R\x04jobs\"\xa0\x01\n" +
 	"\n" +
 	"PowerNodes\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\tR\arequest\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x0e\n" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12\x1c\n" +
-	"\taddresses\x18\x05 \x03(\tR\taddressesB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\taddresses\x18\x05 \x03(\tR\taddresses\x12\x1c\n" +
+	"\thostnames\x18\x06 \x03(\tR\thostnamesB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_automation_proto_rawDescOnce sync.Once

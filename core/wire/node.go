@@ -37,6 +37,7 @@ func FromNode(n *core.Node) *Node {
 		SetDown:      n.SetDown,
 		RegisteredAt: FromTime(n.RegisteredAt),
 		ChangedAt:    FromTime(n.ChangedAt),
+		LastBusyAt:   FromTime(n.LastBusyAt),
 		ModifyIndex:  n.ModifyIndex,
 		Objections:   fromObjections(n.Objections),
 		Claim:        fromClaim(n.Claim),
@@ -51,6 +52,10 @@ func ToNode(m *Node) (*core.Node, error) {
 		return nil, err
 	}
 	changedAt, err := ToTime(m.GetChangedAt())
+	if err != nil {
+		return nil, err
+	}
+	lastBusyAt, err := ToTime(m.GetLastBusyAt())
 	if err != nil {
 		return nil, err
 	}
@@ -85,6 +90,7 @@ func ToNode(m *Node) (*core.Node, error) {
 		SetDown:      m.GetSetDown(),
 		RegisteredAt: registeredAt,
 		ChangedAt:    changedAt,
+		LastBusyAt:   lastBusyAt,
 		ModifyIndex:  m.GetModifyIndex(),
 		Objections:   objections,
 		Claim:        claim,

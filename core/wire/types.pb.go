@@ -2021,9 +2021,10 @@ type Node struct {
 	ModifyIndex   uint64                 `protobuf:"varint,17,opt,name=modify_index,json=modifyIndex,proto3" json:"modify_index,omitempty"`
 	BootId        string                 `protobuf:"bytes,18,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	Objections    []*Objection           `protobuf:"bytes,30,rep,name=objections,proto3" json:"objections,omitempty"`
-	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"`                     // not set: no health check has exclusive use of the node
-	Power         *Power                 `protobuf:"bytes,32,opt,name=power,proto3" json:"power,omitempty"`                     // not set: it is on, and has never been powered down or rebooted
-	SetDown       bool                   `protobuf:"varint,33,opt,name=set_down,json=setDown,proto3" json:"set_down,omitempty"` // with drain: an operator has also failed its jobs
+	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"`                               // not set: no health check has exclusive use of the node
+	Power         *Power                 `protobuf:"bytes,32,opt,name=power,proto3" json:"power,omitempty"`                               // not set: it is on, and has never been powered down or rebooted
+	SetDown       bool                   `protobuf:"varint,33,opt,name=set_down,json=setDown,proto3" json:"set_down,omitempty"`           // with drain: an operator has also failed its jobs
+	LastBusyAt    *timestamppb.Timestamp `protobuf:"bytes,34,opt,name=last_busy_at,json=lastBusyAt,proto3" json:"last_busy_at,omitempty"` // when its last job ended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2212,6 +2213,13 @@ func (x *Node) GetSetDown() bool {
 	return false
 }
 
+func (x *Node) GetLastBusyAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastBusyAt
+	}
+	return nil
+}
+
 // The power state of a node.
 type Power struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2219,9 +2227,11 @@ type Power struct {
 	Since         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=since,proto3" json:"since,omitempty"`
 	Wanted        bool                   `protobuf:"varint,3,opt,name=wanted,proto3" json:"wanted,omitempty"` // a job waits until it is powered up
 	Reboot        *Reboot                `protobuf:"bytes,4,opt,name=reboot,proto3" json:"reboot,omitempty"`
-	Request       string                 `protobuf:"bytes,5,opt,name=request,proto3" json:"request,omitempty"` // of an operator: up, down or resume; empty: none
-	Call          string                 `protobuf:"bytes,6,opt,name=call,proto3" json:"call,omitempty"`       // the ID of the run that carries out its last step
-	Job           uint64                 `protobuf:"varint,7,opt,name=job,proto3" json:"job,omitempty"`        // that has last asked for it
+	Request       string                 `protobuf:"bytes,5,opt,name=request,proto3" json:"request,omitempty"`   // of an operator: up, down or resume; empty: none
+	Call          string                 `protobuf:"bytes,6,opt,name=call,proto3" json:"call,omitempty"`         // the ID of the run that carries out its last step
+	Job           uint64                 `protobuf:"varint,7,opt,name=job,proto3" json:"job,omitempty"`          // that has last asked for it
+	Address       string                 `protobuf:"bytes,8,opt,name=address,proto3" json:"address,omitempty"`   // of its machine, as an operator or a cloud's program has set it
+	Hostname      string                 `protobuf:"bytes,9,opt,name=hostname,proto3" json:"hostname,omitempty"` // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2303,6 +2313,20 @@ func (x *Power) GetJob() uint64 {
 		return x.Job
 	}
 	return 0
+}
+
+func (x *Power) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *Power) GetHostname() string {
+	if x != nil {
+		return x.Hostname
+	}
+	return ""
 }
 
 // A request to reboot a node once it is idle.
@@ -3881,7 +3905,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vhas_percent\x18\x04 \x01(\bR\n" +
 	"hasPercent\x12\x1d\n" +
 	"\n" +
-	"has_memory\x18\x05 \x01(\bR\thasMemory\"\xbe\x06\n" +
+	"has_memory\x18\x05 \x01(\bR\thasMemory\"\xfc\x06\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x122\n" +
@@ -3910,10 +3934,12 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"objections\x12%\n" +
 	"\x05claim\x18\x1f \x01(\v2\x0f.rowel.v1.ClaimR\x05claim\x12%\n" +
 	"\x05power\x18  \x01(\v2\x0f.rowel.v1.PowerR\x05power\x12\x19\n" +
-	"\bset_down\x18! \x01(\bR\asetDown\x1a9\n" +
+	"\bset_down\x18! \x01(\bR\asetDown\x12<\n" +
+	"\flast_busy_at\x18\" \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"lastBusyAt\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd1\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x02\n" +
 	"\x05Power\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x16\n" +
@@ -3921,7 +3947,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x06reboot\x18\x04 \x01(\v2\x10.rowel.v1.RebootR\x06reboot\x12\x18\n" +
 	"\arequest\x18\x05 \x01(\tR\arequest\x12\x12\n" +
 	"\x04call\x18\x06 \x01(\tR\x04call\x12\x10\n" +
-	"\x03job\x18\a \x01(\x04R\x03job\"X\n" +
+	"\x03job\x18\a \x01(\x04R\x03job\x12\x18\n" +
+	"\aaddress\x18\b \x01(\tR\aaddress\x12\x1a\n" +
+	"\bhostname\x18\t \x01(\tR\bhostname\"X\n" +
 	"\x06Reboot\x12\x0e\n" +
 	"\x02by\x18\x01 \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
@@ -4218,31 +4246,32 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	21, // 39: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
 	22, // 40: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
 	18, // 41: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	38, // 42: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	19, // 43: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	38, // 44: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	38, // 45: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	38, // 46: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	40, // 47: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	40, // 48: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	24, // 49: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	36, // 50: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	25, // 51: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	37, // 52: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 53: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	27, // 54: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	28, // 55: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 56: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	30, // 57: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	32, // 58: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	38, // 59: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	38, // 60: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 61: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	62, // [62:62] is the sub-list for method output_type
-	62, // [62:62] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	38, // 42: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
+	38, // 43: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	19, // 44: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	38, // 45: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	38, // 46: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	38, // 47: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	40, // 48: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	40, // 49: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	24, // 50: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	36, // 51: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	25, // 52: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	37, // 53: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 54: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	27, // 55: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	28, // 56: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 57: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	30, // 58: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	32, // 59: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	38, // 60: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	38, // 61: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 62: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	63, // [63:63] is the sub-list for method output_type
+	63, // [63:63] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }

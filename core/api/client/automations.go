@@ -13,7 +13,8 @@ import (
 func (c *Client) PowerNodes(ctx context.Context, command core.PowerNodes) error {
 	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		_, err := e.Automations().Power(ctx, connect.NewRequest(&wire.PowerNodesRequest{
-			Names: command.Names, Request: string(command.Request), Reason: command.Reason, Addresses: command.Addresses,
+			Names: command.Names, Request: string(command.Request), Reason: command.Reason,
+			Addresses: command.Addresses, Hostnames: command.Hostnames,
 		}))
 		return err
 	})

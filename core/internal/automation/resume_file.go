@@ -9,14 +9,13 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// resumedJob has the fields that Slurm writes to SLURM_RESUME_FILE for a job.
+// resumedJob has the fields that Slurm 24.11 writes to SLURM_RESUME_FILE for a job. Add none: ParallelCluster's
+// ResumeProgram fails on a field that it does not know.
 type resumedJob struct {
 	ID            core.JobID `json:"job_id"`
 	Partition     string     `json:"partition"`
-	Priority      uint32     `json:"priority"`
 	Nodes         string     `json:"nodes_alloc"`
 	Resumed       string     `json:"nodes_resume"`
-	Exclusive     string     `json:"exclusive"`
 	Oversubscribe string     `json:"oversubscribe"`
 	Features      *string    `json:"features"`
 	Reservation   *string    `json:"reservation"`
@@ -65,11 +64,11 @@ func describeResumed(job *core.Job, nodes, resumed []string) resumedJob {
 	}
 	terms := job.Spec.On()
 	entry := resumedJob{
-		ID: job.ID, Partition: job.Spec.Partition, Priority: job.Priority, Nodes: core.FoldHosts(nodes), Resumed: core.FoldHosts(resumed),
-		Exclusive: "NO", Oversubscribe: "OK", Features: orNull(terms.Constraint), Reservation: orNull(terms.Reservation),
+		ID: job.ID, Partition: job.Spec.Partition, Nodes: core.FoldHosts(nodes), Resumed: core.FoldHosts(resumed),
+		Oversubscribe: "OK", Features: orNull(terms.Constraint), Reservation: orNull(terms.Reservation),
 	}
 	if job.Spec.Exclusive {
-		entry.Exclusive, entry.Oversubscribe = "NODE", "NO"
+		entry.Oversubscribe = "NO"
 	}
 	return entry
 }

@@ -34,7 +34,7 @@ func Node(now command.Clock, local ...*cli.Command) *cli.Command {
 	return &cli.Command{
 		Name:     "node",
 		Category: command.CategoryCluster,
-		Usage:    "show, inspect, drain, resume, reboot and remove nodes",
+		Usage:    "show, inspect, drain, resume, reboot, power and remove nodes",
 		Subcommands: append([]*cli.Command{
 			{
 				Name:      "show",
@@ -46,7 +46,7 @@ NODES is required and each node is one JSON document.`,
 				Flags:  remote.Flags(remote.StaleFlag(), command.JSONFlag()),
 				Action: func(c *cli.Context) error { return nodeShow(c, now()) },
 			},
-			nodeDrainCommand(), nodeResumeCommand(), nodeRebootCommand(), nodeRemoveCommand(),
+			nodeDrainCommand(), nodeResumeCommand(), nodeRebootCommand(), nodePowerCommand(), nodeRemoveCommand(),
 		}, local...),
 	}
 }
@@ -71,13 +71,17 @@ func nodeShow(c *cli.Context, now time.Time) error {
 				names = append(names, n.Name)
 			}
 		}
+		rules, err := nodeRules(c, client)
+		if err != nil {
+			return err
+		}
 		for i, name := range names {
 			if i > 0 && !c.Bool("json") {
 				fmt.Fprintln(c.App.Writer)
 			}
 			detail, err := client.Node(c.Context, name, c.Bool("stale"))
 			if err == nil {
-				err = showNode(c, detail, now)
+				err = showNode(c, detail, rules.IsCloud(name), now)
 			}
 			if err != nil {
 				return err
@@ -87,20 +91,20 @@ func nodeShow(c *cli.Context, now time.Time) error {
 	})
 }
 
-func showNode(c *cli.Context, detail *api.NodeDetail, now time.Time) error {
+func showNode(c *cli.Context, detail *api.NodeDetail, cloud bool, now time.Time) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, nodeShowOutput{
-			Node: toNodeOutput(detail.Node, detail.Certificate), Jobs: view.ToJobs(detail.Jobs, now),
+			Node: toNodeOutput(detail.Node, detail.Certificate, cloud), Jobs: view.ToJobs(detail.Jobs, now),
 			LoadAverage: detail.Load, HeardAt: view.TimeOrNull(detail.HeardAt),
 			ClockSkew: detail.ClockSkew.Seconds(), Lacks: append([]string{}, detail.Lacks...),
 			Checks: toChecksOutput(detail.Checks),
 		})
 	}
-	return writeNode(c.App.Writer, detail)
+	return writeNode(c.App.Writer, detail, cloud)
 }
 
 // writeNode prints a node in scontrol's format.
-func writeNode(w io.Writer, detail *api.NodeDetail) error {
+func writeNode(w io.Writer, detail *api.NodeDetail, cloud bool) error {
 	n := detail.Node
 	lines := []string{
 		fmt.Sprintf("NodeName=%s State=%s", n.Name, n.State()),
@@ -116,6 +120,12 @@ func writeNode(w io.Writer, detail *api.NodeDetail) error {
 	}
 	if power := n.Power; power.State != "" || power.Reboot.By != "" {
 		lines = append(lines, fmt.Sprintf("Power=%s RebootRequestedBy=%s", cmp.Or(power.State, "on"), cmp.Or(power.Reboot.By, "(null)")))
+	}
+	if cloud {
+		lines = append(lines, "Cloud=yes")
+	}
+	if request := n.Power.Request; request != "" {
+		lines = append(lines, "PowerRequest="+string(request))
 	}
 	if n.Capacity.Gres != "" {
 		lines = append(lines, fmt.Sprintf("Gres=%s GresUsed=%s", n.Capacity.Gres, n.Allocated.Gres))

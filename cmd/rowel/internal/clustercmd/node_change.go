@@ -13,7 +13,7 @@ import (
 	api "github.com/rowelhq/rowel/core/api/client"
 )
 
-// nodeNamesOutput is the JSON output of node drain, node reboot, node resume and node remove.
+// nodeNamesOutput is the JSON output of node drain, node power up, node power down, node reboot, node resume and node remove.
 type nodeNamesOutput struct {
 	Nodes []string `json:"nodes"` // names of the nodes
 }
@@ -49,7 +49,7 @@ func nodeResumeCommand() *cli.Command {
 		Usage:     "return drained nodes to service",
 		ArgsUsage: "NODES...",
 		Description: command.Manual(`Resumes the nodes in the host lists NODES. A node that is down returns when its agent reconnects, and an
-unhealthy node when its health checks pass.`,
+unhealthy node when its health checks pass. An order to power a node down is withdrawn, if it has not begun.`,
 			"rowel node resume 'n[1-2]'",
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),

@@ -28,13 +28,15 @@ type nodeOutput struct {
 	Unfit        []failedCheckOutput `json:"unfit"`                // failing health checks
 	ClaimedBy    *string             `json:"claimed_by"`           // health check with exclusive use of the node
 	Power        *string             `json:"power"`                // powering_down, powered_down, powering_up or rebooting; null: on
+	PowerRequest *string             `json:"power_request"`        // an operator's order that waits: up, down or resume
+	Cloud        bool                `json:"cloud"`                // the specification has a cloud block for it
 	RebootBy     *string             `json:"reboot_by"`            // user or automation whose reboot has not finished
 	RegisteredAt *time.Time          `json:"registered_at"`        // time of registration
 	ChangedAt    *time.Time          `json:"changed_at"`           // last change of down or drain
 	Certificate  *view.Certificate   `json:"certificate"`          // the agent's certificate; null if unknown or without TLS
 }
 
-func toNodeOutput(n *core.Node, cert core.CertificateStatus) nodeOutput {
+func toNodeOutput(n *core.Node, cert core.CertificateStatus, cloud bool) nodeOutput {
 	out := nodeOutput{
 		Name: n.Name, State: n.State(), Address: n.Address, Labels: n.Labels,
 		CPUs: n.Capacity.CPUs, CPUsAlloc: n.BusyCPUs(),
@@ -44,6 +46,7 @@ func toNodeOutput(n *core.Node, cert core.CertificateStatus) nodeOutput {
 		Drain: n.Drain, DrainReason: view.OrNull(n.DrainReason), DrainedBy: view.OrNull(n.DrainedBy),
 		Unfit: toFailedChecks(n.Objections), ClaimedBy: view.OrNull(n.Claim.Check),
 		Power: view.OrNull(string(n.Power.State)), RebootBy: view.OrNull(n.Power.Reboot.By),
+		PowerRequest: view.OrNull(string(n.Power.Request)), Cloud: cloud,
 		RegisteredAt: view.TimeOrNull(n.RegisteredAt), ChangedAt: view.TimeOrNull(n.ChangedAt),
 		Certificate: view.ToCertificate(cert),
 	}

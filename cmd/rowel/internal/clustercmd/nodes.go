@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
 // nodesOutput is the JSON output of nodes.
@@ -58,13 +59,27 @@ func nodes(c *cli.Context, client *api.Client, names []string) error {
 		certs[cert.Name] = cert
 	}
 	if c.Bool("json") {
+		rules, err := nodeRules(c, client)
+		if err != nil {
+			return err
+		}
 		output := nodesOutput{Nodes: []nodeOutput{}}
 		for _, n := range list {
-			output.Nodes = append(output.Nodes, toNodeOutput(n, certs[n.Name]))
+			output.Nodes = append(output.Nodes, toNodeOutput(n, certs[n.Name], rules.IsCloud(n.Name)))
 		}
 		return view.WriteJSON(c.App.Writer, output)
 	}
 	return writeNodes(c.App.Writer, list, certs, !c.Bool("noheader"))
+}
+
+// nodeRules returns the rules of the specification without its accounts and users.
+func nodeRules(c *cli.Context, client *api.Client) (*cluster.Rules, error) {
+	spec, _, err := client.PartOfSpec(c.Context, api.SpecFilter{OnlyUsers: true, OnlyAccounts: true, Stale: c.Bool("stale")})
+	if err != nil {
+		return nil, err
+	}
+	spec.Normalize()
+	return cluster.New(spec), nil
 }
 
 // selectNodes picks nodes from a list that is sorted by name.

@@ -13,7 +13,7 @@ import (
 const (
 	budgetVersion = "0.1.1"
 	exportVersion = "0.1.1"
-	powerVersion  = "0.1.1"
+	powerVersion  = "0.2.0"
 )
 
 // command is a command block.

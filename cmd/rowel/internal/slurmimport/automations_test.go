@@ -42,6 +42,15 @@ func TestAutomationsAreSetUp(t *testing.T) {
 				`user = "root" timeout = "2h"`, `reboot_timeout = "2h"`, "changed ResumeTimeout: the longest",
 			},
 		},
+		{
+			conf: programs + "SuspendTime=9 SuspendExcNodes=n[1-3] SuspendExcStates=DRAIN,down,PLANNED " +
+				"SlurmctldParameters=idle_on_node_suspend,node_reg_mem_percent=75" + partition,
+			want: []string{
+				`exclude_nodes = ["n[1-3]"] exclude_states = ["down", "drained"] idle_on_suspend = true`, "planned is left out",
+				"memory_percent = 25",
+			},
+			without: "SLURM_RESUME_FILE",
+		},
 		{conf: programs + partition, want: []string{"unneeded SuspendProgram: has no effect"}, without: "plugin"},
 		{conf: programs + "SuspendTime=soon" + partition, want: []string{"unsupported SuspendTime: left out"}, without: "plugin"},
 		{conf: "SuspendProgram=off ResumeProgram=/on SuspendTime=1" + partition, want: []string{"absolute path"}, without: "plugin"},

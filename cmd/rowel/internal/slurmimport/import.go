@@ -69,6 +69,7 @@ type importer struct {
 	topology    []byte // a data feed, if the topology is too large for a plugin's configuration
 
 	partitionPower []powerTimes
+	ctldParameters *setting // SlurmctldParameters, once a converter has taken it
 }
 
 // Import converts a cluster. Syntax errors and invalid values give an error with a line for each.

@@ -47,6 +47,14 @@ func (im *importer) convertJobRules() {
 	im.spec.Jobs = rules
 }
 
+// controllerParameters returns SlurmctldParameters, whose items concern several converters.
+func (im *importer) controllerParameters() *setting {
+	if im.ctldParameters == nil {
+		im.ctldParameters = im.global["slurmctldparameters"]
+	}
+	return im.ctldParameters
+}
+
 // convertLostHardware converts the options that let a node register with less than slurm.conf gives it.
 func (im *importer) convertLostHardware() {
 	const note = "%s is imported as lost_hardware.%s: Rowel compares a node with its last registration"
@@ -54,7 +62,7 @@ func (im *importer) convertLostHardware() {
 		im.spec.LostHardware.Drain = new(false)
 		im.note(Changed, im.take(im.global, "slurmdparameters"), note, "config_overrides", "drain")
 	}
-	s := im.global["slurmctldparameters"]
+	s := im.controllerParameters()
 	for _, item := range split(lower(s)) {
 		value, found := strings.CutPrefix(item, "node_reg_mem_percent=")
 		if percent, err := strconv.ParseFloat(value, 64); found && err == nil && percent >= 0 && percent <= 100 {

@@ -32,6 +32,8 @@ type powerConfig struct {
 	Suspend   int64            `json:"suspend_seconds"`
 	Resume    int64            `json:"resume_seconds"`
 	Exclude   []string         `json:"exclude_nodes,omitempty"`
+	States    []string         `json:"exclude_states,omitempty"`
+	Undrain   bool             `json:"idle_on_suspend,omitempty"`
 	Spare     int64            `json:"spare_nodes,omitempty"`
 	OnFailure string           `json:"failure_command,omitempty"`
 }
@@ -96,7 +98,8 @@ func (im *importer) convertPower() {
 	suspend, resume := im.take(im.global, "suspendprogram"), im.take(im.global, "resumeprogram")
 	failure := im.take(im.global, "resumefailprogram")
 	nodes, partitions := im.take(im.global, "suspendexcnodes"), im.take(im.global, "suspendexcparts")
-	all, enabled := []*setting{suspend, resume, failure, nodes, partitions, times.suspend}, false
+	states := im.take(im.global, "suspendexcstates")
+	all, enabled := []*setting{suspend, resume, failure, nodes, partitions, states, times.suspend}, false
 	for _, p := range append(im.partitionPower, times) {
 		if im.powerSeconds(p.idle, never) != never {
 			all, enabled = append(all, p.idle), true
@@ -119,6 +122,12 @@ func (im *importer) convertPower() {
 	}
 	im.excludePartitions(&config, partitions)
 	im.excludeNodes(&config, nodes)
+	im.excludeStates(&config, states)
+	if s := im.controllerParameters(); slices.Contains(split(lower(s)), "idle_on_node_suspend") {
+		config.Undrain = true
+		im.take(im.global, "slurmctldparameters")
+		im.note(Changed, s, "idle_on_node_suspend is imported as idle_on_suspend of the automation power")
+	}
 	if !im.useIfSmall(core.PluginUse{Name: "power", Version: powerVersion, Grants: grants}, config) {
 		leaveOut(Unsupported, "power saving is left out: too many nodes are excluded; exclude their partitions instead")
 		return
@@ -129,9 +138,24 @@ func (im *importer) convertPower() {
 	if config.OnFailure != "" {
 		im.addCommand(resumeFailCommand, failure, limit, failure.Value)
 	}
-	im.note(Changed, suspend, "the automation power suspends idle nodes, but not those that are down or drained")
-	im.note(Changed, resume, "gets no SLURM_RESUME_FILE. A job stays pending until its nodes are up, and a node that misses "+
-		"ResumeTimeout is drained")
+	im.note(Changed, resume, "a job stays pending until its nodes are up, and a node that misses ResumeTimeout is drained and "+
+		"powered down. The controller's unit restricts the programs: see docs/deployment.md")
+}
+
+// excludeStates converts SuspendExcStates.
+func (im *importer) excludeStates(config *powerConfig, s *setting) {
+	for _, state := range split(lower(s)) {
+		switch state {
+		case "down", "not_responding":
+			config.States = append(config.States, "down")
+		case "drain", "fail":
+			config.States = append(config.States, "drained")
+		default:
+			im.note(Unsupported, s, "%s is left out: the automation power can exclude only nodes that are down or drained", state)
+		}
+	}
+	slices.Sort(config.States)
+	config.States = slices.Compact(config.States)
 }
 
 func (im *importer) excludePartitions(config *powerConfig, s *setting) {
@@ -174,13 +198,16 @@ func (im *importer) excludeNodes(config *powerConfig, s *setting) {
 	if err != nil {
 		im.note(Restriction, s, "its nodes are not excluded from power saving: %v", err)
 	}
-	sets := im.nodeSets()
+	sets, excluded := im.nodeSets(), []string(nil)
 	for _, name := range names {
 		if members, isSet := sets[name]; isSet {
-			config.Exclude = append(config.Exclude, members...)
+			excluded = append(excluded, members...)
 		} else {
-			config.Exclude = append(config.Exclude, name)
+			excluded = append(excluded, name)
 		}
+	}
+	if len(excluded) > 0 {
+		config.Exclude = []string{core.FoldHosts(excluded)}
 	}
 }
 
@@ -190,15 +217,14 @@ func (im *importer) convertReboot() bool {
 	if s == nil {
 		return false
 	}
-	argv, parameters := strings.Fields(s.Value), im.global["slurmctldparameters"]
+	argv, parameters := strings.Fields(s.Value), im.controllerParameters()
 	switch options := split(lower(parameters)); {
 	case !path.IsAbs(s.Value):
 		im.note(Unsupported, s, "Rowel requires an absolute path")
 		return false
 	case slices.Contains(options, "reboot_from_controller"):
-		if im.take(im.global, "slurmctldparameters"); len(options) > 1 {
-			im.note(Unneeded, parameters, "all but reboot_from_controller concern Slurm's own daemons")
-		}
+		im.take(im.global, "slurmctldparameters")
+		im.note(Changed, parameters, "reboot_from_controller is imported as the controllers' command reboot")
 		im.addCommand(core.RebootCommand, s, 0, argv...)
 		im.note(Changed, s, "runs once for each node, and gets no features as a second argument")
 	case strings.ContainsAny(s.Value, "|&;<>()$`\\\"'*?[#~"):

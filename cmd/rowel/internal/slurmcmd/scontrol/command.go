@@ -127,7 +127,7 @@ func requests() []keyword {
 		{"reconfigure", reconfigure},
 		{"reboot reboot_nodes", reboot},
 		{"cancel_reboot", cancelReboot},
-		refused("power", "the power automation powers nodes down and up"),
+		{"power", power},
 		refused("takeover", `use "rowel member transfer"`),
 		refused("shutdown abort", "stop the service on each machine"),
 		{"token", token},

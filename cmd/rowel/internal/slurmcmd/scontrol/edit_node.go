@@ -14,33 +14,44 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// updateNodes changes the features, weight and state of nodes.
+// updateNodes changes the addresses, features, weight and state of nodes.
 func updateNodes(s *session, names string, list []assignment) error {
-	state, _ := take(&list, "state")
+	given, _ := take(&list, "state")
 	reason, hasReason := take(&list, "reason")
-	_, addressed := take(&list, "nodeaddr", "nodehostname")
+	addresses, hasAddresses := take(&list, "nodeaddr")
+	hostnames, hasHostnames := take(&list, "nodehostname")
+	state := strings.ToLower(given)
 	switch {
-	case state == "" && !hasReason && !addressed && len(list) == 0:
+	case state == "" && !hasReason && !hasAddresses && !hasHostnames && len(list) == 0:
 		return usagef("no changes specified: give a key such as State=RESUME")
 	case isOneOf(state, "resume undrain idle"):
 		reason = ""
+	case state == "cancel_reboot" || powerStates[state] != nil:
 	case state != "" && !isOneOf(state, "drain drained fail down"):
-		return usagef("State=%.40s is not supported: use DRAIN, DOWN or RESUME", state)
+		return usagef("State=%.40s is not supported: use DRAIN, DOWN, RESUME, POWER_UP, POWER_DOWN, POWER_DOWN_ASAP, "+
+			"POWER_DOWN_FORCE or CANCEL_REBOOT", given)
 	case reason == "" && (state != "" || hasReason):
 		return usagef("You must specify a reason when DOWNING or DRAINING a node: add Reason=TEXT")
 	}
-	if addressed || len(list) > 0 {
+	if hasAddresses || hasHostnames {
+		if err := s.setAddresses(names, addresses, hostnames); err != nil {
+			return err
+		}
+	}
+	if len(list) > 0 {
 		if err := s.edit(func(_ *client.Client, v *inventory) error { return v.setNodes(names, list) }); err != nil {
 			return err
 		}
 	}
-	if addressed { // a cloud's ResumeProgram sets them, and must not fail
-		command.WarnAll(s.App.ErrWriter, []string{"NodeAddr and NodeHostname are not stored: a node's address is learned when its agent connects"})
-	}
-	if state == "" && !hasReason {
+	switch {
+	case state == "" && !hasReason:
 		return nil
+	case state == "cancel_reboot":
+		return cancelReboot(s, []string{names})
+	case powerStates[state] != nil:
+		return s.power(state, names, reason)
 	}
-	return s.setNodeState(names, strings.ToLower(state), reason)
+	return s.setNodeState(names, state, reason)
 }
 
 // setNodeState resumes nodes if there is no reason. A health check command changes its own node through the agent.
@@ -77,7 +88,7 @@ func (s *session) setNodeState(list, state, reason string) error {
 // setNodes moves nodes out of the node blocks that name them, and into blocks with their changed settings.
 func (v *inventory) setNodes(list string, changes []assignment) error {
 	names, err := v.hosts(cmp.Or(list, "-"))
-	if err != nil || len(changes) == 0 {
+	if err != nil {
 		return err
 	}
 	own, labels := v.detach(names), map[string]map[string]string{}

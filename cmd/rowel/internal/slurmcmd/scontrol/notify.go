@@ -2,6 +2,7 @@ package scontrol
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
@@ -30,6 +31,10 @@ func notify(s *session, args []string) error {
 		case core.Denied:
 			cause = "Invalid user id"
 		case core.Conflict:
+			if s.awaitsPower(from, ref) { // Slurm counts such a job as running, and a ResumeProgram must not fail
+				command.WarnAll(s.App.ErrWriter, []string{"the message is not delivered: the job's nodes are being powered up"})
+				return nil
+			}
 			cause = "Requested operation is presently disabled"
 			if core.CodeOf(err) == core.CodeJobFinished {
 				cause = slurmerr.AlreadyDone.Name
@@ -39,4 +44,9 @@ func notify(s *session, args []string) error {
 		}
 		return fmt.Errorf("%w\njob notify failure: %s", err, cause)
 	})
+}
+
+func (s *session) awaitsPower(from *client.Client, ref core.JobRef) bool {
+	jobs, _, _ := from.Job(s.ctx(), ref, false) // none after an error
+	return slices.ContainsFunc(jobs, func(j *core.Job) bool { return j.State == core.JobPending && j.Reason == core.ReasonPowerUp })
 }

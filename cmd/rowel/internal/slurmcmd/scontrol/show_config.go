@@ -47,12 +47,13 @@ LaunchType = launch/slurm
 OverTimeLimit = 0 min
 PriorityFlags = (null)
 PropagateResourceLimits = NONE
+ResumeRate = 0 nodes/min
 SchedulerParameters = (null)
 SchedulerTimeSlice = 1 sec
 SchedulerType = sched/backfill
 SelectType = select/cons_tres
 SelectTypeParameters = CR_CPU_MEMORY
-SuspendTime = INFINITE
+SuspendRate = 0 nodes/min
 SwitchType = (null)
 TmpFS = /tmp
 TrackWCKey = Yes
@@ -103,7 +104,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		setting := memorySetting(prefix, rule)
 		values[fmt.Sprint(setting[0])] = setting[1]
 	}
-	settings := map[string]string{}
+	settings := powerSettings(spec.Plugins)
 	for line := range strings.SplitSeq(fixedSettings, "\n") {
 		key, value, _ := strings.Cut(line, " = ")
 		settings[key] = value

@@ -90,6 +90,7 @@ type node struct {
 	features, partitions []string
 	weight               uint32
 	reservation          core.Reservation // an active one
+	cloud                bool
 }
 
 func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
@@ -108,6 +109,7 @@ func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
 			[]string{},
 			v.rules.Weight(n.Name),
 			reservations[n.Name],
+			v.rules.IsCloud(n.Name),
 		}
 		for _, listed := range v.spec.Partitions {
 			if p, err := v.rules.Partition(listed.Name); err == nil && v.rules.Has(p, n) {
@@ -156,8 +158,11 @@ func (n node) states() []string {
 		name string
 		set  bool
 	}{
+		{"CLOUD", n.cloud},
 		{"DRAIN", n.Drain && !n.SetDown || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
 		{"MAINTENANCE", n.reservation.Maintenance},
+		{"POWER_DOWN", n.Power.Request == core.PowerDown},
+		{"POWER_UP", n.Power.Request == core.PowerUp},
 		{"POWERED_DOWN", n.Power.State == core.PoweredDown},
 		{"REBOOT_REQUESTED", n.Power.Reboot.By != "" && n.Power.State == ""},
 		{"REBOOT_ISSUED", n.Power.State == core.Rebooting},
@@ -186,6 +191,17 @@ func (n node) tres() (configured, allocated string) {
 	return total.Format(slurmfmt.Units{}), used.Format(slurmfmt.Units{})
 }
 
+// lastBusy returns when the node last had a job or was powered up. It is zero for a node that is off.
+func (n node) lastBusy() time.Time {
+	switch {
+	case n.Power.State == core.PoweredDown || n.Power.State == core.PoweringUp:
+		return time.Time{}
+	case n.Power.State == "" && !n.Power.Since.IsZero() && n.RegisteredAt.After(n.LastBusyAt):
+		return n.RegisteredAt
+	}
+	return n.LastBusyAt
+}
+
 func (n node) tmpDisk() uint64 {
 	mib, _ := strconv.ParseUint(n.Labels[core.LabelTmp], 10, 64) // 0 without the label
 	return mib
@@ -205,7 +221,7 @@ func (n node) record(now time.Time) record {
 		{"Gres", orNull(n.Capacity.Gres)},
 		{"GresDrain", notAvailable},
 		{"GresUsed", orNull(slurmfmt.GresUsed(n.Node))},
-		{"NodeAddr", slurmfmt.NodeAddress(n.Node), "NodeHostName", n.Name, "Version", ifSet(n.Version)},
+		{"NodeAddr", slurmfmt.NodeAddress(n.Node), "NodeHostName", slurmfmt.NodeHostname(n.Node), "Version", ifSet(n.Version)},
 		{"OS", ifSet(n.OS)},
 		{
 			"RealMemory", n.Capacity.MemoryMiB, "AllocMem", n.Allocated.MemoryMiB,
@@ -217,7 +233,7 @@ func (n node) record(now time.Time) record {
 		},
 		{"Partitions", ifSet(join(n.partitions))},
 		{"BootTime", "None", "SlurmdStartTime", timeOr(n.RegisteredAt, now, "None")},
-		{"LastBusyTime", "Unknown", "ResumeAfterTime", "None"},
+		{"LastBusyTime", timeOr(n.lastBusy(), now, "Unknown"), "ResumeAfterTime", "None"},
 		{"CfgTRES", configured},
 		{"AllocTRES", allocated},
 		{"CurrentWatts", 0, "AveWatts", 0},
@@ -233,7 +249,7 @@ func (n node) json() slurmfmt.Object {
 		changed = slurmfmt.Timestamp(n.ChangedAt)
 	}
 	return slurmfmt.Object{
-		"name": n.Name, "hostname": n.Name, "address": slurmfmt.NodeAddress(n.Node), "port": 0, "version": n.Version,
+		"name": n.Name, "hostname": slurmfmt.NodeHostname(n.Node), "address": slurmfmt.NodeAddress(n.Node), "port": 0, "version": n.Version,
 		"architecture": n.architecture(), "operating_system": n.OS, "state": n.states(), "partitions": n.partitions,
 		"features": n.features, "active_features": n.features, "weight": n.weight, "reservation": n.reservation.Name,
 		"boards": 1, "sockets": n.Sockets(), "cores": n.CoresPerSocket(), "threads": n.ThreadsPerCore(),
@@ -244,7 +260,7 @@ func (n node) json() slurmfmt.Object {
 		"gres":     n.Capacity.Gres, "gres_used": slurmfmt.GresUsed(n.Node), "gres_drained": notAvailable,
 		"tres": configured, "tres_used": allocated, "tres_weighted": n.BusyCPUs(),
 		"reason": n.Why(), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
-		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": never,
+		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": slurmfmt.Timestamp(n.lastBusy()),
 		"resume_after": never,
 
 		"burstbuffer_network_address": "", "cluster_name": "", "comment": "", "extra": "", "gpu_spec": "", "instance_id": "",

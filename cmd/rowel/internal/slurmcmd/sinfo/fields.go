@@ -168,7 +168,7 @@ func (v *values) nodeFields() []definition {
 		{"", "StateComplete", "STATECOMPLETE", equal, of("n/a", func(n *node) string {
 			return strings.Join(n.state.complete(), "+")
 		})},
-		{"n", "NodeHost", "HOSTNAMES", equal, of("", func(n *node) string { return n.Name })},
+		{"n", "NodeHost", "HOSTNAMES", equal, of("", hostname)},
 		{"o", "NodeAddr", "NODE_ADDR", equal, of("", address)},
 		{"f", "Features", "AVAIL_FEATURES", equal, features},
 		{"b", "Features_act", "ACTIVE_FEATURES", equal, features},
@@ -192,6 +192,8 @@ func (v *values) nodeFields() []definition {
 		{"", "Port", "PORT", equal, constant("0")},
 	}
 }
+
+func hostname(n *node) string { return slurmfmt.NodeHostname(n.Node) }
 
 func address(n *node) string { return slurmfmt.NodeAddress(n.Node) }
 

@@ -36,9 +36,9 @@ func lineJSON(l *Line) object {
 		maps.Copy(o, object{"allocated": c.allocated, "idle": c.idle, "other": c.other, "total": c.total})
 		return o
 	}
-	first, addresses := l.first(), []string{}
+	first, addresses, hostnames := l.first(), []string{}, []string{}
 	for _, n := range l.nodes {
-		addresses = append(addresses, address(n))
+		addresses, hostnames = append(addresses, address(n)), append(hostnames, hostname(n))
 	}
 	processors, mem := withCounts(span(l.nodes, cpus), l.cpuCounts()), span(l.nodes, memory)
 	processors["load"], processors["per_node"] = span(l.withLoad(), load100), object{"max": slurmfmt.Infinite()}
@@ -49,7 +49,7 @@ func lineJSON(l *Line) object {
 	return object{
 		"node": object{"state": slurmfmt.List(strings.ToUpper(strings.Join(first.state.complete(), ",")))},
 		"nodes": withCounts(
-			object{"nodes": names(l.nodes), "hostnames": names(l.nodes), "addresses": addresses}, l.nodeCounts(),
+			object{"nodes": names(l.nodes), "hostnames": hostnames, "addresses": addresses}, l.nodeCounts(),
 		),
 		"cpus": processors, "memory": mem, "disk": span(l.nodes, disk), "weight": span(l.nodes, weight),
 		"sockets": span(l.nodes, sockets), "cores": span(l.nodes, cores), "threads": span(l.nodes, threads),

@@ -99,7 +99,7 @@ func newSite(spec *core.ClusterSpec, nodes []*core.Node, now time.Time) *site {
 	slices.SortFunc(nodes, func(a, b *core.Node) int { return compareNames(a.Name, b.Name) })
 	for i, n := range nodes {
 		s.nodes = append(s.nodes, &node{
-			Node: n, rank: i, state: stateOf(n),
+			Node: n, rank: i, state: stateOf(n, s.rules.IsCloud(n.Name)),
 			features: strings.Join(slurmfmt.Features(s.rules.Features(n)), ","), weight: s.rules.Weight(n.Name),
 		})
 	}

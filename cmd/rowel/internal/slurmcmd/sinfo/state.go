@@ -9,7 +9,7 @@ import (
 )
 
 // state is a node's state in Slurm's model: one base state and any flags. --sort=t orders by its value.
-type state uint16
+type state uint32
 
 const (
 	down state = 1 << iota
@@ -27,6 +27,9 @@ const (
 	poweringUp
 	rebootRequested
 	rebootIssued
+	powerDown // an operator's order
+	powerUp
+	cloud
 )
 
 // completeNames has the names of StateComplete, in the order in which it prints them.
@@ -38,9 +41,12 @@ var completeNames = [...]struct {
 	{idle, "idle"},
 	{allocated, "allocated"},
 	{mixed, "mixed"},
+	{cloud, "cloud"},
 	{completing, "completing"},
 	{drain, "drain"},
 	{maintenance, "maintenance"},
+	{powerDown, "power_down"},
+	{powerUp, "power_up"},
 	{poweredDown, "powered_down"},
 	{rebootRequested, "reboot_requested"},
 	{rebootIssued, "reboot_issued"},
@@ -50,8 +56,8 @@ var completeNames = [...]struct {
 	{poweringUp, "powering_up"},
 }
 
-// stateOf returns the state that the node's own record gives.
-func stateOf(n *core.Node) state {
+// stateOf returns the state of a node without the flags of reservations.
+func stateOf(n *core.Node, isCloud bool) state {
 	var s state
 	switch {
 	case n.Down:
@@ -66,8 +72,18 @@ func stateOf(n *core.Node) state {
 		s = mixed
 	}
 	up := *n
-	if up.Down, up.Drain, up.Power.State = false, n.Drain && !n.SetDown, ""; !up.Schedulable() {
+	up.Down, up.Drain, up.Power.State, up.Power.Request = false, n.Drain && !n.SetDown, "", ""
+	if !up.Schedulable() {
 		s |= drain
+	}
+	if isCloud {
+		s |= cloud
+	}
+	switch n.Power.Request {
+	case core.PowerDown:
+		s |= powerDown
+	case core.PowerUp:
+		s |= powerUp
 	}
 	switch power := n.Power; {
 	case power.State == core.PoweredDown:
@@ -102,6 +118,8 @@ func (s state) names() (compact, long string) {
 		suffix = "%"
 	case s.has(poweredDown):
 		suffix = "~"
+	case s.has(powerDown):
+		suffix = "!"
 	case s.has(notResponding):
 		suffix = "*"
 	}
@@ -166,15 +184,18 @@ var selectors = [...]selector{
 	{names: "no_respond not_responding", include: notResponding},
 	{names: "powered_down", include: poweredDown},
 	{names: "powering_down", include: poweringDown},
-	{names: "powering_up pow_up power_up", include: poweringUp},
+	{names: "powering_up", include: poweringUp},
+	{names: "power_up pow_up", include: powerUp | poweringUp},
+	{names: "power_down pow_dn", include: powerDown},
+	{names: "cloud", include: cloud},
 	{names: "reboot_requested reboot", include: rebootRequested},
 	{names: "reboot_issued reboot^", include: rebootIssued},
 	{names: "all", include: down | idle | allocated | mixed},
 }
 
 // unusedStates are Slurm's node states that no node has in Rowel.
-const unusedStates = `blocked cloud dynamic dynamic_future dynamic_norm external fail failg failing futr future inval
-	invalid invalid_reg npc perfctrs planned plnd pow_dn power_down unk unknown`
+const unusedStates = `blocked dynamic dynamic_future dynamic_norm external fail failg failing futr future inval
+	invalid invalid_reg npc perfctrs planned plnd unk unknown`
 
 func stateNames() []string {
 	var names []string

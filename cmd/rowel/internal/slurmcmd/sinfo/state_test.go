@@ -7,9 +7,9 @@ import (
 
 func FuzzParseStateTest(f *testing.F) {
 	for _, seed := range []string{"idle", "IDLE&drain", "~mix+resv", "reboot^", "&", "~"} {
-		f.Add(seed, uint16(idle|drain))
+		f.Add(seed, uint32(idle|drain))
 	}
-	f.Fuzz(func(t *testing.T, text string, bits uint16) {
+	f.Fuzz(func(t *testing.T, text string, bits uint32) {
 		holds, err := parseStateTest(text)
 		if err != nil {
 			return

@@ -10,8 +10,14 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// NodeAddress returns a node's address without the port, or its name if it has none.
+// NodeHostname returns the host name that was set for a node, or else its name.
+func NodeHostname(n *core.Node) string { return cmp.Or(n.Power.Hostname, n.Name) }
+
+// NodeAddress returns the address that was set for a node, or else its agent's without the port, or else its name.
 func NodeAddress(n *core.Node) string {
+	if n.Power.Address != "" {
+		return n.Power.Address
+	}
 	if host, _, err := net.SplitHostPort(n.Address); err == nil {
 		return host
 	}

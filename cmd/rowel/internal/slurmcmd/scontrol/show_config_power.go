@@ -1,0 +1,43 @@
+package scontrol
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// powerSettings returns Slurm's keys for the configuration of the automation power. The programs are named by their
+// command blocks, because only the controllers know the paths.
+func powerSettings(plugins []core.PluginUse) map[string]string {
+	config := struct {
+		Idle          int64            `json:"idle_seconds"`
+		IdleIn        map[string]int64 `json:"partition_idle_seconds"`
+		Suspend       int64            `json:"suspend_seconds"`
+		Resume        int64            `json:"resume_seconds"`
+		ExcludeNodes  []string         `json:"exclude_nodes"`
+		ExcludeStates []string         `json:"exclude_states"`
+		OnFailure     string           `json:"failure_command"`
+	}{Idle: -1, Suspend: 30, Resume: 600}
+	settings := map[string]string{"SuspendProgram": null, "ResumeProgram": null, "SuspendTime": "INFINITE"}
+	if at := slices.IndexFunc(plugins, func(p core.PluginUse) bool { return p.Name == "power" }); at >= 0 {
+		config.Idle, settings["SuspendProgram"], settings["ResumeProgram"] = 600, "suspend", "resume"
+		_ = json.Unmarshal(plugins[at].Config, &config) // without a configuration the defaults apply
+	}
+	if config.Idle >= 0 {
+		settings["SuspendTime"] = fmt.Sprintf("%d sec", config.Idle)
+	}
+	maps.DeleteFunc(config.IdleIn, func(_ string, seconds int64) bool { return seconds >= 0 })
+	settings["SuspendTimeout"], settings["ResumeTimeout"] = fmt.Sprintf("%d sec", config.Suspend), fmt.Sprintf("%d sec", config.Resume)
+	for key, value := range map[string]string{
+		"SuspendExcNodes": join(config.ExcludeNodes), "SuspendExcParts": join(slices.Sorted(maps.Keys(config.IdleIn))),
+		"SuspendExcStates":  strings.ReplaceAll(strings.ToUpper(join(config.ExcludeStates)), "DRAINED", "DRAIN"),
+		"ResumeFailProgram": config.OnFailure,
+	} {
+		settings[key] = fmt.Sprint(orNull(value))
+	}
+	return settings
+}
