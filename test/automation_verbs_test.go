@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -81,6 +82,10 @@ func TestAutomationDoesWhatAnOperatorDoes(t *testing.T) {
 		return strings.Contains(strings.Join(status.GetWarnings(), "\n"), "at most an hour")
 	})
 
+	if audit := c.rowel("audit"); !strings.Contains(audit, fmt.Sprintf("job %d: again new_job=%d user=", waits, waits+1)) {
+		t.Errorf("the audit log does not name the copy:\n%s", audit)
+	}
+
 	forged := c.script("forged", "true")
 	forged.Spec.Terms = &core.Terms{Hints: core.Hints{"clerk.copy=1"}}
 	if _, err := c.client.Submit(t.Context(), "forged", []core.Submission{forged}); core.CodeOf(err) != "hint_reserved" {
@@ -124,5 +129,8 @@ func TestOperatorSkipsAndReplaysARun(t *testing.T) {
 	writeFile(t, dir, "fixed", "", 0o644)
 	c.rowel("plugin", "runs", "--state", "skipped", "--replay")
 	received(6)
+	if _, err := c.client.Runs(t.Context(), client.RunFilter{Automation: "exprot"}); core.CodeOf(err) != "plugin_not_installed" {
+		t.Errorf("the runs of a misspelled automation: %v", err)
+	}
 	runs("waiting,running,retrying,failed,skipped", 0)
 }

@@ -62,7 +62,19 @@ func (s automationService) listRuns(_ context.Context, q *wire.ListRunsRequest) 
 			Call: wire.FromCommandCall(&run.CommandCall), State: string(run.State), Failures: run.Failures,
 		})
 	}
+	if name := q.GetAutomation(); name != "" && len(answer.GetRuns()) == 0 && !s.isInstalled(name) {
+		return nil, core.Refuse(core.NotFound, "plugin_not_installed", name)
+	}
 	return answer, nil
+}
+
+func (s automationService) isInstalled(name string) bool {
+	for p := range s.server.config.View().Plugins() {
+		if p.Name == name {
+			return true
+		}
+	}
+	return false
 }
 
 // ControlRuns skips or replays runs.

@@ -63,10 +63,14 @@ func (e *entry) signalFor(by *actor, a *core.Action, job *core.Job) error {
 func (e *entry) submitFor(by *actor, a *core.Action) error {
 	e.calls++
 	submitted, err := e.submitJobs(core.SubmitJobs{RequestKey: by.user + e.callID(e.calls), Jobs: []core.Submission{*a.Submit}})
-	if err == nil && a.Tag != "" {
+	if err != nil {
+		return err
+	}
+	by.submitted = e.job(submitted.Jobs[0])
+	if a.Tag != "" {
 		e.events = append(e.events, core.AutomationEvent{Kind: core.EventResult, Slot: by.Name, Tag: a.Tag, Job: submitted.Jobs[0]})
 	}
-	return err
+	return nil
 }
 
 // Annotator returns the installed automation whose annotations have the form of a hint, or "".

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-memdb"
@@ -77,6 +78,7 @@ type actor struct {
 	user         string
 	cursor       *core.EventCursor // as the entry will leave it
 	calls, bytes int               // of its unfinished commands
+	submitted    *core.Job         // by the action that is being applied
 	drains       *Drains           // nil until needed
 }
 
@@ -158,6 +160,10 @@ func (e *entry) act(by *actor, a *core.Action) error {
 // audit records an action under the automation's name, and tells the automation of a refusal.
 func (e *entry) audit(by *actor, a *core.Action, refusal error) {
 	event := core.AuditEvent{User: by.user, From: by.PluginRef.String(), Call: "Automation." + a.Kind, Target: a.Describe()}
+	if job := by.submitted; job != nil {
+		event.Target = strings.Join([]string{event.Target, "new_job=" + job.DisplayID(), "user=" + job.Spec.User}, " ")
+		by.submitted = nil
+	}
 	event.Automatic, event.Coded = true, core.MessageOf(refusal)
 	if refusal != nil {
 		reason, coded := e.worded(event.Coded)

@@ -15,7 +15,11 @@ import (
 func (x *Executor) Runs() (list []core.Run) {
 	view := x.View()
 	for call := range view.EndedCalls() {
-		list = append(list, core.Run{CommandCall: *call, State: call.Ended})
+		shown := core.Run{CommandCall: *call, State: call.Ended}
+		if call.Ended == core.RunFailed {
+			shown.Failures = 1
+		}
+		list = append(list, shown)
 	}
 	x.mu.Lock()
 	for call := range view.CommandCalls() {
