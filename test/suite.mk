@@ -1,7 +1,7 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
 .PHONY: test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
-.PHONY: compat test-mutations test-ecosystem test-differential test-kubelet torture fuzz bench bench-peers soak
+.PHONY: compat test-mutations test-ecosystem test-parallelcluster test-differential test-kubelet torture fuzz bench bench-peers soak
 
 test-rest: plugins ## after make test, run the rest of test-all
 	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 test-parallel test-timed
@@ -58,7 +58,11 @@ test-mutations: plugins ## check that each timed test fails when its watcher is 
 	go $(GOTEST) -v -run '^TestMutations$$' ./test -mutate
 
 test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them in both modes; requires root
-	CI=true test/tools.sh go $(GOTEST) -parallel 2 $(TAGS),ecosystem ./test/ecosystem -both-modes
+	CI=true test/tools.sh go $(GOTEST) -parallel 2 $(TAGS),ecosystem ./test/ecosystem -both-modes -skip '^TestParallelCluster$$'
+
+test-parallelcluster: plugins ## run the cloud scripts in PARALLELCLUSTER=DIR, the src directory of aws-parallelcluster-node; requires root
+	bash -c '. test/tools.sh && install_python ROWEL_TEST_PYTHON_AWS boto3=1.43.107 retrying=1.4.2 && "$$@"' - \
+		env CI=true PARALLELCLUSTER=$(abspath $(PARALLELCLUSTER)) go $(GOTEST) $(TAGS),ecosystem -run '^TestParallelCluster$$' ./test/ecosystem
 
 SEEDS ?= 1-300
 

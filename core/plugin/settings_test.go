@@ -96,6 +96,14 @@ func TestSchemaThatIsNoneIsRefusedAtLoad(t *testing.T) {
 	}
 }
 
+func TestOnlyNewerModulesKnowPowerOrders(t *testing.T) {
+	for minor, want := range map[int64]bool{4: false, 5: true} {
+		if got := load(t, minimal().set(abi.ExportVersion, constI32(minor)).bytes(), Limits{}).KnowsPowerOrders(); got != want {
+			t.Errorf("ABI 1.%d: %v", minor, got)
+		}
+	}
+}
+
 func TestGrantsAreThoseThatThePluginAsksFor(t *testing.T) {
 	p := load(t, cold(abi.KindCheck, abi.OnFailureKeep, `{"verdict":"fit"}`, `,"grants":["read:/proc"]`).
 		set(abi.ExportVersion, constI32(minorOfExtraGrants-1)).bytes(), Limits{})

@@ -139,7 +139,7 @@ func (im *importer) convertPower() {
 		im.addCommand(resumeFailCommand, failure, limit, failure.Value)
 	}
 	im.note(Changed, resume, "a job stays pending until its nodes are up, and a node that misses ResumeTimeout is drained and "+
-		"powered down. The controller's unit restricts the programs: see docs/deployment.md")
+		"powered down. The controller's unit restricts the programs: see docs/cloud.md")
 }
 
 // excludeStates converts SuspendExcStates.

@@ -34,10 +34,12 @@ func powerSettings(plugins []core.PluginUse) map[string]string {
 	settings["SuspendTimeout"], settings["ResumeTimeout"] = fmt.Sprintf("%d sec", config.Suspend), fmt.Sprintf("%d sec", config.Resume)
 	for key, value := range map[string]string{
 		"SuspendExcNodes": join(config.ExcludeNodes), "SuspendExcParts": join(slices.Sorted(maps.Keys(config.IdleIn))),
-		"SuspendExcStates":  strings.ReplaceAll(strings.ToUpper(join(config.ExcludeStates)), "DRAINED", "DRAIN"),
 		"ResumeFailProgram": config.OnFailure,
 	} {
 		settings[key] = fmt.Sprint(orNull(value))
+	}
+	if len(config.ExcludeStates) > 0 { // for "(null)", slurm-gcp's slurmsync would never replace a lost static node
+		settings["SuspendExcStates"] = strings.ReplaceAll(strings.ToUpper(join(config.ExcludeStates)), "DRAINED", "DRAIN")
 	}
 	return settings
 }
