@@ -55,6 +55,7 @@ func (m *Module) copyShipped(dir string) (map[string][]byte, error) {
 	}
 	identity := regexp.MustCompile(`\bName: +"` + regexp.QuoteMeta(m.From) + `", +Version: +"[^"]+"`)
 	files["main.go"] = identity.ReplaceAllLiteral(files["main.go"], fmt.Appendf(nil, `Name: %q, Version: "0.1.0"`, m.Name))
+	files["main.go"] = bytes.ReplaceAll(files["main.go"], []byte(`"plugin:`+m.From+`"`), []byte(`"plugin:`+m.Name+`"`)) // the owner of its drains
 	return files, requireImported(files)
 }
 

@@ -45,7 +45,7 @@ func TestCopyOfEachShippedPluginIsSelfContained(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !bytes.Contains(files["main.go"], []byte(`Name: "mine", Version: "0.1.0"`)) {
+		if !bytes.Contains(files["main.go"], []byte(`Name: "mine", Version: "0.1.0"`)) || bytes.Contains(files["main.go"], []byte(`"plugin:`+name)) {
 			t.Errorf("the copy of %s keeps its name", name)
 		}
 		mod, err := modfile.Parse("go.mod", files["go.mod"], nil)
