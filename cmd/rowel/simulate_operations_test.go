@@ -19,14 +19,14 @@ func TestSimulateRunsAnAutomationOnFaults(t *testing.T) {
 	faults := file("faults.json", `[{"node_id": "a", "event_time": 0.125, "event_type": "fault_start"},
 		{"node_id": "a", "event_time": 1, "event_type": "fault_end"}]`)
 	out := rowel(t, "simulate", "--trace", file("job.swf", "1 0 0 21600 1 0 0 1 -1 0 1 3\n"), "--nodes", "2x1", "--faults", faults,
-		"--automation", heal+"="+file("heal.json", `{"max_reboots": 0}`), "--checkpoint-interval", "2h", "--restart-time", "1h", "--json").ok(t)
+		"--automation", heal+"="+file("heal.json", `{"max_reboots": 0, "settle_seconds": 1799}`), "--checkpoint-interval", "2h", "--restart-time", "1h", "--json").ok(t)
 	var told struct {
 		Policies []struct{ Operations map[string]any }
 	}
 	if err := json.Unmarshal([]byte(out), &told); err != nil {
 		t.Fatal(err)
 	}
-	for key, want := range map[string]float64{"useful_cpu_hours": 6, "lost_cpu_hours": 2, "powered_node_hours": 16, "boots": 0} {
+	for key, want := range map[string]float64{"useful_cpu_hours": 6, "lost_cpu_hours": 2.5, "powered_node_hours": 17, "boots": 0} {
 		if got := told.Policies[0].Operations[key]; got != want {
 			t.Errorf("%s is %v, want %v", key, got, want)
 		}

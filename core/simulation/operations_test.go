@@ -56,7 +56,7 @@ func TestFaultCostsTheWorkSinceTheCheckpoint(t *testing.T) {
 		"a crash without a spare node":           {nodes: 2, crash: true, end: 200 + 5 + 70},
 		"the job hangs until the repair":         {nodes: 3, end: 200 + 5 + 70},
 		"the job hangs until its limit":          {nodes: 3, limit: 120, end: 120 + 5 + 70},
-		"heal moves the job":                     {nodes: 3, heal: true, end: 50 + 5 + 70},
+		"heal moves the job":                     {nodes: 3, heal: true, end: 51 + 5 + 70},
 		"a node that heal has given up is fixed": {nodes: 2, heal: true, end: 200 + 5 + 70},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -65,7 +65,7 @@ func TestFaultCostsTheWorkSinceTheCheckpoint(t *testing.T) {
 				Checkpoint: 30 * time.Minute, Restart: 5 * time.Minute, Boot: 5 * time.Minute,
 			}
 			if test.heal {
-				ops.Automations = shipped(t, "heal", "")
+				ops.Automations = shipped(t, "heal", `{"settle_seconds": 59}`) // and a second to see its drain
 			}
 			job := minutesJob("ada", 0, 100, 2)
 			job.Limit = test.limit * time.Minute

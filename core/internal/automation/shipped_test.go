@@ -12,8 +12,9 @@ import (
 
 func (s *site) judge(node string, verdict core.Verdict) {
 	s.must(core.JudgeNodes{Judgements: []core.Judgement{{Node: node, Check: "gpu", Verdict: verdict, Reason: "Xid 79"}}})
-	s.pass(time.Second)
-	s.pass(time.Second)
+	for range 3 {
+		s.pass(time.Second)
+	}
 }
 
 func (s *site) wantsDrain(node, reason string) {
@@ -27,7 +28,7 @@ func TestHealRepairsANodeAndRestartsItsJobFirst(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 4)
 	s.activate(core.PluginCheck, "gpu")
-	s.shipped("heal", `{"test_command": "burn"}`, "node-command:burn")
+	s.shipped("heal", `{"test_command": "burn", "settle_seconds": 0}`, "node-command:burn")
 	early := s.submit(1, func(spec *core.JobSpec) { spec.Hold, spec.TimeLimit = true, time.Minute })
 	large, other := s.submit(3), s.submit(1)
 	s.pass(0)
@@ -61,26 +62,22 @@ func TestHealRepairsANodeAndRestartsItsJobFirst(t *testing.T) {
 	s.wantCalls("")
 }
 
-func TestHealKeepsOutNodes(t *testing.T) {
+func TestHealKeepsANodeOutAfterAFailedReboot(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 4)
 	s.activate(core.PluginCheck, "gpu")
-	s.shipped("heal", `{"max_job_failures": 3, "test_seconds": 600}`)
-	for _, uid := range []uint32{1, 1, 1, 2} {
-		s.wantsDrain("n0", "")
-		id := s.submit(1, func(spec *core.JobSpec) { spec.UID, spec.Terms = uid, &core.Terms{NodeList: "n0"} })
-		s.pass(0)
-		s.end(id, core.JobFailed)
-		s.pass(0)
-	}
-	s.wantsDrain("n0", "3 jobs failed in a row")
-
+	s.shipped("heal", `{"settle_seconds": 0}`)
 	s.judge("n1", core.VerdictUnfit)
-	s.wantCalls("exit status 1", "reboot n1")
-	s.wantsDrain("n1", "reboot failed: exit status 1")
-	s.pass(time.Second)
-	s.pass(10 * time.Minute)
-	s.wantsDrain("n1", "still unhealthy")
+	s.wantCalls("undefined command reboot", "reboot n1")
+	s.judge("n1", core.VerdictFit)
+	s.pass(time.Hour)
+	if s.wantsDrain("n1", "reboot failed"); !strings.Contains(s.warning("heal"), "undefined command reboot") {
+		t.Errorf("the warning is %q", s.warning("heal"))
+	}
+	s.must(core.DrainNode{Name: "n1"})
+	if s.pass(time.Second); s.warning("heal") != "" {
+		t.Errorf("the warning stays: %q", s.warning("heal"))
+	}
 }
 
 func TestHealPutsAJobFirstAfterANodeFailure(t *testing.T) {
@@ -209,7 +206,7 @@ func TestIdleWarnsAndThenCancels(t *testing.T) {
 	asleep, busy, idleGPU, busyGPU := s.submit(1), s.submit(1), s.submit(1, gpu), s.submit(1, gpu)
 	s.cpuTime, s.gpuUse = map[core.JobID]time.Duration{}, map[core.JobID]float64{idleGPU: 0, busyGPU: 90, busy: 0} // busy has no GPU
 	for round := range 6 {
-		s.cpuTime[busy], s.cpuTime[idleGPU] = time.Duration(round)*time.Minute, time.Duration(round)*time.Hour
+		s.cpuTime[busy] = time.Duration(round) * time.Minute
 		if s.pass(5 * time.Minute); round == 3 {
 			s.wants(asleep, core.JobRunning)
 			s.wantCalls("", core.MailCommand+" ", core.MailCommand+" ")

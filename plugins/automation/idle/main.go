@@ -1,4 +1,5 @@
-// Idle is an automation that warns the owner of a job whose GPUs or CPUs stay idle, and then cancels the job.
+// Idle is an automation that warns the owner of a job whose CPUs and GPUs stay idle, and then cancels the job. When many
+// jobs stop working together, it only warns the operator.
 package main
 
 import (
@@ -19,15 +20,16 @@ var schema string
 // settings has its times in milliseconds.
 var settings struct {
 	interval, warn, grace int64
-	cancel                bool
-	cpu, gpu              float64  // percent; a job below it is idle
+	cancel, gpusAlone     bool
+	outageJobs            int      // negative: from the number of jobs
+	cpu, gpu              float64  // percent of one; a job below both is idle
 	partitions, exempt    []string // no partitions: all
 }
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "idle", Version: "0.1.1", ConfigSchema: schema,
-		Description: "Warns about jobs whose GPUs or CPUs stay idle, and then cancels them.",
+		Name: "idle", Version: "0.2.0", ConfigSchema: schema,
+		Description: "Warns about jobs whose CPUs and GPUs stay idle, and then cancels them.",
 	},
 	Inputs: []string{abi.InputMeasured, abi.InputState}, Grants: []string{"action:notify", "action:cancel"},
 	Configure: configure, React: react,
@@ -43,16 +45,30 @@ func configure(v json.Value) error {
 	s.warn, s.grace = 1000*v.Get("warn_seconds").Int(1800), 1000*v.Get("grace_seconds").Int(1800)
 	s.cpu, s.gpu = v.Get("cpu_percent").Float(1), v.Get("gpu_percent").Float(5)
 	s.partitions, s.exempt = v.Get("partitions").Texts(), v.Get("exempt_users").Texts()
+	s.gpusAlone, s.outageJobs = v.Get("gpus_alone").Bool(s.cpu == 0), int(v.Get("outage_jobs").Int(-1))
 	return nil
 }
 
 // maxDelay is how late a measurement may be, in milliseconds, for the delay to count as idle time.
 const maxDelay = 15_000
 
+// workingCPU is the percentage of a CPU above which a job has done more than start.
+const workingCPU = 10
+
 // sample is the state of one attempt, under the key "JOB.ATTEMPT".
 type sample struct {
 	at, cpu       int64 // of the last measurement
 	since, warned int64 // when it became idle, and when its owner was told; 0: not
+	worked        bool  // it was seen busy
+	hasGPUs       bool  // they were measured at some time
+}
+
+// watch is a running job with its sample.
+type watch struct {
+	*abi.JobInfo
+	sample
+	key   string
+	fresh bool // this call has a new measurement
 }
 
 func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
@@ -60,6 +76,7 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 		return
 	}
 	answer.Wake(r.Now + settings.interval)
+	var jobs []*watch
 	watched := map[string]bool{}
 	for i := range r.Running {
 		job := &r.Running[i]
@@ -67,49 +84,84 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 			len(settings.partitions) > 0 && !slices.Contains(settings.partitions, job.Partition) {
 			continue
 		}
-		key := strconv.FormatUint(job.ID, 10) + "." + strconv.FormatUint(uint64(job.Attempt), 10)
-		watched[key] = true
-		last := parse(r.Data.Get(key))
-		if job.Measured > last.at && len(answer.Actions) < abi.MaxActions && r.Data.Free() > 256 {
-			r.Data.Set(key, judge(job, last, answer).text())
-		}
+		w := &watch{JobInfo: job, key: strconv.FormatUint(job.ID, 10) + "." + strconv.FormatUint(uint64(job.Attempt), 10)}
+		w.sample = parse(r.Data.Get(w.key))
+		w.measure()
+		jobs, watched[w.key] = append(jobs, w), true
 	}
 	for _, key := range r.Data.Keys("") {
 		if !watched[key] {
 			r.Data.Delete(key)
 		}
 	}
-}
-
-// judge compares a job's new measurement with the last. A job whose GPUs are measured is judged by them alone.
-func judge(job *abi.JobInfo, last sample, answer *abi.AutomationAnswer) sample {
-	next := sample{at: job.Measured, cpu: int64(job.CPUMilliseconds)}
-	what, isIdle := "CPUs", 100*float64(next.cpu-last.cpu) < settings.cpu*float64(next.at-last.at)*float64(job.CPUs)
-	if percent, measured := job.Values["gpu_utilization"]; measured && job.GPUs+job.Shards > 0 {
-		what, isIdle = "GPUs", percent < settings.gpu
-	}
-	if !isIdle || last.at == 0 || next.cpu < last.cpu {
-		return next
-	}
-	next.since, next.warned = cmp.Or(last.since, last.at), last.warned
-	if gap := next.at - last.at - settings.interval; gap > maxDelay { // there was no leader, or no agent
-		next.since += gap
-		if next.warned != 0 {
-			next.warned += gap
+	stalled := stalledTogether(jobs)
+	for _, w := range jobs {
+		if r.Data.Free() <= 256 && r.Data.Get(w.key) == nil || r.Data.Free() <= 64 {
+			continue
+		}
+		if stalled[w] {
+			w.warned = 0 // afterwards it gets a new warning, and the whole grace time
+		} else if w.fresh && w.since != 0 && len(answer.Actions) < abi.MaxActions-1 {
+			w.act(answer)
+		}
+		if w.at != 0 {
+			r.Data.Set(w.key, w.text())
 		}
 	}
-	action := abi.Action{Job: job.ID, Attempt: job.Attempt, Reason: "its " + what + " have been idle for " + minutes(next.at-next.since)}
+	answer.Do(abi.Action{Kind: abi.ActionWarn, Reason: outageWarning(jobs, stalled)})
+}
+
+// measure compares a job's new measurement with the last. Usage is an amount, so a job's size does not matter.
+func (w *watch) measure() {
+	percent, measured := w.Values["gpu_utilization"] // of its allocation
+	measured = measured && w.GPUs+w.Shards > 0
+	if w.Measured <= w.at {
+		return
+	}
+	last := w.sample
+	w.sample = sample{at: w.Measured, cpu: int64(w.CPUMilliseconds), worked: last.worked, hasGPUs: last.hasGPUs || measured}
+	if last.at == 0 || w.cpu < last.cpu {
+		return
+	}
+	cpu := 100 * float64(w.cpu-last.cpu) / float64(w.at-last.at)
+	busyGPU := measured && percent*float64(max(w.GPUs, 1)) >= settings.gpu
+	if busyGPU || cpu >= settings.cpu && !(settings.gpusAlone && w.hasGPUs) {
+		w.worked = w.worked || busyGPU || cpu >= workingCPU
+		return
+	}
+	gap := w.at - last.at - settings.interval // without a leader or an agent
 	switch {
-	case next.warned == 0 && next.at-next.since >= settings.warn:
-		if action.Kind, next.warned = abi.ActionNotify, next.at; settings.cancel {
+	case w.hasGPUs && !measured && last.since == 0:
+		return
+	case w.hasGPUs && !measured: // its GPUs may be busy
+		gap = w.at - last.at
+	case gap <= maxDelay:
+		gap, w.fresh = 0, true
+	default:
+		w.fresh = true
+	}
+	if w.since = cmp.Or(last.since, last.at) + gap; last.warned != 0 {
+		w.warned = last.warned + gap
+	}
+}
+
+// act warns about an idle job or cancels it, if that is due.
+func (w *watch) act(answer *abi.AutomationAnswer) {
+	what := "CPUs"
+	if w.hasGPUs {
+		what = "GPUs"
+	}
+	action := abi.Action{Job: w.ID, Attempt: w.Attempt, Reason: "its " + what + " have been idle for " + minutes(w.at-w.since)}
+	switch {
+	case w.warned == 0 && w.at-w.since >= settings.warn:
+		if action.Kind, w.warned = abi.ActionNotify, w.at; settings.cancel {
 			action.Reason += "; it is cancelled in " + minutes(settings.grace) + " unless it uses them"
 		}
 		answer.Do(action)
-	case next.warned != 0 && settings.cancel && next.at-next.warned >= settings.grace:
+	case w.warned != 0 && settings.cancel && w.at-w.warned >= settings.grace:
 		action.Kind = abi.ActionCancel
 		answer.Do(action)
 	}
-	return next
 }
 
 func minutes(ms int64) string {
@@ -121,16 +173,26 @@ func minutes(ms int64) string {
 
 func (s *sample) fields() [4]*int64 { return [4]*int64{&s.at, &s.cpu, &s.since, &s.warned} }
 
+// parse reads four numbers, and flags after a comma. Version 0.1.0 takes a number with flags for 0, so after a rollback
+// it only repeats its warning.
 func parse(text []byte) (s sample) {
-	for i, field := range strings.Fields(string(text)) {
+	numbers, flags, _ := strings.Cut(string(text), ",")
+	for i, field := range strings.Fields(numbers) {
 		*s.fields()[i], _ = strconv.ParseInt(field, 36, 64)
 	}
+	s.worked, s.hasGPUs = strings.Contains(flags, "w"), strings.Contains(flags, "g")
 	return s
 }
 
 func (s sample) text() (text []byte) {
 	for _, field := range s.fields() {
 		text = append(strconv.AppendInt(text, *field, 36), ' ')
+	}
+	if text[len(text)-1] = ','; s.worked {
+		text = append(text, 'w')
+	}
+	if s.hasGPUs {
+		text = append(text, 'g')
 	}
 	return text
 }
