@@ -33,12 +33,29 @@ func TestSimulateRunsAnAutomationOnFaults(t *testing.T) {
 	}
 }
 
+func TestSimulateAddsOutagesAndFailingJobs(t *testing.T) {
+	t.Parallel()
+	out := rowel(t, "simulate", "--jobs", "20", "--nodes", "4x1", "--outages", "2", "--outage-nodes", "3", "--failing-jobs", "7", "--json").ok(t)
+	var told struct {
+		Policies []struct{ Operations map[string]any }
+	}
+	if err := json.Unmarshal([]byte(out), &told); err != nil {
+		t.Fatal(err)
+	}
+	if got := told.Policies[0].Operations; got["outages"] != 2.0 || got["failed_jobs"] != 7.0 || got["healthy_nodes_drained"] != 0.0 {
+		t.Errorf("the figures are %v", got)
+	}
+}
+
 func TestSimulateRefusesInvalidOperations(t *testing.T) {
 	t.Parallel()
 	for flags, want := range map[string]string{
-		"--boot-time 5":        "invalid --boot-time",
-		"--fault-effect melt":  "expected hang or crash",
-		"--fault-effect crash": "requires --faults",
+		"--boot-time 5":                "invalid --boot-time",
+		"--fault-effect melt":          "expected hang or crash",
+		"--fault-effect crash":         "requires --faults",
+		"--failing-jobs -1":            "invalid --failing-jobs",
+		"--outage-nodes 2":             "require --outages",
+		"--outages 1 --outage-time 0s": "at least 1s",
 	} {
 		rowel(t, append([]string{"simulate"}, strings.Fields(flags)...)...).fails(t, core.ExitUsage, want)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/internal/automation"
+	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -38,7 +39,7 @@ func (o *operations) beginAutomations() error {
 		}
 		o.runners = append(o.runners, runner{Runner: &automation.Runner{
 			Slot: m.Name, Activation: activation, Inputs: m.Inputs, React: o.caller(a), View: o.s.store.View, Proposer: o,
-			PerMinute: config.Default().Plugins.ActionsPerMinute,
+			Measurements: o, PerMinute: config.Default().Plugins.ActionsPerMinute,
 		}})
 	}
 	return nil
@@ -53,9 +54,43 @@ func (o *operations) caller(a Automation) func(context.Context, *abi.AutomationR
 			}
 		}
 		answer, fault, err := a.React(ctx, request)
-		return answer, nil, cmp.Or(err, fault)
+		return answer, nil, cmp.Or(err, fault, checkSimulated(answer.Actions, a.Manifest().Grants))
 	}
 }
+
+// checkSimulated refuses the granted actions whose effect on a job's run a trace does not tell.
+func checkSimulated(actions []abi.Action, grants []string) error {
+	unknown := []string{abi.ActionSubmit, abi.ActionSignal, abi.ActionSuspend, abi.ActionRequeueFinished}
+	updatable := []string{
+		"job_name", "comment", "admin_comment", "nice", "priority", "constraint", "nodelist", "exclude", "mem_mib", "mem_per_cpu_mib",
+		"output", "error", "mail_user",
+	}
+	const remedy = `: try the automation with "rowel plugin shadow"`
+	for i := range actions {
+		switch a := &actions[i]; {
+		case !slices.Contains(grants, abi.GrantActionPrefix+a.Kind):
+		case slices.Contains(unknown, a.Kind):
+			return core.Errorf(core.Invalid, "the simulator does not support the action %s"+remedy, a.Kind)
+		case a.Kind == abi.ActionUpdate && a.Set != nil:
+			for _, field := range plugin.AmendedFields(*a.Set) {
+				if !slices.Contains(updatable, field) {
+					return core.Errorf(core.Invalid, "the simulator does not support an update of %s"+remedy, field)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+var _ automation.Verdicts = (*operations)(nil)
+
+// MeasureJob implements automation.Measurements. A trace has no measurements.
+func (*operations) MeasureJob(*core.Job) (time.Time, time.Duration, uint64, map[string]float64) {
+	return time.Time{}, 0, 0, nil
+}
+
+// NodeValues implements automation.Measurements.
+func (*operations) NodeValues(string) map[string]float64 { return nil }
 
 // activate installs a plugin without its module, and activates it with the grants that it requests.
 func (o *operations) activate(p core.Plugin) (core.Activation, error) {
@@ -78,7 +113,7 @@ func (o *operations) activate(p core.Plugin) (core.Activation, error) {
 
 // react steps each automation once, and lets the nodes do what follows.
 func (o *operations) react(ctx context.Context) error {
-	if err := o.boot(); err != nil {
+	if err := cmp.Or(o.boot(), o.judgeAgain()); err != nil {
 		return err
 	}
 	for i := range o.runners {
@@ -108,24 +143,37 @@ func (o *operations) Propose(_ context.Context, command core.Command) (core.Resu
 	if err != nil {
 		return nil, err
 	}
-	if len(c.Actions)+len(c.State) == 0 && o.scheduled == index { // only its position has moved
+	if len(c.Actions)+len(c.State)+len(o.held) == 0 && o.scheduled == index { // only its position has moved
 		o.scheduled = o.s.store.View().Index()
 	}
 	var jobs []core.JobID
 	for i := range c.Actions {
-		if o.totals.Actions++; c.Actions[i].Job != 0 {
+		if o.totals.Actions++; c.Actions[i].Job != 0 && !slices.Contains(jobs, c.Actions[i].Job) {
 			jobs = append(jobs, c.Actions[i].Job)
+			o.noteInterruption(c.Actions[i].Job)
 		}
 	}
-	return result, o.follow(jobs)
+	return result, o.follow(append(jobs, o.held...))
 }
 
-// finishCalls ends the queued commands without running them. They succeed, except for an automation's on a faulty node.
+// dueTime returns when a queued command ends: at once, unless it holds a job's end open.
+func dueTime(call *core.CommandCall) time.Duration {
+	if call.Command != core.EndCommand {
+		return none
+	}
+	return call.At.Add(call.Wait).Sub(epoch)
+}
+
+// finishCalls ends the queued commands without running them. They succeed, except for an automation's on a node with
+// a fault or an outage.
 func (o *operations) finishCalls() error {
 	var command core.FinishCalls
 	for call := range o.s.store.View().CommandCalls() {
+		if dueTime(call) > o.now() {
+			continue
+		}
 		outcome := core.CommandOutcome{ID: call.ID}
-		if call.OnNode && call.Slot != "" && o.nodes.open[call.Nodes] > 0 {
+		if call.OnNode && call.Slot != "" && !o.nodes.isHealthy(call.Nodes) {
 			outcome.ExitCode, outcome.Error = 1, "exit status 1"
 		}
 		command.Outcomes = append(command.Outcomes, outcome)
@@ -133,6 +181,8 @@ func (o *operations) finishCalls() error {
 	if len(command.Outcomes) == 0 {
 		return nil
 	}
-	_, err := o.s.apply(command)
-	return err
+	if _, err := o.s.apply(command); err != nil {
+		return err
+	}
+	return o.follow(slices.Clone(o.held))
 }

@@ -4,30 +4,41 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
 
-// faultCheck is the health check that a faulty node fails.
-const faultCheck = "fault"
+// The health checks that a node fails during a fault, and during a shared outage.
+const (
+	faultCheck  = "fault"
+	outageCheck = "shared"
+)
 
 // nodeFaults is the state of the hardware.
 type nodeFaults struct {
 	events   []faultEvent   // those to come, by time
 	open     map[string]int // present faults by node
+	outages  map[string]int // present shared outages by node
 	repaired []string       // the nodes whose last fault has just ended
+
+	unheard []core.Judgement         // failures that the drain limit has held back
+	drained map[string]time.Duration // since when an automation keeps a healthy node drained
+	wronged map[string]bool          // the nodes that HealthyDrained counts
 }
 
 type faultEvent struct {
 	at     time.Duration
-	node   string
-	change int // of the node's number of faults
+	node   string // empty: a shared outage begins
+	change int    // of the node's number of faults or outages
+	shared bool
 }
 
 // beginFaults spreads the nodes that the faults name evenly over the cluster, because a fault trace omits the nodes that
 // never failed.
 func (o *operations) beginFaults() error {
+	o.nodes = nodeFaults{open: map[string]int{}, outages: map[string]int{}, drained: map[string]time.Duration{}, wronged: map[string]bool{}}
 	if len(o.Faults) == 0 {
 		return nil
 	}
@@ -48,11 +59,15 @@ func (o *operations) beginFaults() error {
 		if !named {
 			f.Node = nodes[numbers[f.Node]*len(nodes)/len(numbers)].Name
 		}
-		o.nodes.events = append(o.nodes.events, faultEvent{f.Start, f.Node, 1}, faultEvent{f.End, f.Node, -1})
+		o.nodes.events = append(o.nodes.events, faultEvent{f.Start, f.Node, 1, false}, faultEvent{f.End, f.Node, -1, false})
 	}
+	return o.activateCheck(faultCheck)
+}
+
+// activateCheck is called when the events of a check have been added.
+func (o *operations) activateCheck(name string) error {
 	slices.SortStableFunc(o.nodes.events, func(a, b faultEvent) int { return cmp.Compare(a.at, b.at) })
-	o.nodes.open = map[string]int{}
-	_, err := o.activate(core.Plugin{Name: faultCheck, Version: "1.0.0", Kind: core.PluginCheck})
+	_, err := o.activate(core.Plugin{Name: name, Version: "1.0.0", Kind: core.PluginCheck})
 	return err
 }
 
@@ -60,6 +75,10 @@ func (o *operations) beginFaults() error {
 func (o *operations) replayFaults() (err error) {
 	for n := &o.nodes; err == nil && len(n.events) > 0 && n.events[0].at <= o.now(); n.events = n.events[1:] {
 		e := n.events[0]
+		if e.shared {
+			err = o.replayOutage(e)
+			continue
+		}
 		n.open[e.node] += e.change
 		o.totals.Faults += max(e.change, 0)
 		switch o.active = o.now(); {
@@ -82,10 +101,10 @@ func (o *operations) jobsOn(node string) (ids []core.JobID) {
 func (o *operations) fail(node string) error {
 	jobs := o.jobsOn(node)
 	if !o.Crash {
-		for _, id := range jobs {
+		for _, id := range slices.DeleteFunc(jobs, o.isHeld) {
 			o.hang(id)
 		}
-		return o.judge(node, core.VerdictUnfit)
+		return o.judge(node, faultCheck, core.VerdictUnfit)
 	}
 	if _, err := o.s.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: node, Down: true, Reason: "simulated fault"}}}); err != nil {
 		return err
@@ -95,20 +114,73 @@ func (o *operations) fail(node string) error {
 
 func (o *operations) repair(name string) error {
 	o.nodes.repaired = append(o.nodes.repaired, name)
-	if err := o.requeue(o.jobsOn(name)); err != nil {
+	if err := o.requeue(slices.DeleteFunc(o.jobsOn(name), o.isHeld)); err != nil {
 		return err
 	}
 	if node := o.s.store.View().Node(name); node.Down {
 		return o.register(node)
 	}
-	return o.judge(name, core.VerdictFit)
+	return o.judge(name, faultCheck, core.VerdictFit)
 }
 
-func (o *operations) judge(node string, verdict core.Verdict) error {
-	_, err := o.s.apply(core.JudgeNodes{Judgements: []core.Judgement{
-		{Node: node, Check: faultCheck, Verdict: verdict, Reason: "simulated fault"},
-	}})
+func (o *operations) judge(node, check string, verdict core.Verdict) error {
+	j := core.Judgement{Node: node, Check: check, Verdict: verdict, Reason: "simulated fault"}
+	o.nodes.unheard = slices.DeleteFunc(o.nodes.unheard, func(u core.Judgement) bool { return u.Node == node && u.Check == check })
+	_, err := o.s.apply(core.JudgeNodes{Judgements: []core.Judgement{j}})
+	if verdict == core.VerdictUnfit && !o.isHeard(j) {
+		o.nodes.unheard = append(o.nodes.unheard, j)
+	}
 	return err
+}
+
+func (o *operations) isHeard(j core.Judgement) bool {
+	return o.s.store.View().Node(j.Node).Objection(j.Check) != nil
+}
+
+// judgeAgain repeats the failures that the drain limit has held back, if it has room now.
+func (o *operations) judgeAgain() error {
+	if len(o.nodes.unheard) == 0 {
+		return nil
+	}
+	if drains := o.s.store.View().Drains(); drains.Nodes >= drains.Limit {
+		return nil
+	}
+	_, err := o.s.apply(core.JudgeNodes{Judgements: o.nodes.unheard})
+	o.nodes.unheard = slices.DeleteFunc(o.nodes.unheard, o.isHeard)
+	return err
+}
+
+// FailingChecks implements automation.Verdicts.
+func (o *operations) FailingChecks(node string) (checks []string) {
+	if o.nodes.open[node] > 0 && !o.Crash {
+		checks = append(checks, faultCheck)
+	}
+	if o.nodes.outages[node] > 0 {
+		checks = append(checks, outageCheck)
+	}
+	return checks
+}
+
+func (n *nodeFaults) isHealthy(node string) bool { return n.open[node]+n.outages[node] == 0 }
+
+// noteDrain notes whether an automation keeps a node drained for no reason.
+func (o *operations) noteDrain(node *core.Node) {
+	needless := strings.HasPrefix(node.DrainedBy, core.PluginUserPrefix) && node.Jobs == 0 && node.Power.State != core.Rebooting &&
+		o.nodes.isHealthy(node.Name)
+	if !needless {
+		delete(o.nodes.drained, node.Name)
+	} else if _, known := o.nodes.drained[node.Name]; !known {
+		o.nodes.drained[node.Name] = o.now()
+	}
+}
+
+func (o *operations) countNeedlessDrains() {
+	for node, since := range o.nodes.drained {
+		if o.now()-since >= time.Hour {
+			o.nodes.wronged[node] = true
+		}
+	}
+	o.totals.HealthyDrained = len(o.nodes.wronged)
 }
 
 // resumeRepaired does what the operator does after a repair: resume a node that an automation has given up on.

@@ -20,6 +20,14 @@ type Operations struct {
 	// until they are requeued: by an automation, at their time limit, or at the end of the fault.
 	Crash bool
 
+	// Outages is the number of shared outages, at random times. In each, OutageNodes consecutive nodes (0: all) fail one
+	// health check for OutageTime, although they and their jobs are sound.
+	Outages, OutageNodes int
+	OutageTime           time.Duration
+
+	FailingJobs int    // further jobs, which fail within seconds on any node
+	Seed        uint64 // of Outages and FailingJobs
+
 	Checkpoint time.Duration // a job saves its work at this interval; 0: it restarts from the beginning
 	Restart    time.Duration // without progress at the start of each attempt but the first
 	Boot       time.Duration // of a node that is powered up or rebooted
@@ -38,6 +46,15 @@ type OperationsResult struct {
 	Restarts, Cancelled int // of jobs; restarts include those after a preemption
 	Actions, Refused    int // of automations
 
+	Outages, Failed int // shared outages, and Operations.FailingJobs that have ended
+
+	// HealthyDrained counts the nodes that an automation has kept drained for an hour without a fault, an outage or a job.
+	HealthyDrained int
+	// Interrupted counts how often an automation requeued a job that was making progress, and InterruptedWork the CPU
+	// seconds that this lost since the last checkpoints and for the restarts.
+	Interrupted     int
+	InterruptedWork float64
+
 	// UsefulTime is, by user, the fraction of the time from submission to end in which jobs did work that they kept.
 	// Jobs are weighted by their CPUs.
 	UsefulTime map[string]float64
@@ -54,6 +71,7 @@ const (
 	maxRounds = 10_000
 
 	highPartition = "high"
+	firstUID      = 1000
 )
 
 // operations is the part of a simulation that Operations describes.
@@ -65,7 +83,9 @@ type operations struct {
 	runners []runner
 	nodes   nodeFaults
 	jobs    map[core.JobID]*progress // of those that have started and are not over
+	held    []core.JobID             // those whose end is held open
 	users   map[string]*userTime
+	uids    map[string]uint32
 
 	next      time.Duration // of the next event here, or none
 	recovery  time.Duration // when a requeued job next stops keeping its nodes, or none
@@ -85,6 +105,7 @@ func (s *simulation) beginOperations() error {
 	}
 	o := &operations{
 		Operations: s.config.Operations, s: s, jobs: map[core.JobID]*progress{}, users: map[string]*userTime{}, recovery: none,
+		uids: map[string]uint32{},
 	}
 	if s.ops = o; min(o.Checkpoint, o.Restart, o.Boot) < 0 {
 		return core.Errorf(core.Invalid, "the checkpoint interval, the restart time and the boot time must not be negative")
@@ -93,6 +114,9 @@ func (s *simulation) beginOperations() error {
 		return err
 	}
 	if err := o.beginFaults(); err != nil {
+		return err
+	}
+	if err := o.beginDisturbances(); err != nil {
 		return err
 	}
 	return o.beginAutomations()
@@ -129,6 +153,10 @@ func (s *simulation) specOf(job *Job) core.JobSpec {
 		if spec.Requeue, o.active = true, o.now(); slices.Contains(o.PreemptingUsers, job.User) {
 			spec.Partition = highPartition
 		}
+		if o.uids[job.User] == 0 {
+			o.uids[job.User] = firstUID + uint32(len(o.uids))
+		}
+		spec.UID = o.uids[job.User]
 	}
 	return spec
 }
@@ -185,12 +213,14 @@ func (o *operations) measure() {
 	o.totals.Allocated += o.busy * seconds
 	o.totals.Powered += o.powered * seconds
 	o.totals.Idle += o.idle * seconds
+	o.countNeedlessDrains()
 }
 
 // survey notes what holds until the next event, and finds that event.
 func (o *operations) survey() {
 	o.busy, o.powered, o.idle, o.next = float64(o.s.account.busy), 0, 0, none
 	for node := range o.s.store.View().Nodes() {
+		o.noteDrain(node)
 		if o.next = earlier(o.next, o.bootEnd(node)); node.Power.State == core.PoweredDown {
 			continue
 		}
@@ -203,6 +233,9 @@ func (o *operations) survey() {
 	}
 	for i := range o.runners {
 		o.next = earlier(o.next, o.runners[i].due)
+	}
+	for call := range o.s.store.View().CommandCalls() {
+		o.next = earlier(o.next, dueTime(call))
 	}
 	o.surveyJobs()
 	if o.s.account.last == o.now() {

@@ -18,6 +18,8 @@ type progress struct {
 	began    time.Duration // when this attempt has restarted and works; none while the job is pending
 	stalled  time.Duration // since when it hangs, or none
 	deadline time.Duration // of this attempt, or none
+	exited   time.Duration // while its end is held open
+	reruns   int           // after it had exited
 }
 
 // userTime sums up CPU seconds of a user's finished jobs.
@@ -113,6 +115,12 @@ func (o *operations) follow(ids []core.JobID) error {
 		if _, known := s.indices[id]; !known {
 			continue
 		}
+		if o.isHeld(id) {
+			if err := o.followHeld(id); err != nil {
+				return err
+			}
+			continue
+		}
 		if s.store.View().Job(id).State == core.JobCompleting {
 			if _, err := s.apply(core.ReportJobs{Reports: []core.JobReport{s.report(id, core.JobCancelled)}}); err != nil {
 				return err
@@ -126,14 +134,33 @@ func (o *operations) follow(ids []core.JobID) error {
 			s.noteDelay(id)
 		}
 		if state.Terminal() {
-			delete(s.indices, id)
-			delete(s.account.started, id)
-			delete(o.jobs, id)
-			s.account.last = o.now()
+			o.drop(id)
 			o.totals.Cancelled++
 		}
 	}
 	return nil
+}
+
+// drop forgets a job that has ended without useful work.
+func (o *operations) drop(id core.JobID) {
+	delete(o.s.indices, id)
+	delete(o.s.account.started, id)
+	delete(o.jobs, id)
+	o.s.account.last, o.active = o.now(), o.now()
+}
+
+// noteInterruption counts a job that an automation is requeuing, if it was making progress.
+func (o *operations) noteInterruption(id core.JobID) {
+	job, p := o.s.store.View().Job(id), o.jobs[id]
+	if p == nil || p.began == none || p.stalled != none || o.isHeld(id) || job.RequeuedBy == "" {
+		return
+	}
+	lost := o.now() - p.began
+	if lost > 0 && o.Checkpoint > 0 {
+		lost %= o.Checkpoint
+	}
+	o.totals.Interrupted++
+	o.totals.InterruptedWork += float64(o.s.account.started[id].cpus) * (lost + o.Restart).Seconds()
 }
 
 // surveyJobs finds when a hanging job next reaches its limit, and when a requeued one next gives up its nodes.

@@ -204,17 +204,25 @@ func (s *simulation) advance() error {
 func (s *simulation) end(now time.Duration) error {
 	var report core.ReportJobs
 	for len(s.ends) > 0 && s.ends[0].at <= now {
-		over := heap.Pop(&s.ends).(end)
-		report.Reports = append(report.Reports, s.report(over.job, core.JobCompleted))
-		s.ops.finish(over.job)
-		s.account.end(s, over.job)
-		delete(s.indices, over.job)
+		id := heap.Pop(&s.ends).(end).job
+		exit := s.report(id, core.JobCompleted)
+		if s.trace.Jobs[s.indices[id]].fails {
+			exit.State, exit.ExitCode = core.JobFailed, 1
+		}
+		report.Reports = append(report.Reports, exit)
 	}
 	if len(report.Reports) == 0 {
 		return nil
 	}
 	if _, err := s.apply(report); err != nil {
 		return err
+	}
+	for i := range report.Reports {
+		if id := report.Reports[i].Job; s.ops != nil && s.store.View().Job(id).EndHeld() {
+			s.ops.hold(id)
+		} else {
+			s.finish(id)
+		}
 	}
 	if s.config.Progress != nil {
 		s.config.Progress(len(s.account.waits))
@@ -225,6 +233,19 @@ func (s *simulation) end(now time.Duration) error {
 		return err
 	}
 	return nil
+}
+
+// finish accounts for a job that has exited by itself.
+func (s *simulation) finish(id core.JobID) {
+	if s.trace.Jobs[s.indices[id]].fails {
+		s.account.busy -= s.account.started[id].cpus
+		s.ops.totals.Failed++
+		s.ops.drop(id)
+		return
+	}
+	s.ops.finish(id)
+	s.account.end(s, id)
+	delete(s.indices, id)
 }
 
 func (s *simulation) report(id core.JobID, state core.JobState) core.JobReport {

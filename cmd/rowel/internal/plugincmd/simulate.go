@@ -82,7 +82,7 @@ same trace. --automation and --faults add automations and node faults, and repor
 				Name: "load", Value: 0.9,
 				Usage: "`PART` offered load of a synthetic workload, as a fraction of capacity (default: 0.9)",
 			},
-			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload, or of the first packing test (default: 1)"},
+			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload, of outages and failing jobs, or of the first packing test (default: 1)"},
 			&cli.StringFlag{Name: "inventory", Usage: "`FILE.csv` take the nodes, with their GPUs, from this node list (default: none)"},
 			&cli.Float64Flag{Name: "fill", Usage: "`PART` run a packing test with jobs that request this multiple of the GPUs, such as 1.3 (default: none)"},
 			&cli.IntFlag{Name: "runs", Value: 1, Usage: "`N` number of packing tests, with consecutive seeds (default: 1)"},

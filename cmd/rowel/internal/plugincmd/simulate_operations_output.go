@@ -10,7 +10,7 @@ import (
 
 type operationsOutput struct {
 	UsefulCPUHours   float64 `json:"useful_cpu_hours"`   // work that finished jobs kept
-	LostCPUHours     float64 `json:"lost_cpu_hours"`     // allocated to jobs that hung, restarted, repeated work or were cancelled
+	LostCPUHours     float64 `json:"lost_cpu_hours"`     // allocated to jobs that hung, restarted, repeated work, failed or were cancelled
 	PoweredNodeHours float64 `json:"powered_node_hours"` // time of nodes in any state but powered down
 	IdleNodeHours    float64 `json:"idle_node_hours"`    // the part of it without a job
 	Faults           int     `json:"faults"`             // node faults
@@ -19,6 +19,12 @@ type operationsOutput struct {
 	Cancelled        int     `json:"cancelled"`          // jobs that an automation cancelled
 	Actions          int     `json:"actions"`            // actions that automations proposed
 	RefusedActions   int     `json:"refused_actions"`    // those that were refused
+
+	Outages             int     `json:"outages"`               // shared outages
+	FailedJobs          int     `json:"failed_jobs"`           // those of --failing-jobs that ended
+	HealthyNodesDrained int     `json:"healthy_nodes_drained"` // kept drained for an hour without a fault, an outage or a job
+	InterruptedJobs     int     `json:"interrupted_jobs"`      // requeued by an automation while they made progress
+	InterruptedCPUHours float64 `json:"interrupted_cpu_hours"` // the part of the lost ones that this cost
 
 	UsefulTime map[string]float64 `json:"useful_time"` // by user: fraction of the time from submission to end spent on useful work
 }
@@ -32,6 +38,8 @@ func operationsOf(r *simulation.Result) *operationsOutput {
 		UsefulCPUHours: r.Busy / 3600, LostCPUHours: max(o.Allocated-r.Busy, 0) / 3600,
 		PoweredNodeHours: o.Powered / 3600, IdleNodeHours: o.Idle / 3600, Faults: o.Faults, Boots: o.Boots,
 		Restarts: o.Restarts, Cancelled: o.Cancelled, Actions: o.Actions, RefusedActions: o.Refused, UsefulTime: o.UsefulTime,
+		Outages: o.Outages, FailedJobs: o.Failed, HealthyNodesDrained: o.HealthyDrained,
+		InterruptedJobs: o.Interrupted, InterruptedCPUHours: o.InterruptedWork / 3600,
 	}
 }
 
@@ -61,6 +69,11 @@ func writeOperations(w io.Writer, results []*simulation.Result) error {
 	add("cancelled jobs", "%d", func(o *operationsOutput) any { return o.Cancelled })
 	add("actions", "%d", func(o *operationsOutput) any { return o.Actions })
 	add("refused actions", "%d", func(o *operationsOutput) any { return o.RefusedActions })
+	add("shared outages", "%d", func(o *operationsOutput) any { return o.Outages })
+	add("failed jobs", "%d", func(o *operationsOutput) any { return o.FailedJobs })
+	add("healthy nodes drained", "%d", func(o *operationsOutput) any { return o.HealthyNodesDrained })
+	add("interrupted jobs", "%d", func(o *operationsOutput) any { return o.InterruptedJobs })
+	add("interrupted CPU-hours", "%.1f", func(o *operationsOutput) any { return o.InterruptedCPUHours })
 	for _, user := range results[0].Users[:min(len(results[0].Users), shownUsers)] {
 		add("useful time, "+user.Name, "%.2f%%", func(o *operationsOutput) any { return 100 * o.UsefulTime[user.Name] })
 	}
