@@ -108,7 +108,8 @@ func (c *nameCollector) add(schema map[string]any, text, key string) {
 	names := []string{text}
 	if pattern, extracts := schema[extractKeyword].(string); extracts {
 		expression, err := regexp.Compile(pattern)
-		if names = nil; err != nil {
+		names = nil
+		if err != nil {
 			kind = extractKeyword + " " + pattern // reported like an unknown kind
 		} else {
 			for _, match := range expression.FindAllStringSubmatch(text, -1) {

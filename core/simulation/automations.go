@@ -148,7 +148,8 @@ func (o *operations) Propose(_ context.Context, command core.Command) (core.Resu
 	}
 	var jobs []core.JobID
 	for i := range c.Actions {
-		if o.totals.Actions++; c.Actions[i].Job != 0 && !slices.Contains(jobs, c.Actions[i].Job) {
+		o.totals.Actions++
+		if c.Actions[i].Job != 0 && !slices.Contains(jobs, c.Actions[i].Job) {
 			jobs = append(jobs, c.Actions[i].Job)
 			o.noteInterruption(c.Actions[i].Job)
 		}

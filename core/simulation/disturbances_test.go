@@ -97,7 +97,8 @@ func TestHeldEndsAreSimulated(t *testing.T) {
 	} {
 		ops := Operations{Checkpoint: time.Minute, Automations: []Automation{reactor(func(e *abi.Event) (actions []abi.Action) {
 			for _, a := range test.actions {
-				if a.Job = e.Job.ID; e.Kind == abi.EventEnding && e.Job.User == "ada" && e.Job.Attempt == 1 {
+				a.Job = e.Job.ID
+				if e.Kind == abi.EventEnding && e.Job.User == "ada" && e.Job.Attempt == 1 {
 					actions = append(actions, a)
 				}
 			}
@@ -123,7 +124,8 @@ func TestActionsWithUnknownEffectsEndASimulation(t *testing.T) {
 		"requeued 101 times": {Kind: abi.ActionRequeue},
 	} {
 		ops := Operations{Automations: []Automation{reactor(func(e *abi.Event) []abi.Action {
-			if action.Job = e.Job.ID; e.Kind != abi.EventEnding {
+			action.Job = e.Job.ID
+			if e.Kind != abi.EventEnding {
 				return nil
 			}
 			return []abi.Action{action}

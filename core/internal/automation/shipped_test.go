@@ -71,11 +71,13 @@ func TestHealKeepsANodeOutAfterAFailedReboot(t *testing.T) {
 	s.wantCalls("undefined command reboot", "reboot n1")
 	s.judge("n1", core.VerdictFit)
 	s.pass(time.Hour)
-	if s.wantsDrain("n1", "reboot failed"); !strings.Contains(s.warning("heal"), "undefined command reboot") {
+	s.wantsDrain("n1", "reboot failed")
+	if !strings.Contains(s.warning("heal"), "undefined command reboot") {
 		t.Errorf("the warning is %q", s.warning("heal"))
 	}
 	s.must(core.DrainNode{Name: "n1"})
-	if s.pass(time.Second); s.warning("heal") != "" {
+	s.pass(time.Second)
+	if s.warning("heal") != "" {
 		t.Errorf("the warning stays: %q", s.warning("heal"))
 	}
 }

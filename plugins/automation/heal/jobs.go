@@ -94,7 +94,8 @@ func (h *healer) noteSuccess(job *abi.JobInfo) {
 	if slices.ContainsFunc(job.Nodes, func(node string) bool { return slices.Contains(s.nodes, node) }) {
 		s.nodes = nil
 	}
-	if s.successes = min(s.successes+1, enough); position > s.first {
+	s.successes = min(s.successes+1, enough)
+	if position > s.first {
 		s.good = min(position, cmp.Or(s.good, position))
 	}
 	h.write("series/"+name, s.nodes, s.fields()...)
@@ -181,7 +182,8 @@ func (h *healer) forgetJobs() {
 	}
 	for _, key := range append(h.data.Keys("series/"), h.data.Keys("streak/")...) {
 		var start int64
-		if h.read(key, &start); h.now-start >= jobMemory {
+		h.read(key, &start)
+		if h.now-start >= jobMemory {
 			h.data.Delete(key)
 		} else {
 			h.Wake(h.now + jobMemory)

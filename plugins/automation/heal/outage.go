@@ -106,12 +106,14 @@ func (o *outages) count(nodes []*node) (tallies map[[2]string]tally, newcomers m
 			continue
 		}
 		for _, check := range n.checks {
-			if o.latest[check] = max(o.latest[check], n.failed); n.isNew(o.now) {
+			o.latest[check] = max(o.latest[check], n.failed)
+			if n.isNew(o.now) {
 				newcomers[check]++
 			}
 			for _, group := range groups {
 				t := tallies[[2]string{check, group}]
-				if t.recent++; n.shared == inOutage {
+				t.recent++
+				if n.shared == inOutage {
 					t.known++
 				}
 				tallies[[2]string{check, group}] = t

@@ -97,7 +97,8 @@ func (h *healer) observe(n *node) {
 		if n.phase == keptOut {
 			n.reboots = 0
 		}
-		if n.close(); len(n.checks) > 0 {
+		n.close()
+		if len(n.checks) > 0 {
 			n.failed, n.due = h.now, h.now+n.grace()
 		}
 	case n.phase == inService && len(n.checks) == 0:

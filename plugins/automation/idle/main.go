@@ -140,7 +140,8 @@ func (w *watch) measure() {
 	default:
 		w.fresh = true
 	}
-	if w.since = cmp.Or(last.since, last.at) + gap; last.warned != 0 {
+	w.since = cmp.Or(last.since, last.at) + gap
+	if last.warned != 0 {
 		w.warned = last.warned + gap
 	}
 }
@@ -154,7 +155,8 @@ func (w *watch) act(answer *abi.AutomationAnswer) {
 	action := abi.Action{Job: w.ID, Attempt: w.Attempt, Reason: "its " + what + " have been idle for " + minutes(w.at-w.since)}
 	switch {
 	case w.warned == 0 && w.at-w.since >= settings.warn:
-		if action.Kind, w.warned = abi.ActionNotify, w.at; settings.cancel {
+		action.Kind, w.warned = abi.ActionNotify, w.at
+		if settings.cancel {
 			action.Reason += "; it is cancelled in " + minutes(settings.grace) + " unless it uses them"
 		}
 		answer.Do(action)
@@ -188,7 +190,8 @@ func (s sample) text() (text []byte) {
 	for _, field := range s.fields() {
 		text = append(strconv.AppendInt(text, *field, 36), ' ')
 	}
-	if text[len(text)-1] = ','; s.worked {
+	text[len(text)-1] = ','
+	if s.worked {
 		text = append(text, 'w')
 	}
 	if s.hasGPUs {

@@ -63,7 +63,8 @@ func TestOnlyAJobThatUsesNothingIsCancelled(t *testing.T) {
 		"suspended":             {"", func(_ int, job *abi.JobInfo) { job.State = "SUSPENDED" }, 0},
 		"completing":            {"", func(_ int, job *abi.JobInfo) { job.State = "COMPLETING" }, 0},
 		"GPUs no longer measured": {"", func(minute int, job *abi.JobInfo) {
-			if gpus(job, 1, 0); minute > 5 {
+			gpus(job, 1, 0)
+			if minute > 5 {
 				job.Values = nil
 			}
 		}, 0},

@@ -53,7 +53,8 @@ func (p *pluginPlan) fetch(c *cli.Context, client *api.Client, use *core.PluginU
 	if err != nil {
 		return err
 	}
-	if use.SHA256 = artifact.SHA256(); known {
+	use.SHA256 = artifact.SHA256()
+	if known {
 		return nil
 	}
 	found, err := client.InspectPlugin(c.Context, artifact.Module, artifact.Signature)
