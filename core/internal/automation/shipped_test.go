@@ -208,7 +208,7 @@ func TestIdleWarnsAndThenCancels(t *testing.T) {
 	asleep, busy, idleGPU, busyGPU := s.submit(1), s.submit(1), s.submit(1, gpu), s.submit(1, gpu)
 	s.cpuTime, s.gpuUse = map[core.JobID]time.Duration{}, map[core.JobID]float64{idleGPU: 0, busyGPU: 90, busy: 0} // busy has no GPU
 	for round := range 6 {
-		s.cpuTime[busy] = time.Duration(round) * time.Minute
+		s.cpuTime[busy], s.cpuTime[idleGPU] = time.Duration(round)*time.Minute, time.Duration(round)*time.Hour
 		if s.pass(5 * time.Minute); round == 3 {
 			s.wants(asleep, core.JobRunning)
 			s.wantCalls("", core.MailCommand+" ", core.MailCommand+" ")

@@ -1,4 +1,4 @@
-// Idle is an automation that warns the owner of a job whose CPUs and GPUs stay idle, and then cancels the job. When many
+// Idle is an automation that warns the owner of a job whose GPUs or CPUs stay idle, and then cancels the job. When many
 // jobs stop working together, it only warns the operator.
 package main
 
@@ -22,14 +22,14 @@ var settings struct {
 	interval, warn, grace int64
 	cancel, gpusAlone     bool
 	outageJobs            int      // negative: from the number of jobs
-	cpu, gpu              float64  // percent of one; a job below both is idle
+	cpu, gpu              float64  // percent of one
 	partitions, exempt    []string // no partitions: all
 }
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
 		Name: "idle", Version: "0.2.0", ConfigSchema: schema,
-		Description: "Warns about jobs whose CPUs and GPUs stay idle, and then cancels them.",
+		Description: "Warns about jobs whose GPUs or CPUs stay idle, and then cancels them.",
 	},
 	Inputs: []string{abi.InputMeasured, abi.InputState}, Grants: []string{"action:notify", "action:cancel"},
 	Configure: configure, React: react,
@@ -45,7 +45,7 @@ func configure(v json.Value) error {
 	s.warn, s.grace = 1000*v.Get("warn_seconds").Int(1800), 1000*v.Get("grace_seconds").Int(1800)
 	s.cpu, s.gpu = v.Get("cpu_percent").Float(1), v.Get("gpu_percent").Float(5)
 	s.partitions, s.exempt = v.Get("partitions").Texts(), v.Get("exempt_users").Texts()
-	s.gpusAlone, s.outageJobs = v.Get("gpus_alone").Bool(s.cpu == 0), int(v.Get("outage_jobs").Int(-1))
+	s.gpusAlone, s.outageJobs = v.Get("gpus_alone").Bool(true), int(v.Get("outage_jobs").Int(-1))
 	return nil
 }
 

@@ -44,24 +44,23 @@ func gpus(job *abi.JobInfo, count uint64, percent float64) {
 	job.GPUs, job.Values = count, map[string]float64{"gpu_utilization": percent}
 }
 
-func TestOnlyAJobThatUsesNothingIsCancelled(t *testing.T) {
+func TestOnlyAnIdleJobIsCancelled(t *testing.T) {
 	gpuWithCPU := func(_ int, job *abi.JobInfo) { gpus(job, 8, 0); job.CPUMilliseconds += 60_000 }
 	for name, test := range map[string]struct {
 		config string
 		use    func(minute int, job *abi.JobInfo)
 		want   int // 0: never
 	}{
-		"asleep":                {"", func(int, *abi.JobInfo) {}, 60},
-		"idle GPUs":             {"", func(_ int, job *abi.JobInfo) { gpus(job, 8, 0) }, 60},
-		"a part of one core":    {"", func(_ int, job *abi.JobInfo) { job.CPUMilliseconds += 6000 }, 0},
-		"one GPU of 64":         {"", func(_ int, job *abi.JobInfo) { gpus(job, 64, 100.0/64) }, 0},
-		"a CPU phase":           {"", gpuWithCPU, 0},
-		"GPUs alone":            {`{"gpus_alone": true}`, gpuWithCPU, 60},
-		"no threshold for CPUs": {`{"cpu_percent": 0}`, gpuWithCPU, 60},
-		"no measurement":        {"", func(_ int, job *abi.JobInfo) { job.Measured = 0 }, 0},
-		"a stale measurement":   {"", func(_ int, job *abi.JobInfo) { job.Measured = min(job.Measured, sdktest.Now+120_000) }, 0},
-		"suspended":             {"", func(_ int, job *abi.JobInfo) { job.State = "SUSPENDED" }, 0},
-		"completing":            {"", func(_ int, job *abi.JobInfo) { job.State = "COMPLETING" }, 0},
+		"asleep":              {"", func(int, *abi.JobInfo) {}, 60},
+		"idle GPUs":           {"", func(_ int, job *abi.JobInfo) { gpus(job, 8, 0) }, 60},
+		"a part of one core":  {"", func(_ int, job *abi.JobInfo) { job.CPUMilliseconds += 6000 }, 0},
+		"one GPU of 64":       {"", func(_ int, job *abi.JobInfo) { gpus(job, 64, 100.0/64) }, 0},
+		"a CPU phase":         {`{"gpus_alone": false}`, gpuWithCPU, 0},
+		"GPUs alone":          {"", gpuWithCPU, 60},
+		"no measurement":      {"", func(_ int, job *abi.JobInfo) { job.Measured = 0 }, 0},
+		"a stale measurement": {"", func(_ int, job *abi.JobInfo) { job.Measured = min(job.Measured, sdktest.Now+120_000) }, 0},
+		"suspended":           {"", func(_ int, job *abi.JobInfo) { job.State = "SUSPENDED" }, 0},
+		"completing":          {"", func(_ int, job *abi.JobInfo) { job.State = "COMPLETING" }, 0},
 		"GPUs no longer measured": {"", func(minute int, job *abi.JobInfo) {
 			gpus(job, 1, 0)
 			if minute > 5 {
