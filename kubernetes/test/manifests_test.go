@@ -3,6 +3,7 @@ package test
 import (
 	"bytes"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -68,6 +69,17 @@ func TestManifestsAreWhatKubernetesKnows(t *testing.T) {
 			t.Errorf("%s has no objects", overlay)
 		}
 	}
+}
+
+// The power automation's resume command does not start without its temporary file.
+func TestControllersCanWriteTemporaryFiles(t *testing.T) {
+	controller := of[*appsv1.StatefulSet](build(t, site))[0].Spec.Template.Spec.Containers[0]
+	for _, mount := range controller.VolumeMounts {
+		if !mount.ReadOnly && slices.Contains(controller.Env, corev1.EnvVar{Name: "TMPDIR", Value: mount.MountPath}) {
+			return
+		}
+	}
+	t.Errorf("TMPDIR is no writable volume: %v", controller.Env)
 }
 
 // TestAgentsMountNoKeys guards against a Secret that would give every node the keys of the others.

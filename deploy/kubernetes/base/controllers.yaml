@@ -43,6 +43,9 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
+            # For SLURM_RESUME_FILE. /tmp is read-only, and an emptyDir there would make `kubectl drain` refuse the pod.
+            - name: TMPDIR
+              value: /var/lib/rowel
             # config.hcl reads these two; the components metrics and join-tokens change them.
             - name: METRICS_LISTEN
               value: 127.0.0.1:6822
