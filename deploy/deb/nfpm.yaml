@@ -32,6 +32,7 @@ contents:
   - {src: bin/rowel-lite, dst: /usr/bin/rowel-lite, file_info: {mode: 0755}}
   - {src: bin/plugins/*.wasm, dst: /usr/lib/rowel/plugins/, file_info: {mode: 0644}}
   - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
+  - {src: deploy/systemd/sudo.conf, dst: /usr/share/rowel/sudo.conf, file_info: {mode: 0644}}
   - {src: deploy/deb/config.hcl, dst: /etc/rowel/config.hcl, type: config, file_info: {mode: 0644}}
   - {src: deploy/pam/rowel-ssh, dst: /etc/pam.d/rowel-ssh, type: config, file_info: {mode: 0644}}
   - {src: config.hcl.example, dst: /usr/share/doc/rowel/examples/config.hcl, file_info: {mode: 0644}}
