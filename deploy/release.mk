@@ -3,7 +3,7 @@
 NFPM        = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
-.PHONY: operator image deb test-install vuln
+.PHONY: operator image deb test-install test-systemd vuln
 
 # A release is built and scanned with the Go that go.mod names, whichever is installed.
 deb image vuln: export GOTOOLCHAIN = auto
@@ -39,6 +39,10 @@ test-install: ## test `go install` and the Debian package
 	go mod download
 	go run $(NFPM) --version >/dev/null
 	go $(GOTEST) $(TAGS),install ./test/install
+
+test-systemd: deb ## run the manual's examples with the Debian package and a real systemd, in namespaces; requires root
+	root=$$(test/install/systemd/testdata/debian.sh) && CI=true go $(GOTEST) $(TAGS),install ./test/install/systemd \
+		-root "$$root" -deb "$$PWD/$$(ls -t bin/rowel_*.deb | head -n 1)"
 
 # The vulnerability database is a Go module too, so the scan needs only the module proxy.
 VULNDB = golang.org/x/vulndb
