@@ -65,7 +65,7 @@ func (o *operations) addFailingJobs(span time.Duration) {
 			at += randomTime(rng, time.Minute)
 		}
 		job := Job{
-			Submit: at, Limit: 10 * time.Minute, Tasks: 1, CPUsPerTask: 1, fails: true,
+			Submit: at, Limit: 10 * time.Minute, Tasks: 1, CPUsPerTask: 1,
 			User: fmt.Sprint("failing", 1+rng.IntN(failingUsers)), Account: trace.Jobs[rng.IntN(len(trace.Jobs))].Account,
 		}
 		count := min(left, 1+rng.IntN(maxBurst))
@@ -75,7 +75,17 @@ func (o *operations) addFailingJobs(span time.Duration) {
 		}
 		left -= count
 	}
-	slices.SortStableFunc(trace.Jobs, func(a, b Job) int { return cmp.Compare(a.Submit, b.Submit) })
+	order := make([]int, len(trace.Jobs))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(trace.Jobs[a].Submit, trace.Jobs[b].Submit) })
+	sorted := make([]Job, len(order))
+	o.s.failing = map[int]bool{}
+	for to, from := range order {
+		sorted[to], o.s.failing[to] = trace.Jobs[from], from >= len(o.s.trace.Jobs)
+	}
+	trace.Jobs = sorted
 	o.s.trace = &trace
 }
 

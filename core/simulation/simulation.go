@@ -64,6 +64,7 @@ type simulation struct {
 
 	submitted int                // jobs of the trace, from its start
 	indices   map[core.JobID]int // of the jobs that are not over -> in the trace
+	failing   map[int]bool       // by that index: it is one of Operations.FailingJobs
 	ends      ends
 	forgotten int // jobs that were over when the state last forgot
 	account   account
@@ -206,7 +207,7 @@ func (s *simulation) end(now time.Duration) error {
 	for len(s.ends) > 0 && s.ends[0].at <= now {
 		id := heap.Pop(&s.ends).(end).job
 		exit := s.report(id, core.JobCompleted)
-		if s.trace.Jobs[s.indices[id]].fails {
+		if s.failing[s.indices[id]] {
 			exit.State, exit.ExitCode = core.JobFailed, 1
 		}
 		report.Reports = append(report.Reports, exit)
@@ -237,7 +238,7 @@ func (s *simulation) end(now time.Duration) error {
 
 // finish accounts for a job that has exited by itself.
 func (s *simulation) finish(id core.JobID) {
-	if s.trace.Jobs[s.indices[id]].fails {
+	if s.failing[s.indices[id]] {
 		s.account.busy -= s.account.started[id].cpus
 		s.ops.totals.Failed++
 		s.ops.drop(id)

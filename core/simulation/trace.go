@@ -36,8 +36,6 @@ type Job struct {
 
 	// MilliGPU is how many thousandths the job needs of the one GPU in Gres; 0: all. AdaptGres turns it into shards.
 	MilliGPU uint32
-
-	fails bool // it is one of Operations.FailingJobs
 }
 
 // sort puts the jobs in the order in which they came: archives are written as jobs end.
