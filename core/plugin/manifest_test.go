@@ -36,7 +36,7 @@ func TestBadManifestIsRefusedInASentence(t *testing.T) {
 		"grant":            {`"abi"`, `"grants":["network"],"abi"`, `requests the grant "network"`},
 		"grant of checks":  {`"abi"`, `"grants":["read:/proc"],"abi"`, `requests the grant "read:/proc", which only a health check can have`},
 		"grant of no path": {`"policy"`, `"check","on_failure":"keep","grants":["read:/proc/.."]`, `names no absolute, clean path`},
-		"many grants":      {`"abi"`, `"grants":["` + strings.Repeat(`a","`, 20) + `b"],"abi"`, `too many grants requested: 21`},
+		"many grants":      {`"abi"`, `"grants":["` + strings.Repeat(`a","`, 40) + `b"],"abi"`, `too many grants requested: 41`},
 		"type":             {`"a"`, `7`, "invalid JSON in the manifest"},
 		"UTF-8":            {`"a"`, "\"\xff\"", "not UTF-8"},
 		"size":             {`"abi"`, `"x":"` + strings.Repeat("x", maxManifest) + `","abi"`, "the limit is 65536"},
