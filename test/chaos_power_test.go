@@ -26,14 +26,15 @@ func (c *chaos) powerCommands() (blocks string) {
 	return blocks
 }
 
-// orderPower has an operator power a node down or reboot it, once its jobs have ended.
+// orderPower has an operator power a node down or reboot it once it is idle. It accepts jobs until then, so the order
+// excuses it from nothing.
 func (c *chaos) orderPower(f chaosFault) func() {
 	names := []string{c.hosts[f.host].name}
 	c.operator.Go(func() {
 		ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 		defer cancel()
 		if f.variant%2 == 0 {
-			c.logf("reboot: error %v", c.client.RebootNodes(ctx, core.RebootNodes{Names: names, Reboot: core.Reboot{ASAP: true}}))
+			c.logf("reboot: error %v", c.client.RebootNodes(ctx, core.RebootNodes{Names: names}))
 		} else {
 			c.logf("power down: error %v", c.client.PowerNodes(ctx, core.PowerNodes{Names: names, Request: core.PowerDown}))
 		}
