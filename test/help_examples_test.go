@@ -50,6 +50,12 @@ var exampleSteps = []exampleStep{
 	{command: "top", replace: []string{"10s", "100ms"}},
 	{command: "scontrol", before: `export SLURM_JOB_NODELIST='n[1-2]'`},
 	{command: "pmix-helper", replace: []string{"helper .", "helper . || test $? = 69"}}, // libpmix is optional
+	{
+		command: "node power down",
+		before: `echo '{"idle_seconds": -1}' > power.json; rowel plugin install power.wasm
+			rowel plugin activate power --config power.json --grant=action:{power,drain,resume} --grant=command:{suspend,resume}`,
+		after: `rowel plugin deactivate power; rowel node resume 'n[1-2]'; rowel run -w 'n[1-2]' -N2 true`,
+	},
 	{command: "node drain"},
 	{command: "node resume"},
 
@@ -63,6 +69,13 @@ var exampleSteps = []exampleStep{
 	{command: "plugin history"},
 	{command: "plugin state show"},
 	{command: "plugin state clear"},
+	{
+		command: "plugin runs", // the controller lacks the command export, so each run fails
+		before: `test -e exporting || { rowel plugin install export.wasm; rowel plugin activate export --grant command:export; rowel run true
+			until test -n "$(rowel plugin runs --state retrying --noheader)"; do sleep 0.1; done; touch exporting; }`,
+		replace: []string{"000000000000002a000001", `"$(rowel plugin runs export --state skipped --noheader | awk 'NR == 1 { print $1 }')"`},
+		after:   `rowel plugin deactivate export`,
+	},
 	{command: "plugin data put", before: `echo 180 > forecast.csv`},
 	{command: "plugin data get"},
 	{command: "plugin data list"},

@@ -85,7 +85,9 @@ func newExampleSite(t *testing.T) *exampleSite {
 	ports := freePorts(t, 12)
 	s.configureDaemons(t, ports)
 	writeFile(t, s.work, "id-token", issuer.Token(map[string]any{"account": "nobody"}), 0o600)
-	command(t, "cp", buildGuest(t, "../../plugins/check/disk"), s.work)
+	for _, dir := range []string{"check/disk", "automation/power", "automation/export"} {
+		command(t, "cp", buildGuest(t, "../../plugins/"+dir), s.work)
+	}
 	// The embedded policy stands for every installed one, because the controllers have its machine code.
 	policy := c.install(t, writeFile(t, s.work, "strict.wasm", string(plugin.Embedded()), 0o644))
 	s.names = strings.NewReplacer(
