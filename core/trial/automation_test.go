@@ -166,9 +166,20 @@ func TestActionDifferences(t *testing.T) {
 // mirrorsEveryField checks the Rust SDK's codec, state and feeds with testdata/mirror.rs.
 func mirrorsEveryField(t *testing.T, module []byte) {
 	t.Helper()
+	needOtherFields := map[string]abi.Action{
+		"Set":     {Kind: abi.ActionUpdate, Job: 1, Reason: "r", Set: &abi.Amendment{Comment: new(`"ü`), Nice: new(uint32(0))}},
+		"User":    {Kind: abi.ActionSubmit, Reason: "r", User: "ada", Set: &abi.Amendment{WorkDir: new("/"), Argv: &[]string{"true"}}},
+		"Signal":  {Kind: abi.ActionSignal, Job: 1, Reason: "r", Signal: 10},
+		"Scope":   {Kind: abi.ActionSignal, Job: 1, Reason: "r", Signal: 10, Scope: abi.ScopeAll},
+		"Undrain": {Kind: abi.ActionPower, Nodes: []string{"n"}, Reason: "r", Power: abi.PoweringDown},
+		"Split":   {Kind: abi.ActionRun, Command: "c", Retry: true},
+	}
 	var want []abi.Action
 	for i := range reflect.TypeFor[abi.Action]().NumField() {
 		action := abi.Action{Kind: abi.ActionRun, Command: "c", Nodes: []string{"n"}}
+		if own, found := needOtherFields[reflect.TypeFor[abi.Action]().Field(i).Name]; found {
+			action = own
+		}
 		switch field := reflect.ValueOf(&action).Elem().Field(i); {
 		case !field.IsZero():
 		case field.CanInt():

@@ -31,7 +31,7 @@ impl Answer {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Action {
     pub kind: String,
-    /// One sentence, for the audit log and for users. Only `run` and `allow` need none.
+    /// One sentence, for the audit log and for users. Only `run`, `allow` and `warn` need none.
     pub reason: String,
     /// Returned in the events `result` and `refused`.
     pub tag: String,
@@ -47,10 +47,19 @@ pub struct Action {
     pub ahead: bool,
     /// For `requeue`: for so long, no other job starts on its healthy nodes.
     pub keep_seconds: u32,
+    /// For `update` and `submit`: an object with the job's new fields.
+    pub set: Option<Json>,
+    /// For `submit` without a job: the owner of the new one.
+    pub user: String,
+    pub signal: i32,
+    /// For `signal`: `script` or `all`; empty: the job's steps.
+    pub scope: String,
 
     pub nodes: Vec<String>,
     /// For `power`: `powering_down`, `powered_down` or `powering_up`.
     pub power: String,
+    /// For `powering_down`: also ends the drain, whoever began it.
+    pub undrain: bool,
 
     /// For `run` and `power`: the name of a command. The host list of `nodes` is its last argument.
     pub command: String,
@@ -59,18 +68,20 @@ pub struct Action {
     pub on_node: bool,
     /// Repeats the command until it exits with 0.
     pub retry: bool,
+    /// With `retry`: each line of `stdin` is a record, so a failing run can be halved.
+    pub split: bool,
 
     pub account: String,
     /// For `allow`: `cpu`, `gpu` or `billing`.
     pub resource: String,
-    /// For `allow`: added to the allowance.
+    /// For `allow`: added to the allowance. For `hold_end`: how long the job waits.
     pub seconds: i64,
     /// For `allow`: removes the allowance.
     pub remove: bool,
 }
 
 impl Action {
-    /// Returns a `cancel`, `requeue`, `hold`, `release`, `notify` or `annotate`.
+    /// Returns an action on a job, such as `cancel`, `requeue` or `update`.
     pub fn on_job(kind: &str, job: u64, reason: impl Into<String>) -> Action {
         Action { kind: kind.into(), job, reason: reason.into(), ..Action::default() }
     }
@@ -116,12 +127,18 @@ impl From<&Action> for Json {
             ("stdin", &a.stdin),
             ("account", &a.account),
             ("resource", &a.resource),
+            ("user", &a.user),
+            ("scope", &a.scope),
         ];
-        let others: [(&str, bool, Json); 9] = [
+        let others: [(&str, bool, Json); 13] = [
             ("job", a.job != 0, a.job.into()),
             ("attempt", a.attempt != 0, a.attempt.into()),
             ("keep_seconds", a.keep_seconds != 0, a.keep_seconds.into()),
             ("seconds", a.seconds != 0, a.seconds.into()),
+            ("signal", a.signal != 0, i64::from(a.signal).into()),
+            ("set", a.set.is_some(), a.set.clone().unwrap_or(Json::Null)),
+            ("undrain", a.undrain, true.into()),
+            ("split", a.split, true.into()),
             ("ahead", a.ahead, true.into()),
             ("on_node", a.on_node, true.into()),
             ("retry", a.retry, true.into()),
@@ -149,6 +166,12 @@ impl From<&Json> for Action {
             value: text("value"),
             ahead: flag("ahead"),
             keep_seconds: small("keep_seconds"),
+            set: matches!(json["set"], Json::Object(_)).then(|| json["set"].clone()),
+            user: text("user"),
+            signal: json["signal"].as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default(),
+            scope: text("scope"),
+            undrain: flag("undrain"),
+            split: flag("split"),
             nodes: json["nodes"].items().iter().filter_map(Json::as_str).map(Into::into).collect(),
             power: text("power"),
             command: text("command"),

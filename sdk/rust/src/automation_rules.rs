@@ -17,6 +17,7 @@ pub fn declared(request: Json, inputs: &[&str], now: i64) -> Json {
     fields.retain(|key, _| match key.as_str() {
         "nodes" => timer && inputs.contains(&"nodes"),
         "running" => timer && inputs.contains(&"measured"),
+        "pending" | "more_pending" => timer && inputs.contains(&"pending"),
         "allowances" => inputs.contains(&"allowances"),
         _ => true,
     });
@@ -26,7 +27,7 @@ pub fn declared(request: Json, inputs: &[&str], now: i64) -> Json {
             "ended" | "requeued" => inputs.contains(&"job-ends"),
             "node_up" | "node_down" | "drained" | "resumed" | "power" | "wanted" => inputs.contains(&"node-events"),
             "unhealthy" | "healthy" => inputs.contains(&"health"),
-            "result" | "refused" => true,
+            "result" | "refused" | "ending" => true,
             kind => panic!("unknown kind of event {kind:?}"),
         });
     }
@@ -47,25 +48,36 @@ pub fn check(size: usize, actions: &[Action], grants: &[&str]) -> Result<(), Str
 
 fn check_form(a: &Action) -> Result<(), &'static str> {
     let kind = a.kind.as_str();
-    let on_job = matches!(kind, "cancel" | "requeue" | "hold" | "release" | "notify" | "annotate");
+    let on_job = matches!(kind, "cancel" | "requeue" | "hold" | "release" | "notify" | "annotate")
+        || matches!(kind, "update" | "signal" | "suspend" | "resume_job" | "requeue_finished" | "hold_end");
     let on_nodes = matches!(kind, "drain" | "resume" | "power" | "reboot");
     let rules = [
-        (!on_job && !on_nodes && !matches!(kind, "run" | "allow"), "unknown kind"),
-        ((on_job || on_nodes) && a.reason.is_empty(), "a reason is required"),
+        (!on_job && !on_nodes && !matches!(kind, "run" | "allow" | "submit" | "warn"), "unknown kind"),
+        ((on_job || on_nodes || kind == "submit") && a.reason.is_empty(), "a reason is required"),
         (a.tag.len() > MAX_TAG, "a tag has at most 128 bytes"),
         (on_job && a.job == 0, "it names no job"),
         ((on_nodes || a.on_node) && a.nodes.is_empty(), "it names no nodes"),
         (kind == "run" && a.command.is_empty(), "it names no command"),
         (!matches!(kind, "run" | "power") && !a.command.is_empty(), "only run and power take a command"),
+        (a.split && !a.retry, "split requires retry"),
+        (a.undrain && a.power != "powering_down", "undrain requires the power state powering_down"),
+        (!matches!(kind, "update" | "submit") && a.set.is_some(), "only update and submit take set"),
+        (kind != "submit" && !a.user.is_empty(), "only submit takes a user"),
+        (kind == "update" && a.set.is_none(), "it sets no field"),
+        (kind == "submit" && (a.job == 0) == a.user.is_empty(), "name either a job to copy or a user"),
+        (kind == "signal" && !(1..=64).contains(&a.signal), "the signal must be a number from 1 to 64"),
+        (!matches!(a.scope.as_str(), "" | "script" | "all"), "the scope must be script, all or empty"),
+        (kind == "hold_end" && !(0..=3600).contains(&a.seconds), "seconds must be from 0 to 3600"),
     ];
     rules.into_iter().find(|rule| rule.0).map_or(Ok(()), |rule| Err(rule.1))
 }
 
 fn check_grants(a: &Action, grants: &[&str]) -> Result<(), String> {
     let prefix = if a.on_node { "node-command" } else { "command" };
-    let action = (a.kind != "run").then(|| format!("action:{}", a.kind));
+    let action = (a.kind != "run" && a.kind != "warn").then(|| format!("action:{}", a.kind));
+    let resume = a.undrain.then(|| "action:resume".to_string());
     let command = (!a.command.is_empty()).then(|| format!("{prefix}:{}", a.command));
-    let missing = action.into_iter().chain(command).find(|grant| !grants.contains(&grant.as_str()));
+    let missing = action.into_iter().chain(resume).chain(command).find(|grant| !grants.contains(&grant.as_str()));
     missing.map_or(Ok(()), |grant| Err(format!("it requires the grant {grant:?}")))
 }
 
@@ -94,6 +106,10 @@ mod tests {
             (Action::on_job("cancel", 0, "r"), "no job"),
             (Action::on_job("drain", 1, "r"), "no nodes"),
             (Action::run("", ""), "no command"),
+            (Action::on_job("update", 1, "r"), "no field"),
+            (Action::on_job("signal", 1, "r"), "1 to 64"),
+            (Action::on_job("submit", 0, "r"), "a job to copy or a user"),
+            (Action::on_job("hold_end", 1, "r"), "action:hold_end"),
             (Action::on_nodes("drain", ["n1"], "r"), "action:drain"),
             (Action { on_node: true, nodes: vec!["n1".into()], ..run }, "node-command:mail"),
         ] {
