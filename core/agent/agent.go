@@ -165,6 +165,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	for _, lack := range a.lacks {
 		a.logger.Warn("node runs with reduced functionality", "reason", lack)
 	}
+	a.publishContainerSettings()
 	if a.cfg.StartSocket != nil {
 		stop, err := a.cfg.StartSocket()
 		if err != nil {

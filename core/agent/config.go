@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/checkup"
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -48,6 +49,7 @@ type Config struct {
 
 	DirectLinks DirectLinks
 	Hardware    Hardware
+	Containers  *containerenv.Settings // nil: the defaults
 
 	Commands []checkup.Command // that health checks and automations can be granted
 

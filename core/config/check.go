@@ -47,6 +47,7 @@ func (c *Config) check(found Problems) Problems {
 	k.raft()
 	k.agent()
 	k.hooks()
+	k.containers()
 	k.commands()
 	k.limits()
 	k.seeds()

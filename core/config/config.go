@@ -39,6 +39,7 @@ type Config struct {
 	Accounting Accounting `hcl:"accounting"`
 	Bootstrap  Bootstrap  `hcl:"bootstrap"`
 	Web        Web        `hcl:"web"`
+	Containers Containers `hcl:"containers"`
 
 	Seeds    []Seed    `hcl:"plugin"`
 	Commands []Command `hcl:"command"`
@@ -311,6 +312,7 @@ func Default() *Config {
 		Mail:      Mail{Timeout: 30 * time.Second},
 
 		Accounting: Accounting{MaxSize: 8 * GiB},
+		Containers: Containers{CacheSize: 100 * GiB},
 	}
 }
 

@@ -158,6 +158,7 @@ func newAgent(
 		UnkillableTimeout: c.Agent.UnkillableTimeout,
 		DirectLinks:       agent.DirectLinks{Enabled: c.Agent.DirectLinks, Listen: c.Agent.Listen, Advertise: c.Agent.Advertise},
 		Hardware:          hardwareOf(c),
+		Containers:        new(containerSettings(c.Containers)),
 	}, api.AgentDialer(options...), logger.Named("agent"))
 }
 

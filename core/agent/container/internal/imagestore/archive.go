@@ -1,4 +1,4 @@
-package container
+package imagestore
 
 import (
 	"crypto/sha256"
@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openOnce returns the image at a path. The first container of a job on a node unpacks it in the job's temporary
-// directory, while the others wait; all of them then share the files.
-func openOnce(path, tmp string) (*image, error) {
-	dir := filepath.Join(tmp, fmt.Sprintf(".image-%x", imageKey(path)))
+// unpackOnce returns the archive or layout at a path. The first container of a job on a node unpacks it in the job's
+// temporary directory, while the others wait; all of them then share the files.
+func unpackOnce(path string, r Request) (*Image, error) {
+	dir := filepath.Join(r.Scratch, fmt.Sprintf(".image-%x", imageKey(path)))
 	lock, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func openOnce(path, tmp string) (*image, error) {
 	}
 	record := filepath.Join(dir, "image.json")
 	if text, err := os.ReadFile(record); err == nil {
-		if i := new(image); json.Unmarshal(text, i) == nil {
+		if i := new(Image); json.Unmarshal(text, i) == nil {
 			return i, nil
 		}
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -38,12 +38,12 @@ func openOnce(path, tmp string) (*image, error) {
 	if err := os.RemoveAll(dir); err != nil { // left by a task that was killed while it unpacked
 		return nil, err
 	}
-	i, err := open(path, filepath.Join(dir, "rootfs"))
-	if err != nil || i.Shared {
-		return i, err
+	i, err := unpackPath(path, filepath.Join(dir, "rootfs"))
+	if err == nil && r.Prepare != nil {
+		err = r.Prepare(i.Root)
 	}
-	if err := addIdentity(i.Root); err != nil {
-		return nil, err
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
 	text, err := json.Marshal(i)
 	if err != nil {

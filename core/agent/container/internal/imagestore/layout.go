@@ -1,4 +1,4 @@
-package container
+package imagestore
 
 import (
 	"fmt"
@@ -12,33 +12,13 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// image is a root file system with what its maker says of it.
-type image struct {
-	Root        string
-	Shared      bool // others may use the same files: they are not written to
-	Environment []string
-	Workdir     string
-}
-
 // refName is the annotation by which a layout names its images.
 const refName = "org.opencontainers.image.ref.name"
 
-// open finds out what a path holds, and unpacks it to root unless it is a root itself. An image of
-// a layout that has several is named behind a colon.
-func open(path, root string) (*image, error) {
-	path, tag := splitTag(path)
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if info.IsDir() && !isLayout(path) {
-		root, err := filepath.Abs(path)
-		if err == nil {
-			root, err = filepath.EvalSymlinks(root)
-		}
-		return &image{Root: root, Shared: true}, err
-	}
-	if info.IsDir() {
+// unpackPath unpacks an archive or a layout to root. An image of a layout that has several is named behind a colon.
+func unpackPath(name, root string) (*Image, error) {
+	path, tag := splitTag(name)
+	if isLayout(path) {
 		return unpackLayout(path, tag, root)
 	}
 	archive, err := os.Open(path)
@@ -59,7 +39,7 @@ func open(path, root string) (*image, error) {
 		}
 		return unpackImage(i, root+".image")
 	}
-	return &image{Root: root}, nil
+	return &Image{Root: root}, nil
 }
 
 // splitTag cuts PATH:TAG, unless a file has that whole name.
@@ -77,7 +57,7 @@ func isLayout(dir string) bool {
 	return err == nil
 }
 
-func unpackLayout(dir, tag, root string) (*image, error) {
+func unpackLayout(dir, tag, root string) (*Image, error) {
 	index, err := layout.ImageIndexFromPath(dir)
 	if err != nil {
 		return nil, err
@@ -121,7 +101,7 @@ func choose(index v1.ImageIndex, tag string) (v1.Image, error) {
 	return index.Image(fit[0].Digest)
 }
 
-func unpackImage(from v1.Image, root string) (*image, error) {
+func unpackImage(from v1.Image, root string) (*Image, error) {
 	config, err := from.ConfigFile()
 	if err != nil {
 		return nil, err
@@ -135,7 +115,8 @@ func unpackImage(from v1.Image, root string) (*image, error) {
 			return nil, err
 		}
 	}
-	return &image{Root: root, Environment: config.Config.Env, Workdir: config.Config.WorkingDir}, nil
+	c := config.Config
+	return &Image{Root: root, Env: c.Env, Workdir: c.WorkingDir, Entrypoint: c.Entrypoint, Cmd: c.Cmd}, nil
 }
 
 func unpackLayer(layer v1.Layer, root string) error {

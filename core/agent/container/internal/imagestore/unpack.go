@@ -1,4 +1,4 @@
-package container
+package imagestore
 
 import (
 	"archive/tar"

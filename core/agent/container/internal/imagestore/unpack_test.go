@@ -1,4 +1,4 @@
-package container
+package imagestore
 
 import (
 	"archive/tar"
@@ -15,6 +15,13 @@ import (
 )
 
 var modified = time.Unix(1_600_000_000, 0)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // archive writes files by name and content: "-> PATH" is a symbolic link, "= PATH" a hard one, and a name that
 // ends in a slash a directory.

@@ -1,0 +1,58 @@
+package config
+
+import (
+	"maps"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Containers says where a node gets container images, and how it runs them.
+type Containers struct {
+	CacheDir   string            `hcl:"cache_dir"`  // empty: each user's own cache directory
+	CacheSize  Size              `hcl:"cache_size"` // per user; 0: unlimited
+	ImageDirs  []string          `hcl:"image_dirs"`
+	Registries []string          `hcl:"registries"` // permitted; nil: all
+	Mirrors    map[string]string `hcl:"mirrors"`    // by registry
+	CAFiles    []string          `hcl:"ca_files"`
+}
+
+func (k *checker) containers() {
+	c := k.Containers
+	if c.CacheDir != "" {
+		k.absolute("containers.cache_dir", c.CacheDir)
+	}
+	if c.CacheSize != 0 {
+		k.between("containers.cache_size", c.CacheSize, MiB, 1<<50)
+	}
+	k.absolute("containers.image_dirs", c.ImageDirs...)
+	k.absolute("containers.ca_files", c.CAFiles...)
+	for _, registry := range c.Registries {
+		if !isRegistry(strings.TrimPrefix(registry, "*.")) {
+			k.addf("containers.registries", `%.80q must be HOST[:PORT][/NAMESPACE] or *.DOMAIN, such as "nvcr.io/nvidia"`, registry)
+		}
+	}
+	for _, registry := range slices.Sorted(maps.Keys(c.Mirrors)) {
+		if !isRegistry(registry) || strings.Contains(registry, "/") {
+			k.addf("containers.mirrors", `key %.80q must be a registry's HOST[:PORT], such as "docker.io"`, registry)
+		} else if !isRegistry(c.Mirrors[registry]) { // not printed: it may contain a password
+			k.addf("containers.mirrors", "the mirror of %.80q must be HOST[:PORT][/NAMESPACE], without a scheme or a user", registry)
+		}
+	}
+}
+
+func (k *checker) absolute(key string, paths ...string) {
+	for _, path := range paths {
+		if !filepath.IsAbs(path) {
+			k.addf(key, "%.80q is not an absolute path", path)
+		}
+	}
+}
+
+// isRegistry reports whether a text is HOST[:PORT][/NAMESPACE].
+func isRegistry(text string) bool {
+	u, err := url.Parse("https://" + text)
+	return err == nil && u.Hostname() != "" && u.Host+u.Path == text && !strings.ContainsAny(text, "* ") &&
+		!slices.Contains(strings.Split(text, "/"), "")
+}
