@@ -104,7 +104,7 @@ func order(t *testing.T, index uint64, change ...func(*Order)) Order {
 // says waits until the last word of the check passes.
 func (n *node) says(what string, is func(core.CheckReport) bool) core.CheckReport {
 	n.t.Helper()
-	late := time.After(20 * time.Second)
+	late := time.After(testenv.Patience)
 	for {
 		if reports := n.Reports(); len(reports) == 1 && is(reports[0]) {
 			return reports[0]
