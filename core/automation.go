@@ -164,6 +164,9 @@ func SelectionOf(job *Job) JobSelection {
 	if job.ArrayID == job.ID && !job.ArrayMaster() { // the last element, not its whole array
 		ref.Index = new(job.ArrayIndex)
 	}
+	if job.HetLeader() == job.ID { // likewise
+		ref.Offset = new(uint32(0))
+	}
 	return JobSelection{Refs: []JobRef{ref}}
 }
 

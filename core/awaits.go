@@ -31,8 +31,11 @@ func (d Dependency) String() string {
 	return text
 }
 
-// String returns the reference as squeue prints jobs: "12", "12_3".
+// String returns the reference as squeue prints jobs: "12", "12_3", "12+1".
 func (r JobRef) String() string {
+	if r.Offset != nil {
+		return fmt.Sprintf("%d+%d", r.ID, *r.Offset)
+	}
 	if r.Index == nil {
 		return r.ID.String()
 	}

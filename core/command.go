@@ -34,10 +34,13 @@ type Submitted struct {
 	Duplicate bool    // the idempotency key had been used before
 }
 
-// JobRef names a job, or one element of an array by its index.
+// JobRef names a job, one element of an array by its index, or one component of a heterogeneous job by its offset.
 type JobRef struct {
 	ID    JobID
 	Index *uint32 // nil: the whole record or the whole array
+
+	// Offset, if nil, makes the ID of a leader name all components. It requires feature level 6.
+	Offset *uint32 `json:",omitempty"`
 }
 
 // CancelJobs cancels jobs: pending ones at once, and running ones once their agent has terminated them.

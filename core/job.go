@@ -268,10 +268,12 @@ func (j *Job) PayloadID() JobID {
 	return j.ID
 }
 
-// DisplayID returns the job's ID as squeue prints it: "12", "12_3" for an array element, or "12_[4-7%2]" for
-// the unstarted elements.
+// DisplayID returns the job's ID as squeue prints it: "12", "12_3" for an array element, "12_[4-7%2]" for
+// the unstarted elements, or "12+1" for a component of a heterogeneous job.
 func (j *Job) DisplayID() string {
 	switch {
+	case j.HetLeader() != 0:
+		return fmt.Sprintf("%d+%d", j.HetLeader(), j.Spec.Terms.HetOffset)
 	case j.ArrayID == 0:
 		return j.ID.String()
 	case !j.ArrayMaster():

@@ -23,7 +23,7 @@ type Plan struct {
 }
 
 // Start allocates nodes to a pending record. A plan may start an array's record several times; each start
-// takes the lowest unstarted index.
+// takes the lowest unstarted index. The components of a heterogeneous job are next to each other and in order.
 type Start struct {
 	Job    JobID
 	Nodes  []string // rank order
@@ -37,7 +37,8 @@ type Start struct {
 }
 
 // Preempt preempts running jobs for a pending one. That job starts at once if all victims are suspended, and
-// otherwise through a later plan, once their processes have exited.
+// otherwise through a later plan, once their processes have exited. A heterogeneous job has one for each component, in
+// order, of which some may have no victims.
 type Preempt struct {
 	Start
 	Victims []JobID

@@ -72,6 +72,10 @@ type Terms struct {
 	ExactMemory     bool `json:"exact_memory,omitempty"`     // though exclusive, it holds only the memory that it requests
 	UncountedMemory bool `json:"uncounted_memory,omitempty"` // it holds none; its request only selects nodes
 
+	// A component of a heterogeneous job has these; see JoinComponents. They require feature level 6.
+	HetOffset uint32 `json:"het_offset,omitempty"` // its position, from 0
+	HetSize   uint32 `json:"het_size,omitempty"`   // the number of components
+
 	Unscaled *Unscaled `json:"-"` // nil unless its partition has added CPUs for its memory; feature level 5
 }
 

@@ -145,6 +145,10 @@ func readSubmission(d *json.Decoder, job *abi.Submission) {
 			job.AllMemory = d.Bool()
 		case "effective_time_seconds":
 			job.EffectiveTimeSeconds = d.Uint()
+		case "het_offset":
+			job.HetOffset = uint32(d.Uint())
+		case "het_size":
+			job.HetSize = uint32(d.Uint())
 		case "effective_gres":
 			job.EffectiveGres = d.Text()
 		case "given":

@@ -219,13 +219,13 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 	return cmp.Or(notStored...)
 }
 
-// oneJob returns the single record that has an output of its own.
+// oneJob returns the single record that has an output of its own. Of a heterogeneous job it is the leader.
 func (s *Server) oneJob(ctx context.Context, view *state.View, ref core.JobRef) (*core.Job, error) {
 	jobs, err := s.resolve(ctx, view, ref)
 	if err != nil {
 		return nil, err
 	}
-	if len(jobs) > 1 || jobs[0].ArrayMaster() {
+	if len(jobs) > 1 && jobs[0].HetLeader() == 0 || jobs[0].ArrayMaster() {
 		return nil, core.Refuse(core.Invalid, "array_needs_element", ref.ID, ref.ID, firstIndex(jobs[0]))
 	}
 	return jobs[0], nil

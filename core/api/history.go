@@ -133,6 +133,12 @@ func (s *Server) past(archive bool) (Past, error) {
 // inHistory finds a job that the state has forgotten.
 func (s *Server) inHistory(ctx context.Context, ref core.JobRef) ([]*core.Job, error) {
 	jobs, _, err := s.config.History.Query(ctx, history.Filter{IDs: []core.JobID{ref.ID}, Limit: core.MaxArrayElements})
+	if err == nil && len(jobs) > 0 && (jobs[0].HetLeader() != 0 || ref.Offset != nil) {
+		slices.SortFunc(jobs, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
+		return slices.DeleteFunc(jobs, func(job *core.Job) bool {
+			return ref.Index != nil || ref.Offset != nil && (job.HetLeader() != ref.ID || job.Spec.On().HetOffset != *ref.Offset)
+		}), nil
+	}
 	if err != nil || ref.Index == nil {
 		return jobs, err
 	}

@@ -64,6 +64,9 @@ func (d drafter) admit(ctx context.Context, jobs []core.Submission) (notes []str
 		}
 		notes = append(notes, said...)
 	}
+	if notes, err = d.finishComponents(jobs, notes); err != nil {
+		return nil, err
+	}
 	slices.Sort(notes)
 	return slices.Compact(notes), nil
 }

@@ -28,6 +28,10 @@ func (d drafter) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ er
 		d.normalizeJob(&job)
 		command.Jobs = append(command.Jobs, job)
 	}
+	if err := core.ValidateComponents(command.Jobs); err != nil {
+		return command, err
+	}
+	shareLeadersPayload(command.Jobs)
 	return command, nil
 }
 

@@ -21,7 +21,7 @@ type summaryKey struct {
 
 // set returns false for a job that is sent whole.
 func (k *summaryKey) set(job *core.Job) bool {
-	if job.State != core.JobPending || job.ArrayID != 0 || len(job.Placements) > 0 ||
+	if job.State != core.JobPending || job.ArrayID != 0 || job.HetLeader() != 0 || len(job.Placements) > 0 ||
 		job.Paused() != (core.Pause{Released: job.Paused().Released}) ||
 		!job.StartedAt.IsZero() || !job.EndedAt.IsZero() {
 		return false

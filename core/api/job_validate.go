@@ -66,7 +66,10 @@ func checkDeadline(spec *core.JobSpec, now time.Time) error {
 
 // checkFeasible adds a warning to notes if no registered nodes could ever run a job, or refuses the job.
 func checkFeasible(view *state.View, spec *core.JobSpec, notes []string) ([]string, error) {
-	why := view.Rules().WhyInfeasible(*spec, view.Nodes())
+	return noteInfeasible(view, spec, view.Rules().WhyInfeasible(*spec, view.Nodes()), notes)
+}
+
+func noteInfeasible(view *state.View, spec *core.JobSpec, why core.Message, notes []string) ([]string, error) {
 	switch {
 	case why == core.Message{}:
 		return notes, nil

@@ -80,8 +80,8 @@ type followed struct {
 // Inputs implements scheduler.InputReader. It adds the inputs of the shadow policy, which gets the same picture.
 func (f followed) Inputs() []string {
 	shadow := slices.Clone(f.by.shadow.Inputs())
-	// That input changes which jobs are eligible, which a shadow must not.
-	shadow = slices.DeleteFunc(shadow, func(input string) bool { return input == abi.InputShares })
+	// These inputs change which jobs are eligible, which a shadow must not.
+	shadow = slices.DeleteFunc(shadow, func(input string) bool { return input == abi.InputShares || input == abi.InputComponents })
 	return slices.Concat(f.policy.Inputs(), shadow)
 }
 

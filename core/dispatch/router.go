@@ -182,10 +182,11 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	r.note(s, job, launched)
 	s.ledger.setLimit(job)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: &wire.Launch{
-		Job: wire.FromJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
+		Job: launchedJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.tenure.steps.nodes.managed(view, job),
 		ThreadsPerCore: threadsPerCore(view, job),
 		Slurm:          wire.FromSlurmSettings(view.Rules().Spec().Slurm),
+		Components:     componentsOf(view, job),
 	}}})
 	r.tenure.steps.jobs.launched(job)
 }
@@ -243,7 +244,7 @@ func why(job *core.Job) string {
 // killCause returns why the processes of a job, which may be nil, must end.
 func killCause(job *core.Job) wire.KillCause {
 	switch {
-	case job == nil || job.CancelledBy != "":
+	case job == nil || job.CancelledBy != "" || job.Spec.On().HetOffset > 0 && job.Result != 0:
 		return wire.KillCause_KILL_CAUSE_UNSPECIFIED
 	case job.State != core.JobCompleting: // the attempt ended without a report from its first node
 		return wire.KillCause_KILL_CAUSE_NODE_FAILURE

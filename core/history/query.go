@@ -34,8 +34,7 @@ type Filter struct {
 // Takes reports whether the filter, its Limit aside, wants job. A job that has not
 // ended counts as ending later than any Since, so that live records can be matched too.
 func (f *Filter) Takes(job *core.Job) bool {
-	if len(f.IDs) > 0 && !slices.Contains(f.IDs, job.ID) &&
-		(job.ArrayID == 0 || !slices.Contains(f.IDs, job.ArrayID)) {
+	if len(f.IDs) > 0 && !slices.Contains(f.IDs, job.ID) && !slices.Contains(f.IDs, job.WholeID()) {
 		return false
 	}
 	if !f.Attempts && job.QueuedAgain() {

@@ -107,10 +107,10 @@ var finders = []struct {
 	{bucketEnded, func(job *core.Job, record []byte) []byte { return endedKey(job.EndedAt, record) }},
 	{bucketOrder, func(job *core.Job, record []byte) []byte { return orderKey(job.ModifyIndex, record) }},
 	{bucketArrays, func(job *core.Job, record []byte) []byte {
-		if job.ArrayID == 0 {
+		if job.ArrayID == 0 && job.HetLeader() == 0 {
 			return nil
 		}
-		return append(idPrefix(job.ArrayID), record...)
+		return append(idPrefix(job.WholeID()), record...)
 	}},
 }
 

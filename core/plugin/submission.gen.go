@@ -73,6 +73,8 @@ func submissionFields(spec *core.JobSpec, terms *core.Terms) abi.Submission {
 		WCKey:            terms.WCKey,
 		AdminComment:     terms.AdminComment,
 		PartitionList:    terms.Partitions,
+		HetOffset:        terms.HetOffset,
+		HetSize:          terms.HetSize,
 	}
 }
 

@@ -64,11 +64,20 @@ type assignment struct {
 	policy     Policy
 	partitions []string // nil: all
 	splits     bool     // the policy can give jobs unequal shares
+	components bool     // it can schedule heterogeneous jobs
+	rivals     bool     // there are other assignments
+
+	substitute  bool                // it has only the substituted jobs
+	substituted map[core.JobID]bool // the leaders of the heterogeneous jobs that no active policy can schedule
 }
 
 func assignmentOf(policy Policy) assignment {
-	reader, declares := policy.(InputReader)
-	return assignment{policy: policy, splits: declares && slices.Contains(reader.Inputs(), abi.InputShares)}
+	a := assignment{policy: policy}
+	if reader, declares := policy.(InputReader); declares {
+		inputs := reader.Inputs()
+		a.splits, a.components = slices.Contains(inputs, abi.InputShares), slices.Contains(inputs, abi.InputComponents)
+	}
+	return a
 }
 
 // assign returns the active policies, ordered by their partitions' highest tier, and a function that releases them.
@@ -88,6 +97,10 @@ func (s *Scheduler) assign(view *state.View) (assignments []assignment, release 
 	if len(assignments) == 1 {
 		assignments[0].partitions = nil
 	}
+	assignments = s.withSubstitute(view, assignments)
+	for i := range assignments {
+		assignments[i].rivals = len(assignments) > 1
+	}
 	return assignments, func() {
 		for _, done := range releases {
 			done()
@@ -100,7 +113,10 @@ func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligi
 	if now.Before(view.Time()) { // this controller's clock is behind an earlier leader's
 		now = view.Time()
 	}
-	scope := eligible.Scope{Source: view, Now: now, Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel}
+	scope := eligible.Scope{
+		Source: a.sourceOf(view), Now: now, Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel,
+		Schedules: a.schedules,
+	}
 	agents, known := s.absent.agents.(ShareAgents)
 	scope.Splits = !scope.RoundUp && a.splits && (!known || agents.TakeUnequalShares())
 	return scope

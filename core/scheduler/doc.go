@@ -15,6 +15,7 @@
 // Start reading at Scheduler.runPass. A pipeline holds one policy's stages and their caches. Before its pass, the jobs
 // whose victims have exited start (preemptions.go). Afterwards, each partition whose jobs may share CPUs gets another
 // pass (oversubscribe.go). Starts wait for nodes that are powered down (power.go) or not connected (absent.go).
+// The fallback policy gets a pass for the heterogeneous jobs that no active policy can schedule (components.go).
 //
 // Some methods of the caller's types are optional: see InputReader, Waiter, FaultError, ShareAgents and NodeValues. Assert
 // them at compile time, because scheduling changes silently without them.

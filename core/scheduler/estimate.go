@@ -57,10 +57,10 @@ func (s *Scheduler) Estimates() []core.ExpectedStart {
 // estimate runs conservative backfill natively on the first jobs of the queue.
 func (s *Scheduler) estimate(view *state.View, now time.Time) []core.ExpectedStart {
 	var p pipeline
-	scope := s.scopeOf(assignment{splits: true}, view, now)
+	scope := s.scopeOf(assignment{splits: true, components: true}, view, now)
 	view, first := s.ranking.First(maxEstimates, scope.Now)
 	scope.Source, scope.Hidden = shortQueue{view, first}, s.absent.hiddenNodes()
-	p.input.Optional.Names, p.input.Optional.View = []string{abi.InputShares}, view
+	p.input.Optional.Names, p.input.Optional.View = []string{abi.InputShares, abi.InputComponents}, view
 	p.selectJobs(scope, maxEstimates)
 	p.input.Build(&p.window, view.Index())
 	c := cycle.New(&p.input.Picture)

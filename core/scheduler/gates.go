@@ -77,6 +77,7 @@ func (s *Scheduler) prepare(ctx context.Context, p *pipeline, r pass, reuse bool
 		p.gates.Forget()
 		return err
 	}
+	p.window.DropPartialJobs()
 	p.input.Build(&p.window, s.number)
 	p.built = builtInput{fingerprint: p.input.Fingerprint()}
 	return nil

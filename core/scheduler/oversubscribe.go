@@ -18,7 +18,7 @@ func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool,
 	first := s.pipelineOf(a.policy)
 	previous := first.shared
 	first.shared = nil
-	if first.queue.Len() == 0 {
+	if first.queue.Len() == 0 || a.substitute {
 		return nil
 	}
 	for _, name := range first.queue.Limits.Rules.Oversubscribed() {

@@ -55,7 +55,7 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		s.reserved.byPolicy[a.policy] = p.reservations()
 	}
 	p.claims = nil
-	if a.partitions != nil {
+	if a.rivals {
 		p.claims = p.claimsOf(s.reserved.of(a.policy))
 	}
 	out.Started += preemptors
@@ -118,9 +118,11 @@ func (s *Scheduler) apply(ctx context.Context, p *pipeline, r pass, plan core.Pl
 	} else {
 		plan.Preempts = nil
 	}
+	keepWholeJobs(r.view, &plan)
 	err := s.awaitPower(ctx, q, &plan)
 	began := s.clock()
 	plan.Starts = s.absent.deferStarts(q, plan.Starts, began)
+	keepWholeJobs(r.view, &plan)
 	if ctx.Err() != nil {
 		return err
 	}

@@ -16,22 +16,37 @@ import (
 
 // awaitPower takes the starts and preemptions that need powered-down nodes out of a plan, and asks for those nodes.
 func (s *Scheduler) awaitPower(ctx context.Context, q *eligible.Queue, plan *core.Plan) error {
-	asleep, wanted := map[core.JobID][]string{}, map[string]core.JobID{}
+	if !q.Nodes.AnyAsleep() {
+		return nil
+	}
+	view, asleep, wanted := s.view(), map[core.JobID][]string{}, map[string]core.JobID{}
+	whole := map[core.JobID][]string{} // the nodes of each heterogeneous job, by its leader
+	note := func(start core.Start) {
+		if leader := leaderOf(view, start.Job); leader != 0 {
+			whole[leader] = append(whole[leader], start.Nodes...)
+		}
+	}
+	for _, start := range plan.Starts {
+		note(start)
+	}
+	for _, p := range plan.Preempts {
+		note(p.Start)
+	}
 	waits := func(start core.Start) (found bool) {
+		if nodes := whole[leaderOf(view, start.Job)]; nodes != nil {
+			start.Nodes = nodes
+		}
 		for _, name := range start.Nodes {
 			if q.Nodes.Asleep(name) != nil {
 				found, asleep[start.Job] = true, append(asleep[start.Job], name)
 			}
 		}
 		if found {
-			for _, name := range nodesToRequest(s.view(), &q.Nodes, start.Nodes) {
+			for _, name := range nodesToRequest(view, &q.Nodes, start.Nodes) {
 				wanted[name] = cmp.Or(wanted[name], start.Job)
 			}
 		}
 		return found
-	}
-	if !q.Nodes.AnyAsleep() {
-		return nil
 	}
 	plan.Starts = slices.DeleteFunc(slices.Clone(plan.Starts), waits)
 	plan.Preempts = slices.DeleteFunc(slices.Clone(plan.Preempts), func(p core.Preempt) bool { return waits(p.Start) })

@@ -117,8 +117,15 @@ func (ps *preemptions) follow(view *state.View, plan *core.Plan, policy string, 
 		return job == nil || job.State != core.JobRunning && job.State != core.JobSuspended
 	}
 	var exiting []*core.Job
-	for _, preempt := range plan.Preempts {
-		if !slices.ContainsFunc(preempt.Victims, ends) {
+	var last core.JobID // the last heterogeneous job that has victims who exit
+	for i, preempt := range plan.Preempts {
+		if job := view.Job(preempt.Job); job != nil && job.HetLeader() == job.ID && job.State == core.JobPending &&
+			slices.ContainsFunc(plan.Preempts[i:][:job.Spec.On().HetSize], func(p core.Preempt) bool {
+				return slices.ContainsFunc(p.Victims, ends)
+			}) {
+			last = job.ID
+		}
+		if !slices.ContainsFunc(preempt.Victims, ends) && (last == 0 || leaderOf(view, preempt.Job) != last) {
 			continue // it was refused, or it only suspended jobs
 		}
 		if exiting == nil {
@@ -157,7 +164,17 @@ func (p *preemption) await(exiting []*core.Job, lacksLicenses bool) {
 // startPreemptors starts the jobs of an assignment whose victims have exited, if they may still run on those nodes.
 func (s *Scheduler) startPreemptors(ctx context.Context, view *state.View, a assignment) (started int, _ error) {
 	s.preemptions.prune(view)
+	waiting := map[core.JobID]bool{} // heterogeneous jobs, by their leader
+	for _, p := range s.preemptions {
+		if len(p.awaited) > 0 {
+			waiting[leaderOf(view, p.Job)] = true
+		}
+	}
 	due := func(p *preemption) bool {
+		leader := leaderOf(view, p.Job)
+		if leader == 0 && a.substitute || leader != 0 && (waiting[leader] || !a.schedules(leader)) {
+			return false
+		}
 		return len(p.awaited) == 0 && (a.partitions == nil || slices.Contains(a.partitions, p.Spec.Partition))
 	}
 	if !slices.ContainsFunc(s.preemptions, due) {
@@ -176,6 +193,7 @@ func (s *Scheduler) startPreemptors(ctx context.Context, view *state.View, a ass
 		plan.Starts, plan.Policy = append(plan.Starts, connected...), cmp.Or(next.policy, plan.Policy)
 		return len(connected) > 0
 	})
+	keepWholeJobs(view, &plan)
 	counts, err := s.committer.Commit(ctx, plan)
 	return counts.Started, err
 }

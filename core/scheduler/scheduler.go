@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -193,6 +194,7 @@ func New(
 	clock func() time.Time, log hclog.Logger,
 ) *Scheduler {
 	config = config.withDefaults()
+	continues := func(id core.JobID) bool { return !slices.Contains([]core.JobID{0, id}, leaderOf(view(), id)) }
 	return &Scheduler{
 		config:    config,
 		view:      view,
@@ -201,7 +203,7 @@ func New(
 		log:       log,
 		absent:    absentNodes{agents: config.Agents},
 		caller:    call.Caller{Fallback: fallback, Clock: clock, Log: log},
-		committer: commit.Committer{Proposer: proposer, Timeout: config.ProposeTimeout, Log: log},
+		committer: commit.Committer{Proposer: proposer, Timeout: config.ProposeTimeout, Log: log, Continues: continues},
 		ranking:   ranking.Ranking{View: view},
 		pipelines: map[Policy]*pipeline{},
 		throttle:  commit.Throttle{Interval: config.ReasonInterval, Disabled: config.SkipReasons},

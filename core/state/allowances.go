@@ -55,11 +55,11 @@ func (e *entry) allow(by *actor, a *core.Action) error {
 	return nil
 }
 
-// drawOnAllowances reserves what a starting job can use.
-func (e *entry) drawOnAllowances(spec *core.JobSpec, held *cluster.Demand) {
+// drawOnAllowances reserves what a starting job can use. With a count of -1 it undoes that.
+func (e *entry) drawOnAllowances(spec *core.JobSpec, held *cluster.Demand, count int64) {
 	for _, a := range allowancesOf(e.txn, e.rules, spec.Account) {
 		next := *a
-		next.Left -= e.rules.ResourceSeconds(spec, held, a.Resource)
+		next.Left -= count * e.rules.ResourceSeconds(spec, held, a.Resource)
 		must(e.txn.Insert(tableAllowances, &next))
 	}
 }

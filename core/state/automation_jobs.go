@@ -36,7 +36,7 @@ func (e *entry) actOnJob(by *actor, a *core.Action) error {
 		e.editJob(job.ID).CancelledBy = shorten(by.user+": "+a.Reason, core.MaxNameBytes)
 		e.closeEnd(job.ID)
 	case a.Kind == core.ActionCancel:
-		done, err = e.cancelJobs(core.CancelJobs{JobSelection: selection, By: by.user + ": " + a.Reason})
+		done, err = e.cancelJobs(core.CancelJobs{JobSelection: wholeJob(job), By: by.user + ": " + a.Reason})
 	case a.Kind == core.ActionHold:
 		done, err = e.holdJobs(core.HoldJobs{JobSelection: selection, Hold: core.HeldByOperator, By: by.user + ": " + a.Reason})
 	case a.Kind == core.ActionRelease && !strings.HasPrefix(holderOf(job), by.user+": "):
@@ -44,11 +44,19 @@ func (e *entry) actOnJob(by *actor, a *core.Action) error {
 	case a.Kind == core.ActionRelease:
 		done, err = e.releaseJobs(core.ReleaseJobs{JobSelection: selection, By: by.user})
 	case a.Kind == core.ActionRequeue:
-		return e.requeueAfterFault(by, a, job, selection)
+		return e.requeueAfterFault(by, a, job)
 	default:
 		return core.Refuse(core.Invalid, "action_unknown", a.Kind)
 	}
 	return cmp.Or(err, cmp.Or(done.Errors...))
+}
+
+// wholeJob selects a record, with all other components if it is one.
+func wholeJob(job *core.Job) core.JobSelection {
+	if leader := job.HetLeader(); leader != 0 {
+		return core.JobSelection{Refs: []core.JobRef{{ID: leader}}}
+	}
+	return core.SelectionOf(job)
 }
 
 // notify shows a message in a running job's record, and mails it to the owner.
@@ -80,26 +88,36 @@ func (e *entry) annotate(job *core.Job, key, value string) error {
 
 // requeueAfterFault requeues a running job, and records what it is owed. For one that a node failure has requeued
 // already, it does only the latter.
-func (e *entry) requeueAfterFault(by *actor, a *core.Action, job *core.Job, selection core.JobSelection) error {
-	pause := job.Paused()
-	switch {
-	case job.Interactive || job.Result != 0 && e.endHold(job.ID, by.Name) == nil:
+func (e *entry) requeueAfterFault(by *actor, a *core.Action, job *core.Job) error {
+	jobs, nodes := []*core.Job{job}, map[core.JobID]string{}
+	if job.HetLeader() != 0 {
+		jobs = e.components(job)
+	}
+	switch first := jobs[0]; {
+	case first.Interactive || first.Result != 0 && e.endHold(first.ID, by.Name) == nil:
 		return core.Refuse(core.Conflict, "job_exited_or_interactive", job.DisplayID())
-	case job.State != core.JobPending || job.Attempt == 0:
-		nodes := hostsOf(job.Placements)
-		done, err := e.requeueJobs(core.RequeueJobs{JobSelection: selection, By: by.user})
+	case job.Attempt == 0 || job.State != core.JobPending && first.State != core.JobPending:
+		for _, one := range jobs {
+			nodes[one.ID] = hostsOf(one.Placements)
+		}
+		done, err := e.requeueJobs(core.RequeueJobs{JobSelection: wholeJob(job), By: by.user})
 		if err = cmp.Or(err, cmp.Or(done.Errors...)); err != nil {
 			return err
 		}
-		pause = e.job(job.ID).Paused()
-		pause.Recovery.Nodes = nodes
 	}
-	job = e.editJob(job.ID)
-	pause.Recovery.Until = e.at.Add(time.Duration(a.KeepSeconds) * time.Second)
-	if a.Ahead && pause.Recovery.Priority == 0 {
-		pause.Recovery.Priority, job.Priority = max(job.Priority, 1), aheadPriority
+	for _, one := range jobs {
+		if job = e.job(one.ID); job.State.Terminal() {
+			continue
+		}
+		job = e.editJob(job.ID)
+		pause := job.Paused()
+		pause.Recovery.Nodes = cmp.Or(nodes[job.ID], pause.Recovery.Nodes)
+		pause.Recovery.Until = e.at.Add(time.Duration(a.KeepSeconds) * time.Second)
+		if a.Ahead && pause.Recovery.Priority == 0 {
+			pause.Recovery.Priority, job.Priority = max(job.Priority, 1), aheadPriority
+		}
+		job.SetPause(pause)
 	}
-	job.SetPause(pause)
 	return nil
 }
 

@@ -17,7 +17,7 @@ func isOperatorAction(kind string) bool {
 // actAsOperator applies the actions that feature level 6 has added, with the commands of an operator.
 func (e *entry) actAsOperator(by *actor, a *core.Action, job *core.Job) (err error) {
 	var done core.Controlled
-	switch selection := core.SelectionOf(job); {
+	switch selection := wholeJob(job); {
 	case a.Kind == core.ActionHoldEnd:
 		return e.extendEnd(by, a, job)
 	case a.Kind == core.ActionSignal:

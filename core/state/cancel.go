@@ -7,6 +7,7 @@ func (e *entry) cancelJobs(c core.CancelJobs) (core.Controlled, error) {
 	by := shorten(c.By, core.MaxNameBytes)
 	return e.controlJobs(c.JobSelection, by, control{
 		refuse: refuseNothing,
+		whole:  func(job *core.Job) bool { return job.State == core.JobPending },
 		change: func(job *core.Job) bool { return e.cancel(job, by) },
 	})
 }

@@ -14,6 +14,8 @@ type control struct {
 	change func(*core.Job) bool
 	// begin, if set, is called with the records of each reference before any is refused or changed.
 	begin func([]*core.Job)
+	// whole, if set, reports whether a reference to this component alone is refused.
+	whole func(*core.Job) bool
 }
 
 // controlJobs does something to a selection of jobs. Each reference stands by itself: one
@@ -63,6 +65,9 @@ func (e *entry) controlRef(s *core.JobSelection, ref core.JobRef, by string, pas
 	if err := e.owned(s, by, jobs[0]); err != nil {
 		return 0, err
 	}
+	if len(jobs) == 1 && jobs[0].HetLeader() != 0 && do.whole != nil && do.whole(jobs[0]) {
+		return 0, refusePart(jobs[0])
+	}
 	if do.begin != nil {
 		do.begin(jobs)
 	}
@@ -91,7 +96,7 @@ func (e *entry) controlRef(s *core.JobSelection, ref core.JobRef, by string, pas
 
 // referred returns the records that a reference names.
 func (e *entry) referred(ref core.JobRef) ([]*core.Job, error) {
-	if job := e.job(ref.ID); ref.Index == nil && job != nil && job.ArrayID != ref.ID {
+	if job := e.job(ref.ID); namesOnly(ref, job) {
 		return []*core.Job{job}, nil // by far the most; needs no index, so no flush
 	}
 	e.flush()
@@ -150,3 +155,9 @@ func oneOf[T comparable](list []T) func(T) bool {
 }
 
 func refuseNothing(*core.Job) error { return nil }
+
+func always(*core.Job) bool { return true }
+
+func refusePart(job *core.Job) error {
+	return core.Refuse(core.Invalid, "component_not_alone", job.DisplayID(), job.HetLeader())
+}

@@ -110,6 +110,9 @@ func (v *View) refCost(ref core.JobRef) int {
 		return elementCost
 	}
 	n := 0
+	if job := v.Job(ref.ID); job != nil {
+		n = int(job.Spec.On().HetSize)
+	}
 	for range v.tables.jobs.ofArray(ref.ID) {
 		n++
 	}
@@ -194,8 +197,8 @@ func (v *View) matching(s *core.JobSelection, by string) (refs []core.JobRef, re
 			if !passes(job) || !v.owns(s, by, job) {
 				continue
 			}
-			if records++; !seen[job.PayloadID()] {
-				seen[job.PayloadID()], refs = true, append(refs, core.JobRef{ID: job.PayloadID()})
+			if records++; !seen[job.WholeID()] {
+				seen[job.WholeID()], refs = true, append(refs, core.JobRef{ID: job.WholeID()})
 			}
 		}
 	}

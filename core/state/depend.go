@@ -33,7 +33,7 @@ func (e *entry) awaitable(spec *core.JobSpec) error {
 
 // firstReferred returns the first record of referred, without listing the others.
 func (e *entry) firstReferred(ref core.JobRef) (*core.Job, error) {
-	if job := e.job(ref.ID); ref.Index == nil && job != nil && job.ArrayID != ref.ID {
+	if job := e.job(ref.ID); namesOnly(ref, job) {
 		return job, nil
 	}
 	e.flush()
@@ -55,6 +55,9 @@ func (e *entry) corresponds(indices core.IndexSet, array core.JobID) error {
 func (e *entry) awaits(spec *core.JobSpec) *core.Awaits {
 	var list []core.Awaited
 	for _, d := range spec.On().Dependencies {
+		if d.On.Offset != nil {
+			d.On = core.JobRef{ID: d.On.ID + core.JobID(*d.On.Offset)}
+		}
 		// The number of an element's record, which squeue does not show but agents do, means
 		// the element.
 		if on := e.job(d.On.ID); on != nil && on.ArrayID != 0 && on.ArrayID != on.ID {

@@ -8,6 +8,7 @@ func (e *entry) transition(job *core.Job, next core.JobState) {
 	if err := job.Transition(next); err != nil {
 		e.breaks("%w", err)
 	}
+	e.noteComponent(job)
 }
 
 // end makes a staged record terminal, frees what it holds and lets go of its payload.

@@ -40,6 +40,7 @@ type entry struct {
 
 	dependent []core.JobID        // new records that depend on others
 	happened  []core.JobID        // records that started or ended
+	unsettled []core.JobID        // components whose state has changed
 	failures  map[core.JobID]bool // by array: see anyFailed
 
 	events []core.AutomationEvent // for automations, until commit
@@ -92,9 +93,15 @@ func (e *entry) begin(index uint64, at time.Time) *entry {
 
 // commit writes what is staged and returns the state after the entry.
 func (e *entry) commit() *View {
+	e.settleComponents()
 	e.flush()
 	e.resumeSuspended()
 	e.settleDependencies()
+	for len(e.unsettled) > 0 { // a dependency may have ended a component
+		e.settleComponents()
+		e.flush()
+		e.settleDependencies()
+	}
 	e.trimRetired()
 	e.storeEvents()
 	changes := e.txn.Changes()

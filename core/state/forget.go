@@ -16,7 +16,7 @@ func (e *entry) forget(c core.Forget) core.Forgotten {
 	var forgotten core.Forgotten
 	old := e.tables.jobs.endedBefore(c.EndedBefore)
 	old = slices.DeleteFunc(old, func(job *core.Job) bool { return job.ModifyIndex > c.HistoryIndex })
-	gone, carriers := e.keepOutcomes(old)
+	gone, carriers := e.keepOutcomes(withoutPartialJobs(old))
 	for _, job := range gone {
 		e.forgetJob(job)
 		forgotten.Jobs++

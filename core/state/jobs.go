@@ -20,10 +20,12 @@ type jobTable struct {
 	ended    index[pair, core.Job]   // jobs that are over: when, then ID
 	users    index[pair, core.Job]   // pending jobs: a hash of the user's name, then ID
 
+	components index[core.JobID, core.Job] // pending components of heterogeneous jobs
+
 	queued index[string, Counts] // of unfinished jobs, by partition
 
 	// Jobs that are not over by user and name, in the order of submission: a hash of both,
-	// the PayloadID, then the ID.
+	// the WholeID, then the ID.
 	names index[triple, core.Job]
 	// Jobs that wait for others, by each of those: its PayloadID, its element from 1 or 0 for
 	// all, then the ID.
@@ -43,6 +45,8 @@ func newJobTable() jobTable {
 		queued:   newIndex[string, Counts](cmp.Less[string]),
 		names:    newIndex[triple, core.Job](triple.less),
 		waiting:  newIndex[triple, core.Job](triple.less),
+
+		components: newIndex[core.JobID, core.Job](cmp.Less[core.JobID]),
 	}
 }
 
@@ -51,7 +55,7 @@ func (t jobTable) copied() jobTable {
 		ids: t.ids.copied(), phases: t.phases.copied(), arrays: t.arrays.copied(),
 		nodes: t.nodes.copied(), modified: t.modified.copied(), ended: t.ended.copied(),
 		names: t.names.copied(), waiting: t.waiting.copied(), owners: t.owners.copied(),
-		users: t.users.copied(), queued: t.queued.copied(),
+		users: t.users.copied(), queued: t.queued.copied(), components: t.components.copied(),
 	}
 }
 
@@ -75,6 +79,7 @@ func (t jobTable) arrange(before, job *core.Job) {
 	arrange(t.ended, before, job, endedKey)
 	arrange(t.names, before, job, nameKey)
 	arrange(t.users, before, job, userKey)
+	arrange(t.components, before, job, componentKey)
 	t.count(before, job)
 	arrangeAll(t.nodes, before, job, nodeKeys)
 	arrangeAll(t.owners, before, job, ownerKeys)
@@ -133,6 +138,10 @@ func phaseOf(s core.JobState) phase {
 
 // phaseKey has both in one word: a queue is long, and no cluster ever has 2^60 jobs.
 func phaseKey(j *core.Job) (uint64, bool) { return uint64(phaseOf(j.State))<<60 | uint64(j.ID), true }
+
+func componentKey(j *core.Job) (core.JobID, bool) {
+	return j.ID, j.State == core.JobPending && j.HetLeader() != 0
+}
 
 func modifiedKey(j *core.Job) (pair, bool) { return pair{j.ModifyIndex, uint64(j.ID)}, true }
 
@@ -203,7 +212,7 @@ func (t jobTable) endedBefore(at time.Time) []*core.Job {
 }
 
 func nameKey(j *core.Job) (triple, bool) {
-	return triple{nameHash(j.Spec), uint64(j.PayloadID()), uint64(j.ID)}, !j.State.Terminal()
+	return triple{nameHash(j.Spec), uint64(j.WholeID()), uint64(j.ID)}, !j.State.Terminal()
 }
 
 // nameHash is FNV-1a of a job's name and user. Who looks by it compares both.
@@ -283,7 +292,7 @@ func (t jobTable) ofName(job *core.Job) iter.Seq[*core.Job] {
 func (t jobTable) nextOfName(job *core.Job) []*core.Job {
 	var first []*core.Job
 	for other := range t.ofName(job) {
-		if len(first) > 0 && other.PayloadID() != first[0].PayloadID() {
+		if len(first) > 0 && other.WholeID() != first[0].WholeID() {
 			break
 		}
 		first = append(first, other)

@@ -98,7 +98,7 @@ func (e *entry) judgeStart(a core.Awaited, on *core.Job, all bool) (core.Awaited
 // judgeName says whether earlier jobs of the same name and user are left.
 func (e *entry) judgeName(job *core.Job) outcome {
 	for first := range e.tables.jobs.ofName(job) {
-		if first.PayloadID() != job.PayloadID() {
+		if first.WholeID() != job.WholeID() {
 			return open
 		}
 		break

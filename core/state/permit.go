@@ -51,11 +51,15 @@ func (e *entry) sharesLimitedNodes(limit *cluster.Limit, nodes []string) bool {
 	if limit.Measure != cluster.Nodes || e.level < cluster.SharesLevel {
 		return false
 	}
+	return e.usedNodes().With(limit.Count, nodes) <= limit.Most
+}
+
+func (e *entry) usedNodes() cluster.NodesInUse {
 	if e.nodesInUse == nil {
 		e.flush()
 		e.nodesInUse = cluster.FindNodesInUse(e.rules, e.tables.jobs.in(phaseAllocated))
 	}
-	return e.nodesInUse.With(limit.Count, nodes) <= limit.Most
+	return e.nodesInUse
 }
 
 // suits returns why a job's own terms forbid it the nodes, or nil.

@@ -13,27 +13,45 @@ import (
 func (e *entry) applyPlan(plan core.Plan) core.Planned {
 	var planned core.Planned
 	defer func() { e.nodesInUse = nil }()
-	for _, start := range plan.Starts {
-		undo, err := e.adapt(start)
-		if err == nil {
-			err = e.admits(start)
-		}
-		if err == nil {
-			planned.Started = append(planned.Started, e.start(start, &plan))
-		} else {
-			planned.Refused = append(planned.Refused, err.Error())
-		}
-		undo()
-	}
-	for _, preempt := range plan.Preempts {
-		undo, err := e.adapt(preempt.Start)
-		if err == nil {
-			err = e.preempt(preempt, &plan, &planned)
-		}
+	refuse := func(err error) {
 		if err != nil {
 			planned.Refused = append(planned.Refused, err.Error())
 		}
+	}
+	for starts := plan.Starts; len(starts) > 0; {
+		if n := e.leadingComponents(len(starts), func(i int) core.JobID { return starts[i].Job }); n > 0 {
+			parts := make([]core.Preempt, n)
+			for i := range parts {
+				parts[i].Start = starts[i]
+			}
+			refuse(e.startComponents(parts, &plan, &planned))
+			starts = starts[n:]
+			continue
+		}
+		undo, err := e.adapt(starts[0])
+		if err == nil {
+			err = e.admits(starts[0])
+		}
+		if err == nil {
+			planned.Started = append(planned.Started, e.start(starts[0], &plan))
+		}
+		refuse(err)
 		undo()
+		starts = starts[1:]
+	}
+	for preempts := plan.Preempts; len(preempts) > 0; {
+		if n := e.leadingComponents(len(preempts), func(i int) core.JobID { return preempts[i].Job }); n > 0 {
+			refuse(e.startComponents(preempts[:n], &plan, &planned))
+			preempts = preempts[n:]
+			continue
+		}
+		undo, err := e.adapt(preempts[0].Start)
+		if err == nil {
+			err = e.preempt(preempts[:1], &plan, &planned)
+		}
+		refuse(err)
+		undo()
+		preempts = preempts[1:]
 	}
 	for _, id := range plan.Expired {
 		e.expire(id)
@@ -214,7 +232,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	job.StartedAt = e.at
 	job.Placements = e.placements(job.Spec, start)
 	held := cluster.Held(job.Spec, job.Placements)
-	e.drawOnAllowances(job.Spec, &held)
+	e.drawOnAllowances(job.Spec, &held, 1)
 	if size, weighted := e.rules.Billing(job.Spec, &held); weighted && e.level >= cluster.SharesLevel {
 		job.Placed.Billing, job.Placed.Weighted = size/1000, true
 	}

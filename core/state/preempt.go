@@ -8,43 +8,71 @@ import (
 )
 
 // preempt has running jobs make way for one that waits, if the rules let it take their place and
-// that is enough. The job starts if its nodes are free then.
-func (e *entry) preempt(p core.Preempt, plan *core.Plan, planned *core.Planned) error {
-	if err := e.mayStart(p.Start); err != nil {
+// that is enough. The job starts if its nodes are free then. parts has one element, or one for each component.
+func (e *entry) preempt(parts []core.Preempt, plan *core.Plan, planned *core.Planned) error {
+	victims, err := e.victimsOf(parts)
+	if err != nil {
 		return err
 	}
-	if some := slices.Compact(slices.Sorted(slices.Values(p.Victims))); len(some) == 0 || len(some) < len(p.Victims) {
-		return core.Refuse(core.Invalid, "victims_invalid", p.Job)
+	if err := e.checkTogether(parts, func(p core.Preempt) error { return e.fitsWithout(p.Start, victims) }); err != nil {
+		return err
 	}
-	e.flush()
-	job := e.job(p.Job)
-	level := e.classes.Of(e.rules, job.Spec).Level
-	for _, id := range p.Victims {
-		if err := e.makesWay(id, job, level); err != nil {
-			return err
+	job := e.job(parts[0].Job)
+	for _, id := range victims {
+		e.makeWay(e.editJob(id), job)
+	}
+	planned.Preempted = append(planned.Preempted, victims...)
+	if e.startAll(parts, plan, planned) != nil { // the processes of the others are not gone yet
+		for _, part := range parts {
+			e.keepSuspended(part.Nodes, job.ID)
 		}
 	}
-	needs := e.needs(job.Spec, p.Start)
-	for i, name := range p.Nodes {
-		if !e.suffices(name, p.Victims, needs[i], job.Spec.StartsAlone()) || !e.sharesAfter(job, name, p.Victims) {
-			return core.Refuse(core.Conflict, "victims_insufficient", job.DisplayID(), name, len(p.Victims))
+	return nil
+}
+
+// victimsOf returns the victims of all parts with their other components, or why one may not be preempted.
+func (e *entry) victimsOf(parts []core.Preempt) (victims []core.JobID, _ error) {
+	listed := map[core.JobID]bool{}
+	for _, p := range parts {
+		if err := e.mayStart(p.Start); err != nil {
+			return nil, err
+		}
+		some := slices.Compact(slices.Sorted(slices.Values(p.Victims)))
+		if len(some) == 0 && len(parts) == 1 || len(some) < len(p.Victims) {
+			return nil, core.Refuse(core.Invalid, "victims_invalid", p.Job)
+		}
+		e.flush()
+		job := e.job(p.Job)
+		level := e.classes.Of(e.rules, job.Spec).Level
+		for _, named := range p.Victims {
+			if err := e.makesWay(named, job, level); err != nil {
+				return nil, err
+			}
+			for _, id := range e.withComponents(e.job(named)) {
+				if !listed[id] {
+					listed[id], victims = true, append(victims, id)
+				}
+			}
 		}
 	}
-	reclaimed := e.reclaimedLicenses(job, p.Victims)
+	return victims, nil
+}
+
+// fitsWithout returns why a start would not be possible once the victims have made way, or nil.
+func (e *entry) fitsWithout(start core.Start, victims []core.JobID) error {
+	job := e.job(start.Job)
+	needs := e.needs(job.Spec, start)
+	for i, name := range start.Nodes {
+		if !e.suffices(name, victims, needs[i], job.Spec.StartsAlone()) || !e.sharesAfter(job, name, victims) {
+			return core.Refuse(core.Conflict, "victims_insufficient", job.DisplayID(), name, len(victims))
+		}
+	}
+	reclaimed := e.reclaimedLicenses(job, victims)
 	e.giveBack(reclaimed)
-	err := e.permits(job, p.Start)
+	err := e.permits(job, start)
 	e.account.take(reclaimed)
 	if err != nil {
 		return core.Refuse(core.KindOf(err), "in_job", job.DisplayID(), err)
-	}
-	for _, id := range p.Victims {
-		e.makeWay(e.editJob(id), job)
-	}
-	planned.Preempted = append(planned.Preempted, p.Victims...)
-	if e.admits(p.Start) == nil { // else the processes of the others are not gone yet
-		planned.Started = append(planned.Started, e.start(p.Start, plan))
-	} else {
-		e.keepSuspended(p.Start)
 	}
 	return nil
 }
@@ -70,6 +98,8 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 		return core.Refuse(core.NotFound, "job_unknown", id)
 	case victim.State != core.JobRunning && victim.State != core.JobSuspended:
 		return core.Refuse(core.Conflict, "victim_state", victim.DisplayID(), victim.State, job.DisplayID())
+	}
+	switch victim := e.classes.StandIn(e.rules, victim, e.job); {
 	case e.at.Before(e.classes.Of(e.rules, victim.Spec).ExemptUntil(victim)):
 		return core.Refuse(core.Conflict, "victim_too_young", victim.DisplayID())
 	case !e.preempts(level, e.classes.Of(e.rules, victim.Spec).Level) && !e.yieldsToPeer(victim, job, level):
@@ -127,6 +157,7 @@ func (e *entry) suffices(name string, victims []core.JobID, need core.Resources,
 
 // fate is what becomes of a job that makes way.
 func (e *entry) fate(job *core.Job) string {
+	job = e.classes.StandIn(e.rules, job, e.job)
 	fate := e.classes.Of(e.rules, job.Spec).Level.Preempt
 	if fate == core.PreemptRequeue && job.Spec.NoRequeue {
 		return core.PreemptCancel

@@ -12,15 +12,15 @@ import (
 const startGrace = 10 * time.Second
 
 // keepSuspended makes the suspended jobs on a preemptor's nodes wait for its start.
-func (e *entry) keepSuspended(start core.Start) {
+func (e *entry) keepSuspended(nodes []string, preemptor core.JobID) {
 	if e.level < levelOfOrderedPreemption {
 		return
 	}
 	e.flush()
-	for _, name := range start.Nodes {
+	for _, name := range nodes {
 		for _, job := range slices.Collect(e.tables.jobs.on(name)) {
-			if pause := job.Paused(); job.State == core.JobSuspended && job.Held == core.NotHeld && pause.PreemptedBy != start.Job {
-				pause.PreemptedBy = start.Job
+			if pause := job.Paused(); job.State == core.JobSuspended && job.Held == core.NotHeld && pause.PreemptedBy != preemptor {
+				pause.PreemptedBy = preemptor
 				e.editJob(job.ID).SetPause(pause)
 			}
 		}

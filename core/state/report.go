@@ -136,6 +136,7 @@ func (e *entry) endAsReported(job *core.Job, report ending) {
 	notePlacementUsage(job, report.JobReport)
 	// A preempted script often saves a checkpoint and exits 0. An agent that measures the run tells that from a success.
 	unprompted := job.Paused().PreemptedBy == 0 || report.Ran > 0 || job.Result != 0
+	unprompted = unprompted && job.Spec.On().HetOffset == 0 // such a component has no script
 	succeeded := e.level >= ResultsLevel && report.State == core.JobCompleted && unprompted && !requeuedOnRequest(job)
 	switch {
 	case held: // the attempt keeps its result, also if it is requeued

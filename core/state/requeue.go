@@ -14,10 +14,14 @@ func (e *entry) requeueJobs(c core.RequeueJobs) (core.Controlled, error) {
 	finished := false // whether the finished records of the current reference are meant
 	return e.controlJobs(c.JobSelection, by, control{
 		begin: func(jobs []*core.Job) {
-			active := func(job *core.Job) bool { return !job.State.Terminal() }
+			active := func(job *core.Job) bool { return !job.State.Terminal() && job.Spec.On().HetOffset == 0 }
 			finished = c.Finished && (*e.rules.JobRules(jobs[0].Spec.Partition).RequeueFinishedElements || !slices.ContainsFunc(jobs, active))
 		},
+		whole: always,
 		refuse: func(job *core.Job) error {
+			if job.Spec.On().HetOffset > 0 && len(c.Refs) > 0 { // it follows its leader
+				return refusePart(job)
+			}
 			if finished && job.State.Terminal() {
 				return e.refuseRevival(job)
 			}
@@ -122,13 +126,17 @@ func (e *entry) revive(job *core.Job, held core.Hold, by string) {
 	ended.RequeuedBy = by
 	e.putAttempt(ended)
 	payload := e.editPayload(job.PayloadID())
+	if payload == nil { // that of a component is not kept
+		payload = e.addPayload(job, new(holdPayload()))
+	}
 	payload.unfinished, payload.retired = payload.unfinished+1, 0
 	backoff := e.backoffAfter(job, job.EndedAt)
 	*job = core.Job{
 		ID: job.ID, Spec: job.Spec, State: core.JobPending, Priority: job.Priority, Attempt: job.Attempt,
 		ArrayID: job.ArrayID, ArrayIndex: job.ArrayIndex, SubmittedAt: job.SubmittedAt, ModifyIndex: job.ModifyIndex,
-		ArrayFailed: job.ArrayFailed,
+		ArrayFailed: job.ArrayFailed, Interactive: job.Interactive,
 	}
+	e.noteComponent(job)
 	job.SetPause(core.Pause{Backoff: backoff})
 	if origin := job.Spec.From(); origin.Attached { // its client has exited
 		spec := *job.Spec

@@ -17,6 +17,10 @@ func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 	if known != nil {
 		return core.Submitted{Jobs: known.jobs(), Duplicate: true}, nil
 	}
+	if err := core.ValidateComponents(c.Jobs); err != nil {
+		return core.Submitted{}, err
+	}
+	completeComponents(c.Jobs)
 	if err := validateSubmissions(c.Jobs, e.level); err != nil {
 		return core.Submitted{}, err
 	}
@@ -90,10 +94,15 @@ func (e *entry) queue(s *core.Submission) core.JobID {
 		job.ArrayID = job.ID
 		job.ArrayPending = spec.Array.Indices
 	}
-	payload := &storedPayload{job: job.ID, unfinished: elements(job)}
-	e.codec.pack(payload, ownerOf(&spec), &s.Payload)
+	e.addPayload(job, &s.Payload).unfinished = elements(job)
 	shareSpec(job, e.job)
 	shareReason(job, e.job(job.ID-1))
-	e.payloads.put(job.ID, payload)
 	return job.ID
+}
+
+// addPayload stages the payload of a record.
+func (e *entry) addPayload(job *core.Job, content *core.Payload) *storedPayload {
+	payload := &storedPayload{job: job.ID}
+	e.codec.pack(payload, ownerOf(job.Spec), content)
+	return e.payloads.put(job.ID, payload)
 }

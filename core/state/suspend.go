@@ -12,6 +12,7 @@ import (
 func (e *entry) suspendJobs(c core.SuspendJobs) (core.Controlled, error) {
 	by := shorten(c.By, core.MaxNameBytes)
 	return e.controlJobs(c.JobSelection, by, control{
+		whole: always,
 		refuse: func(job *core.Job) error {
 			if job.State == core.JobRunning || job.State == core.JobSuspended {
 				return onlyOperators(&c.JobSelection)
@@ -22,12 +23,14 @@ func (e *entry) suspendJobs(c core.SuspendJobs) (core.Controlled, error) {
 			if job.Held != core.NotHeld {
 				return false
 			}
-			job = e.editJob(job.ID)
-			if job.State == core.JobRunning {
-				e.suspend(job)
+			for _, id := range e.withComponents(job) {
+				job := e.editJob(id)
+				if job.State == core.JobRunning {
+					e.suspend(job)
+				}
+				job.Held = core.HeldByOperator
+				e.explain(job, job.Reason, core.NewMessage("suspended", by))
 			}
-			job.Held = core.HeldByOperator
-			e.explain(job, job.Reason, core.NewMessage("suspended", by))
 			return true
 		},
 	})
@@ -36,6 +39,7 @@ func (e *entry) suspendJobs(c core.SuspendJobs) (core.Controlled, error) {
 // resumeJobs lets suspended jobs run on. Those whose CPUs others have wait for them.
 func (e *entry) resumeJobs(c core.ResumeJobs) (core.Controlled, error) {
 	return e.controlJobs(c.JobSelection, c.By, control{
+		whole: always,
 		refuse: func(job *core.Job) error {
 			if job.State != core.JobSuspended {
 				return core.Refuse(core.Conflict, "resume_not_suspended", job.DisplayID(), job.State)
@@ -46,9 +50,11 @@ func (e *entry) resumeJobs(c core.ResumeJobs) (core.Controlled, error) {
 			if job.Held == core.NotHeld {
 				return false
 			}
-			job = e.editJob(job.ID)
-			job.Held = core.NotHeld
-			e.explain(job, job.Reason, core.NewMessage("resume_pending"))
+			for _, id := range e.withComponents(job) {
+				job := e.editJob(id)
+				job.Held = core.NotHeld
+				e.explain(job, job.Reason, core.NewMessage("resume_pending"))
+			}
 			return true // resumeSuspended does the rest
 		},
 	})
@@ -84,23 +90,35 @@ func (e *entry) resumeSuspended() {
 	}
 	allocated := slices.Collect(e.tables.jobs.in(phaseAllocated))
 	preemptors := e.waitingPreemptors(allocated)
+	waits := func(id core.JobID) bool {
+		job := e.job(id)
+		return job.State != core.JobSuspended || job.Held != core.NotHeld || preemptors[job.Paused().PreemptedBy] || !e.hasCPUsFor(job)
+	}
 	for _, job := range allocated {
-		if job.State != core.JobSuspended || job.Held != core.NotHeld || preemptors[job.Paused().PreemptedBy] || !e.hasCPUsFor(job) {
+		if job.State != core.JobSuspended {
 			continue
 		}
-		job = e.editJob(job.ID)
-		e.transition(job, core.JobRunning)
-		for _, placement := range job.Placements {
-			e.editNode(placement.Node).Allocated.CPUs += placement.CPUs
+		if ids := e.withComponents(job); !slices.ContainsFunc(ids, waits) {
+			for _, id := range ids {
+				e.resume(e.editJob(id))
+			}
 		}
-		e.charge(job, ends)
-		e.awaken(job)
-		e.charge(job, starts)
-		clearReason(job)
-		pause := job.Paused()
-		job.SetPause(core.Pause{Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff})
 	}
 	e.flush()
+}
+
+// resume gives a staged record that is suspended its CPUs back.
+func (e *entry) resume(job *core.Job) {
+	e.transition(job, core.JobRunning)
+	for _, placement := range job.Placements {
+		e.editNode(placement.Node).Allocated.CPUs += placement.CPUs
+	}
+	e.charge(job, ends)
+	e.awaken(job)
+	e.charge(job, starts)
+	clearReason(job)
+	pause := job.Paused()
+	job.SetPause(core.Pause{Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff})
 }
 
 // awaken notes that a staged record is not suspended any more.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -111,7 +112,7 @@ func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 // leadsTo reports whether one of the dependencies is on a job, or on one that waits for it.
 func (e *entry) leadsTo(list []core.Dependency, job *core.Job, seen map[core.JobID]bool) bool {
 	for _, d := range list {
-		if d.On.ID == job.ID || d.On.ID == job.PayloadID() {
+		if d.On.ID == job.ID || d.On.ID == job.PayloadID() || slices.Contains(slices.Collect(job.Components()), d.On.ID) {
 			return true
 		}
 		on := e.job(d.On.ID)

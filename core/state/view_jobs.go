@@ -18,6 +18,9 @@ func (v *View) Jobs() iter.Seq[*core.Job] { return records(v.tables.jobs.ids) }
 // Pending yields the records that wait to start, by ID.
 func (v *View) Pending() iter.Seq[*core.Job] { return v.inPhase(phaseWaiting) }
 
+// PendingComponents yields the pending components of heterogeneous jobs, by ID.
+func (v *View) PendingComponents() iter.Seq[*core.Job] { return records(v.tables.jobs.components) }
+
 // Allocated yields the records that hold resources on nodes, by ID.
 func (v *View) Allocated() iter.Seq[*core.Job] { return v.inPhase(phaseAllocated) }
 
@@ -81,7 +84,7 @@ func (v *View) Payload(id core.JobID) *core.Payload {
 	return stored.unpack()
 }
 
-// Resolve returns the records that a reference names: one, or all of an array, first
+// Resolve returns the records that a reference names: one, all components, or all of an array, first
 // what has not started. The reference to an element that has not started gives the
 // record that stands for it. What does not exist is a NotFound error.
 func (v *View) Resolve(ref core.JobRef) ([]*core.Job, error) {

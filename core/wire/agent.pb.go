@@ -1441,6 +1441,7 @@ type Launch struct {
 	ManagedSteps   bool                   `protobuf:"varint,4,opt,name=managed_steps,json=managedSteps,proto3" json:"managed_steps,omitempty"`                // the agents of all the job's nodes support steps with a manager
 	ThreadsPerCore []uint32               `protobuf:"varint,5,rep,packed,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // of the job's nodes, in their order; none: 1 on each
 	Slurm          *SlurmSettings         `protobuf:"bytes,6,opt,name=slurm,proto3" json:"slurm,omitempty"`
+	Components     []*LaunchComponent     `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"` // of a heterogeneous job: all, in order
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1517,6 +1518,74 @@ func (x *Launch) GetSlurm() *SlurmSettings {
 	return nil
 }
 
+func (x *Launch) GetComponents() []*LaunchComponent {
+	if x != nil {
+		return x.Components
+	}
+	return nil
+}
+
+// One component of a heterogeneous job. The fields are those of Launch.
+type LaunchComponent struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Job            *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Addresses      []string               `protobuf:"bytes,2,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	ThreadsPerCore []uint32               `protobuf:"varint,3,rep,packed,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *LaunchComponent) Reset() {
+	*x = LaunchComponent{}
+	mi := &file_core_wire_agent_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LaunchComponent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LaunchComponent) ProtoMessage() {}
+
+func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LaunchComponent.ProtoReflect.Descriptor instead.
+func (*LaunchComponent) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *LaunchComponent) GetJob() *Job {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *LaunchComponent) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
+func (x *LaunchComponent) GetThreadsPerCore() []uint32 {
+	if x != nil {
+		return x.ThreadsPerCore
+	}
+	return nil
+}
+
 // The specification's slurm block, as it was when a job was launched.
 type SlurmSettings struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1529,7 +1598,7 @@ type SlurmSettings struct {
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1541,7 +1610,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1554,7 +1623,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -1593,7 +1662,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1674,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1687,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -1668,7 +1737,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1749,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1762,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -1727,7 +1796,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1739,7 +1808,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1752,7 +1821,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -1774,7 +1843,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1786,7 +1855,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1799,7 +1868,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -1836,7 +1905,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1848,7 +1917,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1861,7 +1930,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -1903,7 +1972,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1915,7 +1984,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1928,7 +1997,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -1959,7 +2028,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2040,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2053,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -2031,7 +2100,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2112,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2125,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -2079,7 +2148,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2160,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2173,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -2251,14 +2320,21 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaderTime\x125\n" +
 	"\basked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aaskedAt\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xf2\x01\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xad\x02\n" +
 	"\x06Launch\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1c\n" +
 	"\taddresses\x18\x03 \x03(\tR\taddresses\x12#\n" +
 	"\rmanaged_steps\x18\x04 \x01(\bR\fmanagedSteps\x12(\n" +
 	"\x10threads_per_core\x18\x05 \x03(\rR\x0ethreadsPerCore\x12-\n" +
-	"\x05slurm\x18\x06 \x01(\v2\x17.rowel.v1.SlurmSettingsR\x05slurm\"k\n" +
+	"\x05slurm\x18\x06 \x01(\v2\x17.rowel.v1.SlurmSettingsR\x05slurm\x129\n" +
+	"\n" +
+	"components\x18\a \x03(\v2\x19.rowel.v1.LaunchComponentR\n" +
+	"components\"z\n" +
+	"\x0fLaunchComponent\x12\x1f\n" +
+	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
+	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
+	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\"k\n" +
 	"\rSlurmSettings\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +
@@ -2337,7 +2413,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 24)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 25)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -2356,35 +2432,36 @@ var (
 		(*ActiveCheck)(nil),           // 14: rowel.v1.ActiveCheck
 		(*LeaderTime)(nil),            // 15: rowel.v1.LeaderTime
 		(*Launch)(nil),                // 16: rowel.v1.Launch
-		(*SlurmSettings)(nil),         // 17: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 18: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 19: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 20: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 21: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 22: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 23: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 24: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 25: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 26: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 27: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 28: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 29: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 30: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 31: rowel.v1.RegisterNode
-		(*AgentSettings)(nil),         // 32: rowel.v1.AgentSettings
-		(*StepSupport)(nil),           // 33: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 34: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 35: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 36: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 37: rowel.v1.JobReport
-		(*StepReport)(nil),            // 38: rowel.v1.StepReport
-		(*StepJob)(nil),               // 39: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 40: rowel.v1.StepQuery
-		(*CommandCall)(nil),           // 41: rowel.v1.CommandCall
-		(*Activation)(nil),            // 42: rowel.v1.Activation
-		(*Job)(nil),                   // 43: rowel.v1.Job
-		(*Payload)(nil),               // 44: rowel.v1.Payload
-		(*StepRange)(nil),             // 45: rowel.v1.StepRange
+		(*LaunchComponent)(nil),       // 17: rowel.v1.LaunchComponent
+		(*SlurmSettings)(nil),         // 18: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 19: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 20: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 21: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 22: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 23: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 24: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 25: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 26: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 27: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 28: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 29: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 30: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 31: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 32: rowel.v1.RegisterNode
+		(*AgentSettings)(nil),         // 33: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 34: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 35: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 36: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 37: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 38: rowel.v1.JobReport
+		(*StepReport)(nil),            // 39: rowel.v1.StepReport
+		(*StepJob)(nil),               // 40: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 41: rowel.v1.StepQuery
+		(*CommandCall)(nil),           // 42: rowel.v1.CommandCall
+		(*Activation)(nil),            // 43: rowel.v1.Activation
+		(*Job)(nil),                   // 44: rowel.v1.Job
+		(*Payload)(nil),               // 45: rowel.v1.Payload
+		(*StepRange)(nil),             // 46: rowel.v1.StepRange
 	}
 )
 
@@ -2392,66 +2469,68 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
 	10, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	26, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	27, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	28, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	29, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	30, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	31, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	27, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	28, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	29, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	30, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	31, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	32, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,  // 9: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 10: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	20, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	32, // 12: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	33, // 13: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	30, // 14: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	34, // 15: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	21, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	33, // 12: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	34, // 13: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	31, // 14: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	35, // 15: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
 	8,  // 16: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
-	35, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	36, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
 	9,  // 18: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	36, // 19: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	37, // 20: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	38, // 21: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	37, // 22: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	37, // 19: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	38, // 20: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	39, // 21: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	38, // 22: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
 	6,  // 23: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
 	12, // 24: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
 	16, // 25: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	18, // 26: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	23, // 27: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	24, // 28: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	25, // 29: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	21, // 30: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	22, // 31: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	27, // 32: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	39, // 33: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	19, // 26: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	24, // 27: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	25, // 28: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	26, // 29: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	22, // 30: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	23, // 31: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	28, // 32: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	40, // 33: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
 	13, // 34: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
 	15, // 35: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	40, // 36: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	19, // 37: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	41, // 38: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	41, // 36: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	20, // 37: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	42, // 38: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
 	5,  // 39: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
 	13, // 40: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
 	14, // 41: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
 	14, // 42: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	42, // 43: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	30, // 44: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	30, // 45: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	43, // 46: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	44, // 47: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	17, // 48: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	0,  // 49: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 50: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 51: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 52: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	45, // 53: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	43, // 54: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 55: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 56: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	11, // 57: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	57, // [57:58] is the sub-list for method output_type
-	56, // [56:57] is the sub-list for method input_type
-	56, // [56:56] is the sub-list for extension type_name
-	56, // [56:56] is the sub-list for extension extendee
-	0,  // [0:56] is the sub-list for field type_name
+	43, // 43: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	31, // 44: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	31, // 45: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	44, // 46: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	45, // 47: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	18, // 48: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	17, // 49: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	44, // 50: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	0,  // 51: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	6,  // 52: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 53: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 54: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	46, // 55: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	44, // 56: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 57: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 58: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	11, // 59: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	59, // [59:60] is the sub-list for method output_type
+	58, // [58:59] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -2498,7 +2577,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

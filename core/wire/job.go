@@ -233,13 +233,15 @@ func toPlacements(messages []*Placement) []core.Placement {
 }
 
 // FromJobRef returns the reference's message.
-func FromJobRef(r core.JobRef) *JobRef { return &JobRef{Id: uint64(r.ID), Index: r.Index} }
+func FromJobRef(r core.JobRef) *JobRef {
+	return &JobRef{Id: uint64(r.ID), Index: r.Index, Offset: r.Offset}
+}
 
 // ToJobRef returns the reference in m; a nil message names job 0, which never exists.
 func ToJobRef(m *JobRef) core.JobRef {
 	ref := core.JobRef{ID: core.JobID(m.GetId())}
 	if m != nil {
-		ref.Index = m.Index
+		ref.Index, ref.Offset = m.Index, m.Offset
 	}
 	return ref
 }

@@ -122,6 +122,8 @@ func setTerms(m *Terms, v *core.Terms) {
 		NodeMemory:      v.NodeMemory,
 		ExactMemory:     v.ExactMemory,
 		UncountedMemory: v.UncountedMemory,
+		HetOffset:       v.HetOffset,
+		HetSize:         v.HetSize,
 		Unscaled:        fromUnscaled(v.Unscaled),
 	}
 }
@@ -170,6 +172,8 @@ func toTerms(m *Terms) (_ *core.Terms, err error) {
 		NodeMemory:      m.NodeMemory,
 		ExactMemory:     m.ExactMemory,
 		UncountedMemory: m.UncountedMemory,
+		HetOffset:       m.HetOffset,
+		HetSize:         m.HetSize,
 		Unscaled:        toUnscaled(m.Unscaled),
 	}
 	if v.Begin, err = ToTime(m.Begin); err != nil {

@@ -625,6 +625,8 @@ type Terms struct {
 	Oversubscribe   bool                   `protobuf:"varint,43,opt,name=oversubscribe,proto3" json:"oversubscribe,omitempty"`                            // the job may share CPUs if its partition allows
 	Unscaled        *Unscaled              `protobuf:"bytes,44,opt,name=unscaled,proto3" json:"unscaled,omitempty"`                                       // set by the cluster
 	AdminComment    string                 `protobuf:"bytes,45,opt,name=admin_comment,json=adminComment,proto3" json:"admin_comment,omitempty"`           // only an operator's update sets it
+	HetOffset       uint32                 `protobuf:"varint,46,opt,name=het_offset,json=hetOffset,proto3" json:"het_offset,omitempty"`                   // position of a heterogeneous job's component; all but the first have no payload
+	HetSize         uint32                 `protobuf:"varint,47,opt,name=het_size,json=hetSize,proto3" json:"het_size,omitempty"`                         // the number of components, which are consecutive in one request; 0: an ordinary job
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -972,6 +974,20 @@ func (x *Terms) GetAdminComment() string {
 		return x.AdminComment
 	}
 	return ""
+}
+
+func (x *Terms) GetHetOffset() uint32 {
+	if x != nil {
+		return x.HetOffset
+	}
+	return 0
+}
+
+func (x *Terms) GetHetSize() uint32 {
+	if x != nil {
+		return x.HetSize
+	}
+	return 0
 }
 
 // The amounts that a job had before a maximum of memory per CPU gave it more CPUs.
@@ -2883,6 +2899,7 @@ type JobRef struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Index         *uint32                `protobuf:"varint,2,opt,name=index,proto3,oneof" json:"index,omitempty"`
+	Offset        *uint32                `protobuf:"varint,3,opt,name=offset,proto3,oneof" json:"offset,omitempty"` // one component of a heterogeneous job; not set: the leader's ID names all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2927,6 +2944,13 @@ func (x *JobRef) GetId() uint64 {
 func (x *JobRef) GetIndex() uint32 {
 	if x != nil && x.Index != nil {
 		return *x.Index
+	}
+	return 0
+}
+
+func (x *JobRef) GetOffset() uint32 {
+	if x != nil && x.Offset != nil {
+		return *x.Offset
 	}
 	return 0
 }
@@ -3739,7 +3763,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
 	"\battached\x18\x1d \x01(\bR\battached\x12\x18\n" +
-	"\aomitted\x18\x1e \x01(\rR\aomitted\"\xde\v\n" +
+	"\aomitted\x18\x1e \x01(\rR\aomitted\"\x98\f\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -3799,7 +3823,10 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x10uncounted_memory\x18* \x01(\bR\x0funcountedMemory\x12$\n" +
 	"\roversubscribe\x18+ \x01(\bR\roversubscribe\x12.\n" +
 	"\bunscaled\x18, \x01(\v2\x12.rowel.v1.UnscaledR\bunscaled\x12#\n" +
-	"\radmin_comment\x18- \x01(\tR\fadminComment\"\x9b\x01\n" +
+	"\radmin_comment\x18- \x01(\tR\fadminComment\x12\x1d\n" +
+	"\n" +
+	"het_offset\x18. \x01(\rR\thetOffset\x12\x19\n" +
+	"\bhet_size\x18/ \x01(\rR\ahetSize\"\x9b\x01\n" +
 	"\bUnscaled\x12\"\n" +
 	"\rcpus_per_task\x18\x01 \x01(\rR\vcpusPerTask\x12\"\n" +
 	"\rcpus_per_node\x18\x02 \x01(\rR\vcpusPerNode\x12 \n" +
@@ -3996,11 +4023,13 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1f\n" +
 	"\vapi_address\x18\x03 \x01(\tR\n" +
 	"apiAddress\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\tR\aversion\"=\n" +
+	"\aversion\x18\x04 \x01(\tR\aversion\"e\n" +
 	"\x06JobRef\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x19\n" +
-	"\x05index\x18\x02 \x01(\rH\x00R\x05index\x88\x01\x01B\b\n" +
-	"\x06_index\"\xeb\x01\n" +
+	"\x05index\x18\x02 \x01(\rH\x00R\x05index\x88\x01\x01\x12\x1b\n" +
+	"\x06offset\x18\x03 \x01(\rH\x01R\x06offset\x88\x01\x01B\b\n" +
+	"\x06_indexB\t\n" +
+	"\a_offset\"\xeb\x01\n" +
 	"\tJobFilter\x12\x14\n" +
 	"\x05users\x18\x01 \x03(\tR\x05users\x12\x14\n" +
 	"\x05names\x18\x02 \x03(\tR\x05names\x12\x1e\n" +

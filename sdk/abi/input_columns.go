@@ -98,6 +98,8 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(188, -1, &p.DeviceUses.Shards), "", toNothing},
 		{u32Column(190, -1, &p.Reclaims.Job), "", toJob},
 		{u32Column(192, -1, &p.Reclaims.Holder), "", toRunning},
+		{u32Column(194, -1, &p.Components.Job), InputComponents, toJob},
+		{u32Column(195, -1, &p.Components.Leader), InputComponents, toJob},
 	}
 }
 
@@ -105,7 +107,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
 		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len()+
-		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len()+len(p.Reclaims.Job) > 0
+		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len()+len(p.Reclaims.Job)+p.Components.Len() > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {

@@ -15,12 +15,15 @@ const (
 	InputFinished = "finished" // Picture.Finished
 	InputPeers    = "peers"    // the peer groups of jobs, which let the policy preempt within a partition
 	InputShares   = "shares"   // Picture.Splits, which let the policy give a job unequal shares of its nodes
+
+	// InputComponents gives Picture.Components. A policy without it sees no heterogeneous jobs. Since ABI 1.5.
+	InputComponents = "components"
 )
 
 // PolicyInputs returns the inputs that add columns to a Picture.
 func PolicyInputs() []string {
 	return []string{
-		InputJobs, InputRunning, InputLabels, InputLoad, InputUsage, InputFinished, InputPeers, InputShares,
+		InputJobs, InputRunning, InputLabels, InputLoad, InputUsage, InputFinished, InputPeers, InputShares, InputComponents,
 	}
 }
 

@@ -38,6 +38,8 @@ type Picture struct {
 	Finished FinishedColumns // with InputFinished
 	Splits   SplitColumns    // with InputShares
 
+	Components ComponentColumns // with InputComponents
+
 	Devices    DeviceColumns // only if nodes divide GPUs into shards
 	DeviceUses DeviceUseColumns
 	Reclaims   ReclaimColumns

@@ -1,6 +1,9 @@
 package abi
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"slices"
+)
 
 // PlanMagic is the first four bytes of an encoded Plan: "RWLR".
 const PlanMagic = 0x524c5752
@@ -183,14 +186,14 @@ func DecodePlan(src []byte, picture *Picture) (*Plan, error) {
 				return nil, malformed("proposal # names reason # of #", i, int(text), len(p.Reasons))
 			}
 		}
-		if err := p.Proposals[i].check(i, jobs, listed, victims); err != nil {
+		if err := p.Proposals[i].check(i, jobs, listed, victims, picture.Components.Job); err != nil {
 			return nil, err
 		}
 	}
 	return p, nil
 }
 
-func (r Proposal) check(i, jobs int, listed, victims uint64) error {
+func (r Proposal) check(i, jobs int, listed, victims uint64, components []uint32) error {
 	switch {
 	case r.Kind < Start || r.Kind > Skip:
 		return malformed("proposal # has the unknown kind #", i, int(r.Kind))
@@ -200,7 +203,7 @@ func (r Proposal) check(i, jobs int, listed, victims uint64) error {
 		return malformed("proposal # names nodes outside its plan", i)
 	case uint64(r.FirstVictim)+uint64(r.VictimCount) > victims:
 		return malformed("proposal # names victims outside its plan", i)
-	case r.Kind == Preempt && r.VictimCount == 0:
+	case r.Kind == Preempt && r.VictimCount == 0 && !slices.Contains(components, r.Job):
 		return malformed("proposal # preempts no job for job #", i, int(r.Job))
 	case (r.Kind == Start || r.Kind == Preempt) && r.NodeCount == 0:
 		return malformed("proposal # starts job # on no node", i, int(r.Job))

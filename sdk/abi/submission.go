@@ -83,6 +83,10 @@ type Submission struct {
 	Given         []string `json:"given,omitempty"`          // see IsGiven
 
 	EffectiveTimeSeconds uint64 `json:"effective_time_seconds,omitempty"` // see TimeLimitSeconds; since ABI 1.4
+
+	// A rule is called once for each component of a heterogeneous job. Since ABI 1.5.
+	HetOffset uint32 `json:"het_offset,omitempty"` // the component's position, from 0
+	HetSize   uint32 `json:"het_size,omitempty"`   // the number of components
 }
 
 // TimeLimitSeconds returns the time limit that the job will get: its own, or else the default of its partition and

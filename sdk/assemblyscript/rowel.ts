@@ -244,6 +244,8 @@ export class Picture {
   deviceuseShards: Rows<u32> = new Rows<u32>(188);
   reclaimJob: Rows<u32> = new Rows<u32>(190);
   reclaimHolder: Rows<u32> = new Rows<u32>(192);
+  componentJob: Rows<u32> = new Rows<u32>(194); // input "components"
+  componentLeader: Rows<u32> = new Rows<u32>(195); // input "components"
   // END GENERATED
 
   /** The text for a value of a string column. */

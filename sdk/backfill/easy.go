@@ -66,7 +66,8 @@ func (s *scheduler) reserve(job uint32, r request) {
 	if len(p.list) == 0 {
 		v := s.forecast(job, r, nil)
 		if v.nodes != nil { // else nothing that ends would help it
-			s.addPlace(job, v)
+			s.addPlace(v)
+			s.lead(job, v.shadow, v.nodes)
 		}
 		s.expect(job, v.shadow, v.nodes, v.shares)
 		return
@@ -84,14 +85,15 @@ func (s *scheduler) reserve(job uint32, r request) {
 		c.Skip(job, abi.BecausePriority)
 		return
 	}
-	s.addPlace(job, v)
+	s.addPlace(v)
+	s.lead(job, v.shadow, v.nodes)
 	s.expect(job, v.shadow, v.nodes, v.shares)
 }
 
-func (s *scheduler) addPlace(job uint32, v reservation) {
-	p, set := &s.places, s.c.Set(s.c.Jobs.Set[job])
+func (s *scheduler) addPlace(v reservation) {
+	p := &s.places
 	if p.list == nil {
-		words := len(set)
+		words := s.c.SetWords()
 		p.timed, p.led, p.stalled = make([]uint64, words), make([]uint64, words), make([]uint64, words)
 		p.settled = make([]bool, len(s.c.Sets)/words)
 	} else { // the searches so far counted other reservations
@@ -103,9 +105,14 @@ func (s *scheduler) addPlace(job uint32, v reservation) {
 		at--
 	}
 	p.list = slices.Insert(p.list, at, v)
-	if unite(p.stalled, set); v.shadow != abi.Never {
+}
+
+// lead notes that a job has a reservation, and so is the first for the nodes that it may use.
+func (s *scheduler) lead(job uint32, shadow int64, nodes []uint32) {
+	p, set := &s.places, s.c.Set(s.c.Jobs.Set[job])
+	if unite(p.stalled, set); shadow != abi.Never {
 		unite(p.led, set)
-		unite(p.timed, setOf(v.nodes, len(set)))
+		unite(p.timed, setOf(nodes, len(set)))
 	}
-	s.await(job, v.nodes)
+	s.await(job, nodes)
 }

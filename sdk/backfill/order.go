@@ -24,7 +24,7 @@ func (s *scheduler) startExpress(queue []uint32) []uint32 {
 	}
 	for _, job := range queue[:s.firstTier(queue)] {
 		r := requestOf(c, job)
-		for more := r.nodes > 0 && o.Express(c, job); more; {
+		for more := r.nodes > 0 && c.ComponentsOf(job) == nil && o.Express(c, job); more; {
 			more = c.Permits(job) && s.start(job, r, 0) && c.Left(job) > 0
 		}
 	}
@@ -49,10 +49,7 @@ func (s *scheduler) followOrder(queue []uint32) {
 		if left == 0 || waiting[job] {
 			return
 		}
-		if len(s.promises) > 0 {
-			s.uphold(job)
-		}
-		s.consider(job, starts)
+		s.visit(job, starts)
 		waiting[job] = c.Left(job) == left
 	}
 	for len(queue) > 0 {

@@ -22,7 +22,7 @@ func levelsAbove(c *cycle.Cycle) []bool {
 // preempt has others make way for a job, or keeps its place where they are doing so, but not on
 // nodes that are kept for those ahead of it.
 func (s *scheduler) preempt(job uint32, r request) bool {
-	if s.above == nil || !s.above[s.c.Jobs.Level[job]] || s.preempted == mostPreemptions {
+	if s.above == nil || !s.above[s.c.Jobs.Level[job]] || s.preempted >= mostPreemptions {
 		return false
 	}
 	asked := attempt{request: r, level: s.c.Jobs.Level[job]}

@@ -32,10 +32,7 @@ func Schedule(c *cycle.Cycle, o Options) {
 	}
 	order = s.startExpress(order)
 	for reorder := o.BackfillPriority != nil; len(order) > 0; {
-		if len(s.promises) > 0 {
-			s.uphold(order[0])
-		}
-		s.consider(order[0], c.Left(order[0]))
+		s.visit(order[0], c.Left(order[0]))
 		if reorder && s.places.list != nil {
 			reorder = false
 			SortBy(order[1:], func(job uint32) int64 { return o.BackfillPriority(c, job) })
@@ -105,6 +102,9 @@ type scheduler struct {
 	limited  limitedScore
 	peers    *peerSearch // nil until it is needed
 
+	visited  map[uint32]int // by the row of a heterogeneous job's leader: how many components have had their turn
+	searches int            // see mostSearches
+
 	last   cursor
 	picked []uint32
 	before []room // of the picked nodes
@@ -144,6 +144,18 @@ func runTimesOf(c *cycle.Cycle, o Options) []uint32 {
 		seconds[job] = min(limit, o.Estimate(c, uint32(job)))
 	}
 	return seconds
+}
+
+// visit gives a job its turn.
+func (s *scheduler) visit(job, left uint32) {
+	if jobs := s.c.ComponentsOf(job); jobs != nil {
+		s.visitComponent(jobs)
+		return
+	}
+	if len(s.promises) > 0 {
+		s.uphold(job)
+	}
+	s.consider(job, left)
 }
 
 // consider tries to start a job left times, and gives it a pending reason if that fails.
@@ -190,13 +202,16 @@ func (s *scheduler) passOver(order []uint32) []uint32 {
 	}
 	sets, nodes, cpus, memory := s.c.Jobs.Set, s.c.Jobs.Nodes, s.c.Jobs.CPUs, s.c.Jobs.Memory
 	limits, more, splits, settled := s.runTimes, s.c.Jobs.Demand, s.c.Jobs.Split, s.places.settled
-	known, above, now := 0, s.above, s.c.Now
+	known, above, now, components := 0, s.above, s.c.Now, s.c.Components.Len() > 0
 	if s.scattering.freeCPUs == 0 {
 		splits = nil
 	}
 	for _, job := range order {
 		r := request{sets[job], nodes[job], roomOf(cpus[job], memory[job]), more[job]}
 		if above != nil && above[s.c.Jobs.Level[job]] || r.nodes == 0 || !settled[r.set] && s.mayReserve(job) {
+			break
+		}
+		if components && s.c.ComponentsOf(job) != nil {
 			break
 		}
 		if !s.unmet.cover(r, 0) && !s.unmetSpare.cover(r, uint32(s.places.passedBy(now, limits[job]))) {
@@ -214,7 +229,11 @@ func (s *scheduler) passOver(order []uint32) []uint32 {
 
 // start proposes the job if it has room beside the reservations that it outlasts, and books what it takes.
 func (s *scheduler) start(job uint32, r request, passed int) bool {
-	d := s.placeAwakeFirst(job, r, passed)
+	return s.allocate(job, r, s.placeAwakeFirst(job, r, passed), passed)
+}
+
+// allocate proposes the job on the given nodes, and books what it takes.
+func (s *scheduler) allocate(job uint32, r request, d division, passed int) bool {
 	s.before = s.before[:0]
 	for _, n := range d.nodes {
 		s.before = append(s.before, roomOf(s.c.Free.CPUs[n], s.c.Free.Memory[n]))

@@ -37,20 +37,11 @@ func (s *scheduler) selectLater(b *bookings, job uint32, r request, set []uint64
 	edges, rank := b.edgesOf(r, set, duration), s.ranking(job, r)
 	from := &Candidates{Set: make([]uint64, s.c.SetWords())}
 	from.rank = func(n uint32) pair { return rank(n, b.free(n, from.At)) }
-	for count, retry := uint32(0), forever; len(edges) > 0 || retry != forever; {
+	for retry := forever; len(edges) > 0 || retry != forever; {
 		if from.At, retry = retry, forever; len(edges) > 0 {
 			from.At = min(from.At, int64(edges[0].first))
 		}
-		for ; len(edges) > 0 && int64(edges[0].first) == from.At; edges = edges[1:] {
-			if n := uint32(edges[0].second >> 32); edges[0].second&1 == opens {
-				include(from.Set, n)
-				count++
-			} else {
-				exclude(from.Set, n)
-				count--
-			}
-		}
-		if count < r.nodes {
+		if edges = sweep(edges, from.At, from.Set); sizeOf(from.Set) < r.nodes {
 			continue
 		}
 		switch chosen := s.callSelect(job, from); {

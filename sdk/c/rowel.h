@@ -216,6 +216,9 @@ typedef struct {
 	const uint32_t *reclaim_job; /* optional */
 	uint32_t holders; /* rows */
 	const uint32_t *reclaim_holder; /* optional */
+	uint32_t components; /* rows */
+	const uint32_t *component_job; /* input "components" */
+	const uint32_t *component_leader; /* input "components" */
 	/* END GENERATED */
 } rowel_picture;
 
@@ -366,6 +369,8 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 188: p->deviceuse_shards = at; break;
 		case 190: p->reclaim_job = at, p->reclaims = length; break;
 		case 192: p->reclaim_holder = at, p->holders = length; break;
+		case 194: p->component_job = at, p->components = length; break;
+		case 195: p->component_leader = at; break;
 		/* END GENERATED */
 		}
 	}

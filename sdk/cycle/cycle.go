@@ -30,6 +30,8 @@ type Cycle struct {
 
 	sums map[[3]uint32]uint32 // the rows that NeedOf added to Demands
 
+	components [][]uint32 // by job; nil: there are none
+
 	reasons  map[string]uint16 // the numbers of plan.Reasons
 	deferred []bool            // by job; nil: none is
 }
@@ -49,6 +51,7 @@ func New(p *abi.Picture) *Cycle {
 			Proposals: make([]abi.Proposal, 0, p.Jobs.Len()+p.Jobs.Len()/8),
 		},
 	}
+	c.components = componentsIn(p)
 	c.openGPUs()
 	return c
 }

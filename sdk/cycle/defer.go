@@ -10,7 +10,17 @@ import (
 // policy's name. It overrides the reason of a Skip or Reserve, and later calls of Start for the job fail.
 //
 // The reason is cut to abi.MaxReasonSize bytes. Each change of it is replicated, so prefer "until 18:00" to a countdown.
+// Deferring a component of a heterogeneous job defers all.
 func (c *Cycle) Defer(job uint32, reason string) {
+	for _, other := range c.ComponentsOf(job) {
+		if other != job && !c.Deferred(other) {
+			c.deferOne(other, reason)
+		}
+	}
+	c.deferOne(job, reason)
+}
+
+func (c *Cycle) deferOne(job uint32, reason string) {
 	c.left[job] = 0
 	if end := abi.MaxReasonSize; len(reason) > end {
 		for end > 0 && !utf8.RuneStart(reason[end]) {

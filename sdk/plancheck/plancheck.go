@@ -10,6 +10,7 @@ import (
 
 // Check returns an error if the controller would reject the plan: it starts a job too often, on the wrong number of
 // nodes, twice on one node, on an ineligible node or on one without capacity, or it preempts a job that it may not.
+// See also Components.
 func Check(p *abi.Picture, plan *abi.Plan) error {
 	encoded := make([]byte, plan.Size())
 	plan.Encode(encoded)
@@ -62,7 +63,7 @@ func Check(p *abi.Picture, plan *abi.Plan) error {
 			memory[n] -= needMemory
 		}
 	}
-	return nil
+	return Components(p, plan)
 }
 
 func checkVictims(p *abi.Picture, job uint32, victims []uint32) error {

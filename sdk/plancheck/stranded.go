@@ -89,6 +89,9 @@ func (a *aftermath) excludeKeptNodes(plan *abi.Plan, explained []bool) {
 }
 
 func (a *aftermath) fits(job uint32, onlyIdle bool) bool {
+	if a.ComponentsOf(job) != nil { // it may be waiting for the others
+		return false
+	}
 	j := &a.Jobs
 	r := request{j.Set[job], j.Nodes[job], j.CPUs[job], j.Memory[job], j.Demand[job], onlyIdle}
 	if fits, known := a.fitting[r]; known {

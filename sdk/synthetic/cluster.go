@@ -56,6 +56,8 @@ type Job struct {
 	Elapsed  time.Duration // the run time of a running or finished job
 
 	LacksLicenses bool // the pending job must preempt running jobs that have Licenses
+
+	Leader uint64 // the ID of the first component, if the pending job is part of a heterogeneous one
 }
 
 // New returns a cluster without nodes.
@@ -156,6 +158,7 @@ func (c *Cluster) Picture() *abi.Picture {
 	c.addInputs(&p)
 	c.addSplits(&p)
 	c.addReclaims(&p)
+	c.addComponents(&p)
 	words := p.SetWords()
 	p.Sets = make([]uint64, len(c.sets)*words)
 	for i, set := range c.sets {

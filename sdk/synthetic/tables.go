@@ -179,3 +179,16 @@ func column[T any](jobs []Job, of func(Job) T) []T {
 	}
 	return rows
 }
+
+func (c *Cluster) addComponents(p *abi.Picture) {
+	for first, leader := range c.pending {
+		if leader.Leader == 0 || leader.Leader != leader.ID {
+			continue
+		}
+		for row, j := range c.pending {
+			if j.Leader == leader.ID {
+				p.Components.Job, p.Components.Leader = append(p.Components.Job, uint32(row)), append(p.Components.Leader, uint32(first))
+			}
+		}
+	}
+}

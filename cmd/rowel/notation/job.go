@@ -8,8 +8,16 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// ParseJob reads a job as squeue prints it: "7", or "7_3" for an element of an array.
+// ParseJob reads a job as squeue prints it: "7", "7_3" for an element of an array, or "7+1" for a component.
 func ParseJob(text string) (core.JobRef, error) {
+	if idText, offsetText, isComponent := strings.Cut(text, "+"); isComponent {
+		id, badID := strconv.ParseUint(idText, 10, 64)
+		offset, badOffset := strconv.ParseUint(offsetText, 10, 31)
+		if badID != nil || badOffset != nil || id == 0 {
+			return core.JobRef{}, fmt.Errorf("invalid job ID %.80q: use NUMBER+OFFSET for a component, such as 7+1", text)
+		}
+		return core.JobRef{ID: core.JobID(id), Offset: new(uint32(offset))}, nil
+	}
 	idText, indexText, isElement := strings.Cut(text, "_")
 	id, err := strconv.ParseUint(idText, 10, 64)
 	if err != nil || id == 0 {
@@ -58,7 +66,7 @@ func parseElements(text string) ([]core.JobRef, error) {
 		return nil, err
 	}
 	array, err := core.ParseArray(strings.TrimSuffix(set, "]"))
-	if err != nil || !strings.HasSuffix(set, "]") || array.MaxAtOnce > 0 {
+	if err != nil || !strings.HasSuffix(set, "]") || array.MaxAtOnce > 0 || ref.Offset != nil {
 		return nil, fmt.Errorf("invalid array range %.80q: use a form such as 7_[1-3,5]", text)
 	}
 	var refs []core.JobRef

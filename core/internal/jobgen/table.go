@@ -38,7 +38,7 @@ var (
 	}
 
 	// readOnly are the fields of abi.Submission that abi.Amendment lacks.
-	readOnly = []string{"ArrayElements", "PartitionList", "EffectiveGres", "Given", "AllMemory", "EffectiveTimeSeconds"}
+	readOnly = []string{"ArrayElements", "PartitionList", "EffectiveGres", "Given", "AllMemory", "EffectiveTimeSeconds", "HetOffset", "HetSize"}
 )
 
 // conversion names the functions that convert a type. Without one, the value is copied.

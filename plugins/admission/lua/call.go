@@ -156,7 +156,7 @@ func unsetValue(field string) lua.LValue {
 	switch field {
 	case "core_spec", "ntasks_per_core", "ntasks_per_gpu", "ntasks_per_tres", "reboot":
 		return noVal16
-	case "cpu_freq_gov", "cpu_freq_max", "cpu_freq_min", "delay_boot", "het_job_offset", "max_cpus", "pack_job_offset", "site_factor":
+	case "cpu_freq_gov", "cpu_freq_max", "cpu_freq_min", "delay_boot", "max_cpus", "site_factor":
 		return noVal
 	case "immediate", "power_flags", "spank_job_env_size", "x11", "het_job_id", "pack_job_id", "end_time", "boards_per_node",
 		"ntasks_per_board", "sockets_per_board":

@@ -132,6 +132,11 @@ func (c *call) jobField(d *descriptor, name string) lua.LValue {
 			return noVal
 		}
 		return lua.LNumber(r.Update.JobID)
+	case "het_job_offset", "pack_job_offset":
+		if r.Job.HetSize == 0 {
+			return noVal
+		}
+		return lua.LNumber(r.Job.HetOffset)
 	case "argc":
 		return lua.LNumber(len(d.arguments()))
 	case "argv":

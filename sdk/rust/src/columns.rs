@@ -191,5 +191,9 @@ crate::picture::columns! {
     188 deviceuse_shards: u32 = 3,
     190 reclaim_job: u32 = 3,
     192 reclaim_holder: u32 = 3,
+    /// With the input "components".
+    194 component_job: u32 = 3,
+    /// With the input "components".
+    195 component_leader: u32 = 3,
 }
 // END GENERATED

@@ -31,6 +31,9 @@ type Committer struct {
 	Proposer Proposer
 	Timeout  time.Duration // for one entry
 	Log      hclog.Logger
+
+	// Continues, if set, reports whether a job must be in the same entry as the one before it.
+	Continues func(core.JobID) bool
 }
 
 // Counts is the effect of the entries that were applied.
@@ -38,7 +41,7 @@ type Counts struct{ Started, Preempted, Refused, Waits int }
 
 // Commit proposes a plan's parts in order. It stops at the first entry that was not, or perhaps not, applied.
 func (c Committer) Commit(ctx context.Context, plan core.Plan) (counts Counts, _ error) {
-	for _, part := range split(plan) {
+	for _, part := range c.split(plan) {
 		part.Policy, part.Cycle = plan.Policy, plan.Cycle
 		if err := c.propose(ctx, part, &counts); err != nil {
 			return counts, err
@@ -48,13 +51,14 @@ func (c Committer) Commit(ctx context.Context, plan core.Plan) (counts Counts, _
 }
 
 // split cuts a plan into log entries. Starts precede reasons, and the policy's state goes with the first starts.
-func split(plan core.Plan) (parts []core.Plan) {
+func (c Committer) split(plan core.Plan) (parts []core.Plan) {
+	continues := func(id core.JobID) bool { return c.Continues != nil && c.Continues(id) }
 	for some := range slices.Chunk(plan.Expired, maxWeight) {
 		parts = append(parts, core.Plan{Expired: some})
 	}
 	for starts, waits, changes := plan.Starts, plan.Waits, plan.State; len(starts)+len(waits)+len(changes) > 0; {
 		weight, n, m := 0, 0, 0
-		for ; n < len(starts) && (n == 0 || weight+1+len(starts[n].Nodes) <= maxWeight); n++ {
+		for ; n < len(starts) && (n == 0 || weight+1+len(starts[n].Nodes) <= maxWeight || continues(starts[n].Job)); n++ {
 			weight += 1 + len(starts[n].Nodes)
 		}
 		if n == len(starts) {
@@ -63,8 +67,12 @@ func split(plan core.Plan) (parts []core.Plan) {
 		parts = append(parts, core.Plan{Starts: starts[:n], Waits: waits[:m], State: changes})
 		starts, waits, changes = starts[n:], waits[m:], nil
 	}
-	for some := range slices.Chunk(plan.Preempts, maxPreempts) {
-		parts = append(parts, core.Plan{Preempts: some})
+	for preempts := plan.Preempts; len(preempts) > 0; {
+		n := min(len(preempts), maxPreempts)
+		for n < len(preempts) && continues(preempts[n].Job) {
+			n++
+		}
+		parts, preempts = append(parts, core.Plan{Preempts: preempts[:n]}), preempts[n:]
 	}
 	for some := range slices.Chunk(plan.Promises, maxReservations) {
 		parts = append(parts, core.Plan{Promises: some})

@@ -35,9 +35,15 @@ func (q *Queue) affordable(r *Request) (uint32, cluster.Verdict) {
 	if q.allowances == nil || r.Count == 0 {
 		return math.MaxUint32, cluster.Verdict{}
 	}
+	size := r.charged()
+	return q.Limits.Rules.Affords(r.Spec, &size, q.Source.(allowances).AllowancesOf(r.Spec.Account))
+}
+
+// charged returns the size for which a request draws on allowances.
+func (r *Request) charged() cluster.Demand {
 	size := cluster.Asked(r.Spec, r.Nodes)
 	if r.Split == nil && r.Spec.Exclusive || r.Spec.On().Layout.HoldsCores() && r.Spec.Tasks%r.Nodes == 0 {
 		size.CPUs = max(size.CPUs, uint64(r.Allocation().CPUs)*uint64(r.Nodes))
 	}
-	return q.Limits.Rules.Affords(r.Spec, &size, q.Source.(allowances).AllowancesOf(r.Spec.Account))
+	return size
 }

@@ -64,13 +64,14 @@ func (l *Limits) RunningLevel(job *core.Job) (level cluster.Level, until time.Ti
 	if !l.HasLevels {
 		return level, until
 	}
+	job = l.classes.StandIn(l.Rules, job, l.source.Job)
 	class := l.class(job.Spec)
 	return class.LevelAt(job, l.now), class.ExemptUntil(job)
 }
 
 // VictimGroup returns the peer group whose jobs may preempt a running job, or 0.
 func (l *Limits) VictimGroup(job *core.Job) uint32 {
-	if l.Rules.PeerGroup(job.Spec.Partition) == 0 {
+	if job = l.classes.StandIn(l.Rules, job, l.source.Job); l.Rules.PeerGroup(job.Spec.Partition) == 0 {
 		return 0
 	}
 	return l.Rules.VictimGroup(job, l.class(job.Spec).LevelAt(job, l.now))

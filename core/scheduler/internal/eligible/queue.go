@@ -20,6 +20,8 @@ type Queue struct {
 	Kept     []Claim      // the nodes of jobs that were requeued after a fault
 	Updates  uint64       // counts calls of Update
 
+	HasComponents bool // a component of a heterogeneous job has been ready
+
 	// The cached assessments, and their conditions.
 	cohorts    cohorts
 	watches    limitWatches
@@ -178,6 +180,7 @@ func (q *Queue) renew(r *record, arrays *arrayCounts) {
 	if r.cohort == nil {
 		r.cohort = q.cohorts.of(job.Spec)
 	}
+	q.HasComponents = q.HasComponents || job.HetLeader() != 0
 	r.weight = q.Priorities.Weigh(job)
 	r.recovering = job.Paused().Recovery.Nodes != ""
 	r.queued, r.unexplained = HasQueueReason(job), job.Reason == core.ReasonNone

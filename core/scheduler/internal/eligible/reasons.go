@@ -42,6 +42,7 @@ func (q *Queue) SetBacklogReasons(inWindow []uint32, usage Usage) (more bool) {
 				r.reported = c.version
 				q.records.clearBacklog(record)
 			}
+		case !r.unexplained && q.HasComponents && r.job.HetLeader() != 0: // another policy may have given its reason
 		case r.unexplained || usage.Allows(c.request.Takes): // else it is at its limit again
 			q.SetReason(r.job, cluster.Verdict{Reason: core.ReasonPriority})
 		}

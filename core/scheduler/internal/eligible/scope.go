@@ -18,6 +18,7 @@ type Source interface {
 	inventory.Source
 	Pending() iter.Seq[*core.Job] // by ID
 	Used(*cluster.Count) uint64   // the usage of a limit
+	Job(core.JobID) *core.Job
 	Priorities(now time.Time) *cluster.Priorities
 }
 
@@ -32,6 +33,9 @@ type Scope struct {
 	Preemptions  []Preemption    // of all policies
 	RoundUp      bool            // see cluster.Classes
 	Splits       bool            // jobs may take unequal shares of their nodes
+
+	// Schedules reports whether the policy schedules the heterogeneous job of a leader. Nil: none.
+	Schedules func(leader core.JobID) bool
 
 	// Sharing, if set, limits the scope to the jobs that may share CPUs, and offers them those in use.
 	Sharing inventory.Sharing

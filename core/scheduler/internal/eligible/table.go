@@ -164,6 +164,9 @@ func (t *Table) Associations() int { return len(t.associations.all) }
 // ID returns the ID of an entry's job.
 func (t *Table) ID(e *Entry) core.JobID { return t.records.list[e.Record].id }
 
+// Job returns the job of an eligible record.
+func (t *Table) Job(record uint32) *core.Job { return t.records.list[record].job }
+
 // Takes returns the amounts by which one start of an eligible job uses each limit.
 func (t *Table) Takes(record uint32) []cluster.Take {
 	return t.records.list[record].cohort.request.Takes

@@ -4,6 +4,8 @@
 package input
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -57,6 +59,7 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 	if b.Optional.add(p, &b.strings, w); b.Optional.Has(abi.InputShares) {
 		b.addSplits(w)
 	}
+	b.addComponents(w)
 }
 
 // Keep stands in for Build if the nodes, the running jobs and the window are the same as before. It reports false if the
@@ -64,7 +67,7 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 func (b *Builder) Keep(q *eligible.Queue) bool {
 	for _, name := range b.Optional.Names {
 		switch name {
-		case abi.InputShares, abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputPeers, abi.InputFinished:
+		case abi.InputShares, abi.InputComponents, abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputPeers, abi.InputFinished:
 		case abi.InputLoad, abi.InputState: // not in the fingerprint
 		default:
 			return false
@@ -180,6 +183,24 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 		if r := &b.Picture.Reclaims; r.Job != nil && c.Len() > first && job.Spec.On().Licenses != "" {
 			r.Holder = append(r.Holder, uint32(first))
 		}
+	}
+}
+
+// addComponents lists the heterogeneous jobs of the window, which has all components of each.
+func (b *Builder) addComponents(w *window.Window) {
+	c := &b.Picture.Components
+	*c = abi.ComponentColumns{}
+	if !w.Queue.HasComponents {
+		return
+	}
+	rows := map[core.JobID]uint32{}
+	for row, job := range w.Jobs {
+		if job.Job.HetLeader() != 0 {
+			rows[job.ID] = uint32(row)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(rows)) {
+		c.Job, c.Leader = append(c.Job, rows[id]), append(c.Leader, rows[w.Jobs[rows[id]].Job.HetLeader()])
 	}
 }
 

@@ -57,6 +57,16 @@ func (c *Cluster) Pending() iter.Seq[*core.Job] { return slices.Values(c.Queue) 
 // Allocated returns Running.
 func (c *Cluster) Allocated() iter.Seq[*core.Job] { return slices.Values(c.Running) }
 
+// Job returns the job with an ID, or nil.
+func (c *Cluster) Job(id core.JobID) *core.Job {
+	for _, job := range slices.Concat(c.Running, c.Queue) {
+		if job.ID == id {
+			return job
+		}
+	}
+	return nil
+}
+
 // Rules returns the default rules.
 func (c *Cluster) Rules() *cluster.Rules { return rules }
 

@@ -93,7 +93,7 @@ func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
 
 // find returns enough owned nodes with room for a job, or nil.
 func (o *ownedNodes) find(c *eligible.Candidate) (rows []uint32) {
-	if c.Spec.StartsAlone() {
+	if c.Spec.StartsAlone() || c.Job.HetLeader() != 0 { // components stay where the policy has put them
 		return nil
 	}
 	end, set := o.endIfStarted(c), o.queue.Match.Sets.Nodes(c.Set)

@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/plancheck"
 )
 
 // Validator holds the result of the last Check. The zero value is ready to use.
@@ -71,6 +72,9 @@ func (v *Validator) Check(w *window.Window, built *input.Builder, plan *abi.Plan
 		if err := v.checkProposal(i, proposal); err != nil {
 			return err
 		}
+	}
+	if err := plancheck.Components(v.input, plan); err != nil {
+		return violationf(wrongNodes, "%v", err)
 	}
 	return nil
 }
@@ -210,7 +214,7 @@ func (v *Validator) preempt(proposal abi.Proposal) error {
 	}
 	name, running := a.Job.DisplayID(), &v.input.Running
 	end := uint64(proposal.FirstVictim) + uint64(proposal.VictimCount)
-	if end > uint64(len(v.plan.Victims)) || proposal.VictimCount == 0 {
+	if end > uint64(len(v.plan.Victims)) || proposal.VictimCount == 0 && a.Job.HetLeader() == 0 {
 		return violationf(malformed, "the jobs to preempt for job %s are outside the plan", name)
 	}
 	var victims []core.JobID
@@ -241,7 +245,7 @@ func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobI
 	}
 	v.Usage.Add(a.Takes) // so that no later start takes what it needs
 	v.jobs.note(row, core.ReasonResources)
-	if len(victims) > 0 { // else they are already ending
+	if len(victims) > 0 || a.Job.HetLeader() != 0 { // else they are already ending
 		v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(a), Victims: victims})
 	}
 }

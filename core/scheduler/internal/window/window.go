@@ -40,7 +40,11 @@ func (w *Window) Select(q *eligible.Queue, options Options) {
 		w.share(options)
 	}
 	s.first(w.byPriority, options.Size-len(s.chosen))
+	if w.partial && q.HasComponents {
+		w.addComponents()
+	}
 	w.list()
+	w.DropPartialJobs()
 }
 
 // SetBacklogReasons calls eligible.Queue.SetBacklogReasons for the jobs outside the window.

@@ -59,7 +59,7 @@ var refusals = map[Code][]core.Code{
 	},
 	InvalidJob: {
 		"array_element_not_found", "job_has_no_steps", "job_not_array", "job_not_found", "job_private", "step_not_running",
-		"steps_need_upgrade",
+		"steps_need_upgrade", "component_not_found",
 	},
 	invalidNode:                             {"infeasible_node_name", "node_not_found"},
 	AlreadyDone:                             {"job_ended_pending"},
@@ -85,6 +85,7 @@ var refusals = map[Code][]core.Code{
 	{2072, "Invalid generic resource (gres) specification"}:        {"gpus_and_shards", "gres_count_invalid", "gres_invalid"},
 	partitionInUse:                     {"partition_in_use"},
 	{2084, "Job has already finished"}: {"update_job_finished"},
+	{2108, "Operation not permitted on individual component of heterogeneous job"}: {"component_not_alone"},
 }
 
 // aboutState has the refusals whose error depends on their second argument, the job's state.

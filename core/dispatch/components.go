@@ -1,0 +1,27 @@
+package dispatch
+
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// launchedJob returns a job as its first node gets it. Only the leader of a heterogeneous job opens the script's files.
+func launchedJob(job *core.Job) *wire.Job {
+	m := wire.FromJob(job)
+	if job.Spec.On().HetOffset > 0 {
+		m.Spec.Output, m.Spec.Error, m.Spec.Terms.Input = "", "", ""
+	}
+	return m
+}
+
+// componentsOf describes all components of a heterogeneous job, or returns nil for another job.
+func componentsOf(view *state.View, job *core.Job) (all []*wire.LaunchComponent) {
+	for id := range job.Components() {
+		component := view.Job(id)
+		all = append(all, &wire.LaunchComponent{
+			Job: wire.FromJob(component), Addresses: addresses(view, component), ThreadsPerCore: threadsPerCore(view, component),
+		})
+	}
+	return all
+}
