@@ -16,10 +16,27 @@ const sbatchMagic = "#SBATCH"
 // Directives reads the options in a script's #SBATCH lines: those before its first
 // command, several to a line, quoted as in a shell. What follows a word that starts with
 // # is a comment. It never passes over what it does not understand: the Invalid error
-// names the line.
+// names the line. It refuses the script of a heterogeneous job: see ComponentDirectives.
 func Directives(script []byte) ([]Setting, error) {
+	components, err := readDirectives(script, 1)
+	if err != nil {
+		return nil, err
+	}
+	return components[0], nil
+}
+
+// ComponentDirectives is Directives for each component of a job. A line "#SBATCH hetjob" begins the next.
+func ComponentDirectives(script []byte) ([][]Setting, error) {
+	return readDirectives(script, core.MaxComponents)
+}
+
+func beginsComponent(word string) bool {
+	return strings.EqualFold(word, "hetjob") || strings.EqualFold(word, "packjob")
+}
+
+func readDirectives(script []byte, most int) ([][]Setting, error) {
 	options := sharedOptions()
-	var settings []Setting
+	components := [][]Setting{nil}
 	number := 0
 	for line := range bytes.Lines(script) {
 		number++
@@ -42,13 +59,20 @@ func Directives(script []byte) ([]Setting, error) {
 		if err != nil {
 			return nil, core.Errorf(core.Invalid, "line %d: %w", number, err)
 		}
+		if len(words) > 0 && beginsComponent(words[0]) {
+			if len(components) == most {
+				return nil, core.Errorf(core.Invalid, "line %d: too many components: the limit is %d", number, most)
+			}
+			components, words = append(components, nil), words[1:]
+		}
 		found, err := match(options, words)
 		if err != nil {
 			return nil, core.Errorf(core.Invalid, "line %d: %w", number, err)
 		}
-		settings = append(settings, found...)
+		last := len(components) - 1
+		components[last] = append(components[last], found...)
 	}
-	return settings, nil
+	return components, nil
 }
 
 // checkHeaderLine finds characters that would hide the interpreter or the options of a script.

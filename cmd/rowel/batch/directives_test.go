@@ -52,7 +52,8 @@ echo hello
 func TestDirectivesRefusesWhatItDoesNotUnderstand(t *testing.T) {
 	for line, want := range map[string]string{
 		"#SBATCH --bb=2":              "line 2: --bb is not supported: Rowel has no burst buffers",
-		"#SBATCH packjob":             "line 2: \"packjob\" is not supported: Rowel has no heterogeneous jobs",
+		"#SBATCH packjob":             "line 2: too many components: the limit is 1",
+		"#SBATCH -N1 hetjob -N2":      `line 2: unexpected "hetjob": begin each further component with a line`,
 		"#SBATCH --exc=1":             `line 2: ambiguous option "--exc": use --exclusive or --exclude`,
 		"#SBATCH -é":                  `line 2: unknown option "-é"`,
 		"#SBATCH -":                   `line 2: unknown option "-"`,

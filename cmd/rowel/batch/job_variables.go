@@ -88,7 +88,7 @@ func withoutOuterJob(variables map[string]string) map[string]string {
 	}
 	maps.DeleteFunc(variables, func(name, _ string) bool {
 		inherited := slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
-		return inherited && !strings.HasPrefix(name, "PMIX_MCA_") // these are the user's settings
+		return describesComponents(name) || inherited && !strings.HasPrefix(name, "PMIX_MCA_") // these are the user's settings
 	})
 	return variables
 }

@@ -64,8 +64,8 @@ func match(options []Option, words []string) ([]Setting, error) {
 	for len(words) > 0 {
 		word := words[0]
 		words = words[1:]
-		if strings.EqualFold(word, "hetjob") || strings.EqualFold(word, "packjob") || word == ":" {
-			return nil, RefuseComponent(word)
+		if beginsComponent(word) || word == ":" {
+			return nil, fmt.Errorf(`unexpected %q: begin each further component with a line "#SBATCH hetjob"`, word)
 		}
 		if !strings.HasPrefix(word, "-") {
 			return nil, fmt.Errorf("unexpected argument %.80q: expected an option", word)

@@ -48,7 +48,8 @@ type Request struct {
 	ignorePBS                 bool
 	propagate                 []string // soft limits; nil: those that a job needs as they are
 
-	written []string // NAME=value
+	written []string  // NAME=value
+	applied []Setting // for the next component
 
 	binding binding
 	steps   stepSettings
@@ -80,6 +81,7 @@ var rivals = [][2]string{{"mem", "mem-per-cpu"}, {"mem", "mem-per-gpu"}, {"mem-p
 
 // Apply takes over the options of one source, later ones over earlier ones.
 func (r *Request) Apply(settings []Setting) error {
+	r.applied = append(slices.Clip(r.applied), settings...)
 	given := map[string]bool{}
 	for _, s := range settings {
 		if err := s.Option.set(r, s.Value); err != nil {

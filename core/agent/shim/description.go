@@ -21,6 +21,8 @@ type Description struct {
 	Addresses []string // of the job's nodes, in their order
 	Threads   []uint32 // per core on the job's nodes, in their order
 	Slurm     *wire.SlurmSettings
+
+	Components []Description // of a heterogeneous job, in order; their Submitted and Slurm are not read
 }
 
 // Variables returns what a process outside of a job's nodes must know to start tasks on them.
@@ -34,6 +36,7 @@ func (d Description) Variables() []string {
 	d.describeNodes(&v)
 	d.describeTasks(&v)
 	d.describeRequest(&v)
+	d.describeComponents(&v)
 	if name := d.Slurm.GetClusterName(); name != "" {
 		v.set("CLUSTER_NAME", name)
 	}

@@ -32,12 +32,14 @@ type place struct {
 	hooks   hook.Tasks
 	script  bool // the process is a batch script
 	host    bool // the process runs tasks for callers
+
+	components []Description // of a heterogeneous job
 }
 
 // jobEnvironment returns what the job's first process sees: defaults for what a login
 // would have set, then what was submitted, then what describes the job, which wins.
 func jobEnvironment(job *core.Job, submitted []string, at place) []string {
-	d := Description{Job: job, Submitted: submitted, Addresses: at.peers, Threads: at.threads, Slurm: at.slurm}
+	d := Description{Job: job, Submitted: submitted, Addresses: at.peers, Threads: at.threads, Slurm: at.slurm, Components: at.components}
 	described := append(describeJob(d, at.node, at.host), bind.JobVariables(at.share)...)
 	if at.script && at.slurm.GetStrict() {
 		described = append(described, strictScriptVariables(submitted, at.node)...)

@@ -69,6 +69,11 @@ func (j *job) nodeHook(more ...string) command {
 	environment := append(describeJob(d, j.node, false), bind.HookVariables(j.order.GetShare())...)
 	environment = append(environment, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
 		"SLURM_JOB_WORK_DIR="+j.info.Spec.WorkDir)
+	if leader := j.info.HetLeader(); leader != 0 {
+		offset := number(uint64(j.info.Spec.On().HetOffset))
+		environment = append(environment, "SLURM_HET_JOB_ID="+leader.String(), "SLURM_HET_JOB_OFFSET="+offset,
+			"SLURM_PACK_JOB_ID="+leader.String(), "SLURM_PACK_JOB_OFFSET="+offset)
+	}
 	return command{directory: "/", environment: append(environment, more...)}
 }
 

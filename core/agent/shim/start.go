@@ -24,6 +24,9 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 		threads: j.order.GetLaunch().GetThreadsPerCore(), slurm: j.order.GetLaunch().GetSlurm(),
 		script: len(j.payload.Script) > 0, host: j.order.GetHost(),
 	}
+	if at.components, err = launchedComponents(j.order.GetLaunch()); err != nil {
+		return c, err
+	}
 	submitted, noLogin := j.submittedEnvironment(acc, group)
 	c = command{
 		directory: directoryOf(j.info.Spec), environment: jobEnvironment(j.info, submitted, at),

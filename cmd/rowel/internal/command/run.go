@@ -12,31 +12,40 @@ import (
 // It replaces cli.App.Run, which can reach text/template. The linker would then keep every exported method of the
 // program, and the runtime would register their types at each start.
 func (l *Line) run(app *cli.App) error {
+	c, err := l.context(app)
+	if err != nil {
+		return err
+	}
+	if c.Command.Before != nil {
+		if err := c.Command.Before(c); err != nil {
+			return err
+		}
+	}
+	err = c.Command.Action(c)
+	if err != nil && c.Bool("json") {
+		return jsonError{err}
+	}
+	return err
+}
+
+// context returns the flags and arguments of the line's command.
+func (l *Line) context(app *cli.App) (*cli.Context, error) {
 	leaf := *l.Path[len(l.Path)-1]
 	global, err := flagSet(app.Flags)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	own, err := flagSet(leaf.Flags)
 	if err == nil {
 		err = own.Parse(l.Words(app.Name)[1+len(l.Path):])
 	}
 	if err != nil {
-		return UsageErrorf("%s%w", l.errorPrefix(), err)
+		return nil, UsageErrorf("%s%w", l.errorPrefix(), err)
 	}
 	leaf.HelpName, leaf.Flags = l.name(), nil // IsSet would search the definitions for each unset flag
 	c := cli.NewContext(app, own, cli.NewContext(app, global, nil))
 	c.Command = &leaf
-	if leaf.Before != nil {
-		if err := leaf.Before(c); err != nil {
-			return err
-		}
-	}
-	err = leaf.Action(c)
-	if err != nil && c.Bool("json") {
-		return jsonError{err}
-	}
-	return err
+	return c, nil
 }
 
 func flagSet(flags []cli.Flag) (*flag.FlagSet, error) {

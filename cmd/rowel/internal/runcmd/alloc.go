@@ -31,10 +31,11 @@ func Alloc(now command.Clock) *cli.Command {
 		Aliases:   []string{"salloc"},
 		Category:  command.CategoryJobs,
 		Usage:     "allocate nodes and start a shell",
-		ArgsUsage: "[[--] COMMAND [arguments]]",
+		ArgsUsage: "[: options ...] [[--] COMMAND [arguments]]",
 		Description: command.Manual(`Submits a job that only holds its nodes, then starts a shell or COMMAND on this machine. There,
 "rowel run" starts tasks on the nodes. The job ends when the shell exits, or a minute after this machine becomes
-unreachable. With --no-shell, it lasts until it is cancelled or reaches its time limit.`,
+unreachable. With --no-shell, it lasts until it is cancelled or reaches its time limit. A ":" between options
+begins the next component of a heterogeneous job.`,
 			`rowel alloc -N2 -n8 --time=1:00:00
 			rowel alloc -N4 -- rowel run hostname`,
 			"N the exit code of the shell or command",
@@ -46,49 +47,51 @@ unreachable. With --no-shell, it lasts until it is cancelled or reaches its time
 }
 
 func alloc(c *cli.Context, now time.Time) error {
-	r := batch.New(now)
-	if err := r.ApplyAllocVariables(os.Environ()); err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	if err := r.Apply(command.OptionSettings(c, batch.OnAlloc)); err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	argv := c.Args().Slice()
-	if r.Alloc.NoShell {
-		return allocDetached(c, r)
-	}
-	if len(argv) == 0 {
-		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
-	}
-	if err := refuseComponents(c, argv); err != nil {
+	lines, err := command.Components(c)
+	if err != nil {
 		return err
 	}
-	return withAllocation(c, r, "interactive", func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
+	var requests batch.Components
+	for i, line := range lines {
+		r := batch.New(now)
+		err := cmp.Or(requests.Add(r), r.ApplyAllocVariables(os.Environ()), r.Apply(command.OptionSettings(line, batch.OnAlloc)))
+		if err != nil {
+			return command.UsageErrorf("%s: %w", command.Name(c), batch.Blame(err, i, len(lines)))
+		}
+	}
+	r, argv := requests.Last(), lines[len(lines)-1].Args().Slice()
+	switch {
+	case r.Alloc.NoShell && len(argv) > 0:
+		return command.UsageErrorf("%s: --no-shell runs no command: remove it, or %.80q", command.Name(c), argv[0])
+	case r.Alloc.NoShell:
+		return allocDetached(c, requests)
+	case len(argv) == 0:
+		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
+	}
+	return withAllocation(c, requests, "interactive", func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
 		announce(c, r, job)
 		for _, variable := range submission.Payload.Environment {
 			if rest, found := strings.CutPrefix(variable, "SLURM_SUBMIT_"); found {
 				variables = append(variables, variable, "ROWEL_SUBMIT_"+rest)
 			}
 		}
-		return runLocal(ctx, c, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), r.JobVariables(), variables),
+		return runLocal(ctx, c, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), requests.JobVariables(), variables),
 			cmp.Or(r.Alloc.KillSignal, unix.SIGHUP))
 	})
 }
 
 // allocDetached submits a job that only holds nodes, and returns once it runs. No process holds it, so it lasts until it
 // is cancelled or reaches its time limit.
-func allocDetached(c *cli.Context, r *batch.Request) error {
-	if c.NArg() > 0 {
-		return command.UsageErrorf("%s: --no-shell runs no command: remove it, or %.80q", command.Name(c), c.Args().First())
-	}
-	submission, err := holdSubmission(c, r, "no-shell")
+func allocDetached(c *cli.Context, requests batch.Components) error {
+	r := requests.Last()
+	components, err := holdSubmission(c, requests, "no-shell")
 	if err != nil {
 		return err
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 		defer stop()
-		ref, err := submitHold(c, client, r, submission)
+		ref, err := submitHold(c, client, r, components)
 		if err != nil {
 			return err
 		}

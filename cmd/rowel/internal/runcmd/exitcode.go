@@ -58,10 +58,16 @@ func reasonSuffix(j *core.Job) string {
 	return fmt.Sprintf(": %s (%s)", j.Reason, j.Message)
 }
 
-// exitWithJobs reports abnormal ends on stderr and returns the jobs' highest exit code as an error.
+// exitWithJobs reports abnormal ends on stderr and returns the jobs' highest exit code as an error. The leader
+// of a heterogeneous job stands for the components that follow it.
 func exitWithJobs(jobs []*core.Job, stderr io.Writer) error {
-	code := core.ExitOK
+	code, leader := core.ExitOK, core.JobID(0)
 	for _, j := range jobs {
+		if j.HetLeader() == j.ID {
+			leader = j.ID
+		} else if leader != 0 && j.HetLeader() == leader {
+			continue
+		}
 		code = max(code, jobExitCode(j))
 		if text := endMessage(j); text != "" {
 			command.Warn(stderr, text)

@@ -69,7 +69,7 @@ func exitWithOutput(jobs []*core.Job, streamErr error, stderr io.Writer) error {
 
 // neverRan reports whether a job ended without starting, and so has no output.
 func neverRan(jobs []*core.Job) bool {
-	return len(jobs) == 1 && (jobs[0].StartedAt.IsZero() || jobs[0].Reason == core.ReasonJobLaunchFailure)
+	return (len(jobs) == 1 || jobs[0].HetLeader() != 0) && (jobs[0].StartedAt.IsZero() || jobs[0].Reason == core.ReasonJobLaunchFailure)
 }
 
 // writeOutput writes a chunk of job output to the matching stream.

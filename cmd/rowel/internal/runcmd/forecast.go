@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -25,7 +27,7 @@ func forecastRun(c *cli.Context, now time.Time) error {
 	if err := applyRunOptions(c, r, batch.WithoutOuterJob(os.Environ())); err != nil {
 		return err
 	}
-	job, err := holdSubmission(c, r, filepath.Base(cmp.Or(c.Args().First(), "srun")))
+	job, err := holdSubmission(c, batch.Components{r}, filepath.Base(cmp.Or(c.Args().First(), "srun")))
 	if err != nil {
 		return err
 	}
@@ -38,29 +40,63 @@ func forecastRun(c *cli.Context, now time.Time) error {
 }
 
 // forecast prints when a job would start, without submitting it.
-func forecast(c *cli.Context, client *api.Client, job *core.Submission) error {
-	expected, notes, err := client.TestSubmission(c.Context, job)
-	if err != nil {
-		return slurmcli.SubmissionError{Err: err, TestOnly: true}
+func forecast(c *cli.Context, client *api.Client, components []core.Submission) error {
+	var (
+		last  core.Explanation // of the component that starts last
+		nodes []string
+		cpus  uint32
+	)
+	for i, component := range components {
+		component.Payload = components[0].Payload
+		e, notes, err := forecastComponent(c, client, component, nodes)
+		if err != nil {
+			return slurmcli.SubmissionError{Err: batch.Blame(err, i, len(components)), TestOnly: true}
+		}
+		command.WarnAll(c.App.ErrWriter, notes)
+		nodes, cpus = append(nodes, e.Expected.Nodes...), cpus+e.Nodes*e.Need.CPUs
+		if i == 0 || !last.Expected.At.IsZero() && (e.Expected.At.IsZero() || e.Expected.At.After(last.Expected.At)) {
+			last = e
+		}
 	}
-	command.WarnAll(c.App.ErrWriter, notes)
+	if len(components) > 1 {
+		last.Expected.Nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, view.ToExplanation(&last))
+	}
 	name := command.Name(c)
 	if isStrict(c, client) {
 		name = slurmName(c)
 	}
-	return writeForecast(c, name, &expected)
+	_, err := fmt.Fprintf(c.App.ErrWriter, "%s: %s\n", name, forecastSentence(&last, cpus, len(components)))
+	return err
 }
 
-// writeForecast prints a job's expected start in the format of sbatch --test-only.
-func writeForecast(c *cli.Context, name string, e *core.Explanation) error {
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, view.ToExplanation(e))
+// forecastComponent tests a component as a job of its own, without the nodes of the earlier ones if it can start so.
+func forecastComponent(c *cli.Context, client *api.Client, job core.Submission, taken []string) (core.Explanation, []string, error) {
+	if job.Spec.On().HetSize == 0 {
+		return client.TestSubmission(c.Context, &job)
 	}
-	sentence := fmt.Sprintf("Job %d would be pending: %s, %s", e.Job.ID, e.Reason, e.Message)
-	if at := e.Expected.At; !at.IsZero() {
-		sentence = fmt.Sprintf("Job %d to start at %s using %d processors on nodes %s in partition %s",
-			e.Job.ID, notation.Time(at), e.Nodes*e.Need.CPUs, core.FoldHosts(e.Expected.Nodes), e.Job.Spec.Partition)
+	terms := *job.Spec.Terms
+	terms.HetOffset, terms.HetSize, job.Spec.Terms = 0, 0, &terms
+	if exclude := terms.Exclude; len(taken) > 0 {
+		terms.Exclude = strings.TrimPrefix(exclude+","+core.FoldHosts(taken), ",")
+		if e, notes, err := client.TestSubmission(c.Context, &job); err == nil && !e.Expected.At.IsZero() {
+			return e, notes, nil
+		}
+		terms.Exclude = exclude
 	}
-	_, err := fmt.Fprintf(c.App.ErrWriter, "%s: %s\n", name, sentence)
-	return err
+	return client.TestSubmission(c.Context, &job)
+}
+
+// forecastSentence returns a job's expected start in the format of sbatch --test-only.
+func forecastSentence(e *core.Explanation, cpus uint32, components int) string {
+	if e.Expected.At.IsZero() {
+		return fmt.Sprintf("Job %d would be pending: %s, %s", e.Job.ID, e.Reason, e.Message)
+	}
+	where := core.FoldHosts(e.Expected.Nodes)
+	if components == 1 {
+		where = fmt.Sprintf("nodes %s in partition %s", where, e.Job.Spec.Partition)
+	}
+	return fmt.Sprintf("Job %d to start at %s using %d processors on %s", e.Job.ID, notation.Time(e.Expected.At), cpus, where)
 }

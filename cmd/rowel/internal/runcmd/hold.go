@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"os/signal"
+	"slices"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -14,7 +15,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -25,17 +25,18 @@ import (
 var errJobFinished = errors.New("the job has finished")
 
 // withAllocation submits a job that only holds nodes, calls use once it runs, and ends the job with the exit code of
-// use. variables are the job's environment variables.
-func withAllocation(c *cli.Context, r *batch.Request, name string, use func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error)) error {
-	submission, err := holdSubmission(c, r, name)
+// use. submission and job are the first component, and variables are the job's environment variables.
+func withAllocation(c *cli.Context, requests batch.Components, name string, use func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error)) error {
+	components, err := holdSubmission(c, requests, name)
 	if err != nil {
 		return err
 	}
+	r, submission := requests.Last(), &components[0]
 	return remote.Do(c, func(client *api.Client) error {
 		ctx, cancel := context.WithCancelCause(c.Context)
 		defer cancel(nil)
 		p := newProgress(c, client, r)
-		job, hold, amended, err := awaitNodes(ctx, p, client, r, submission)
+		job, hold, amended, err := awaitNodes(ctx, p, client, r, components)
 		if err != nil {
 			return err
 		}
@@ -89,12 +90,12 @@ func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold
 // awaitNodes submits a job and returns it once all its nodes can run tasks, with a hold that lasts until
 // holding is done. It follows the job if a node fault requeues it. An interrupt cancels the job, and so does
 // the end of --immediate. amended is as in awaitRunning.
-func awaitNodes(holding context.Context, p progress, client *api.Client, r *batch.Request, submission *core.Submission) (_ *core.Job, _ *step.Hold, amended []string, _ error) {
+func awaitNodes(holding context.Context, p progress, client *api.Client, r *batch.Request, components []core.Submission) (_ *core.Job, _ *step.Hold, amended []string, _ error) {
 	c := p.c
 	ctx, stop := signal.NotifyContext(c.Context, unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 	defer stop()
-	attach(submission)
-	ref, err := submitHold(c, client, r, submission)
+	attach(&components[0])
+	ref, err := submitHold(c, client, r, components)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -176,29 +177,29 @@ func cancelJob(client *api.Client, id core.JobID) error {
 	return err
 }
 
-// holdSubmission returns a job that runs nothing by itself, and prints any warnings.
-func holdSubmission(c *cli.Context, r *batch.Request, name string) (*core.Submission, error) {
+// holdSubmission returns the components of a job that runs nothing by itself, and prints any warnings.
+func holdSubmission(c *cli.Context, requests batch.Components, name string) ([]core.Submission, error) {
 	sender, err := Submitter()
 	if err != nil {
 		return nil, err
 	}
-	submission, notes, err := r.Submission(core.Payload{Argv: []string{core.HoldCommand}}, name, sender)
+	components, notes, err := requests.Submissions(core.Payload{Argv: []string{core.HoldCommand}}, name, sender)
 	if err != nil {
 		return nil, command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
 	command.WarnAll(c.App.ErrWriter, notes)
-	return submission, nil
+	return components, nil
 }
 
-func submitHold(c *cli.Context, client *api.Client, r *batch.Request, submission *core.Submission) (core.JobRef, error) {
+func submitHold(c *cli.Context, client *api.Client, r *batch.Request, components []core.Submission) (core.JobRef, error) {
 	if err := checkClusters(c, client, r); err != nil {
 		return core.JobRef{}, err
 	}
-	job := *submission
-	job.Payload.Environment = nil // only the steps need it
-	submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{job})
+	components = slices.Clone(components)
+	components[0].Payload.Environment = nil // only the steps need it
+	submitted, err := submitJob(c, client, components)
 	if err != nil {
-		return core.JobRef{}, slurmcli.SubmissionError{Err: err}
+		return core.JobRef{}, err
 	}
 	command.WarnAll(c.App.ErrWriter, submitted.Notes)
 	return core.JobRef{ID: submitted.Jobs[0]}, nil

@@ -23,18 +23,38 @@ func jobVariables(ctx context.Context, client *api.Client, job *core.Job, submit
 		return err
 	})
 	group.Go(func() error {
-		byName, err := client.NodesByName(ctx, view.PlacementNodes(job))
-		for _, placement := range job.Placements {
+		if leader := job.HetLeader(); leader != 0 {
+			components, _, err := client.Job(ctx, core.JobRef{ID: leader}, false)
+			if err != nil {
+				return err
+			}
+			for _, component := range components {
+				d.Components = append(d.Components, shim.Description{Job: component})
+			}
+		}
+		return describeNodes(ctx, client, &d)
+	})
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	return d.Variables(), nil
+}
+
+// describeNodes fills in the addresses and threads of the nodes of a job and its components.
+func describeNodes(ctx context.Context, client *api.Client, d *shim.Description) error {
+	all, names := []*shim.Description{d}, view.PlacementNodes(d.Job)
+	for i := range d.Components {
+		all, names = append(all, &d.Components[i]), append(names, view.PlacementNodes(d.Components[i].Job)...)
+	}
+	byName, err := client.NodesByName(ctx, names)
+	for _, d := range all {
+		for _, placement := range d.Job.Placements {
 			node := byName[placement.Node]
 			if node == nil {
 				node = &core.Node{}
 			}
 			d.Addresses, d.Threads = append(d.Addresses, node.Address), append(d.Threads, node.ThreadsPerCore())
 		}
-		return err
-	})
-	if err := group.Wait(); err != nil {
-		return nil, err
 	}
-	return d.Variables(), nil
+	return err
 }

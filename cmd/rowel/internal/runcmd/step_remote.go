@@ -34,7 +34,7 @@ func runInNewJob(c *cli.Context, r *batch.Request, argv []string, sender batch.S
 			return err
 		}
 	}
-	return withAllocation(c, r, name, func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
+	return withAllocation(c, batch.Components{r}, name, func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
 		tasks := job.Spec.Tasks
 		if s.Options.Request.Asked.Tasks == 0 { // each node of a range brings its own tasks
 			tasks = max(tasks, uint32(len(job.Placements)))

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -44,10 +45,12 @@ func Submit(now command.Clock) *cli.Command {
 			"rowel submit [options] -- COMMAND [arguments]",
 			"rowel submit [options] --wrap 'SHELL LINE'",
 			"rowel submit [options] < SCRIPT",
+			"rowel submit [options] : [options] ... SCRIPT [arguments]",
 		}, "\n"),
 		ArgsUsage: "[SCRIPT | -- COMMAND] [arguments]",
 		Description: command.Manual(`Queues a job and prints its ID. A script can give the options below in #SBATCH
-lines before its first command; the command line overrides them.
+lines before its first command; the command line overrides them. A ":" between options, or a line "#SBATCH hetjob",
+begins the next component of a heterogeneous job.
 Unsupported options are refused. Tuning hints without effect, and requests that no node can satisfy, give a
 warning.`,
 			`rowel submit --time=10 --mem=2G train.sh fold-1
@@ -63,10 +66,11 @@ warning.`,
 }
 
 func submit(c *cli.Context, now time.Time) error {
-	job, r, err := batchSubmission(c, now)
+	jobs, requests, err := batchSubmission(c, now)
 	if err != nil {
 		return err
 	}
+	r := requests.Last()
 	return remote.Do(c, func(client *api.Client) error {
 		if r.ForOther && client.Remote() {
 			return command.UsageErrorf("%s: --uid and --gid require the Unix socket of a controller on this machine",
@@ -76,11 +80,11 @@ func submit(c *cli.Context, now time.Time) error {
 			return err
 		}
 		if r.TestOnly {
-			return forecast(c, client, job)
+			return forecast(c, client, jobs)
 		}
-		submitted, err := client.Submit(c.Context, api.NewRequestKey(), []core.Submission{*job})
+		submitted, err := submitJob(c, client, jobs)
 		if err != nil {
-			return slurmcli.SubmissionError{Err: err}
+			return err
 		}
 		id := submitted.Jobs[0]
 		command.WarnAll(c.App.ErrWriter, submitted.Notes)
@@ -101,70 +105,104 @@ func submit(c *cli.Context, now time.Time) error {
 	})
 }
 
-// batchSubmission builds a submission from the script, environment and flags, and prints any warnings.
-func batchSubmission(c *cli.Context, now time.Time) (*core.Submission, *batch.Request, error) {
-	payload, name, err := batchPayload(c)
+// submitJob submits the components of one job.
+func submitJob(c *cli.Context, client *api.Client, components []core.Submission) (api.Submitted, error) {
+	submitted, err := client.Submit(c.Context, api.NewRequestKey(), components)
+	if err != nil {
+		return submitted, slurmcli.SubmissionError{Err: err}
+	}
+	return submitted, nil
+}
+
+// batchSubmission builds a job's components from the script, environment and flags, and prints any warnings.
+func batchSubmission(c *cli.Context, now time.Time) ([]core.Submission, batch.Components, error) {
+	lines, err := command.Components(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	r := batch.New(now)
-	directives, err := applyScript(r, &payload)
+	args := lines[len(lines)-1].Args().Slice()
+	payload, name, err := batchPayload(c, args)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", scriptLabel(c), err)
+		return nil, nil, err
 	}
-	variables, err := batch.Variables(os.Environ())
-	if err == nil {
-		err = cmp.Or(r.Apply(variables), r.ApplyHintVariables("SBATCH", os.Environ()))
-	}
-	if err == nil {
-		err = r.Apply(command.OptionSettings(c, batch.OnSubmit))
-	}
+	label := scriptLabel(c, args)
+	directives, err := scriptDirectives(&payload)
 	if err != nil {
-		return nil, nil, command.UsageErrorf("%s: %w", command.Name(c), err)
+		return nil, nil, fmt.Errorf("%s: %w", label, err)
+	}
+	requests, err := batchRequests(lines, directives, label, now)
+	if err != nil {
+		return nil, nil, err
 	}
 	sender, err := Submitter()
 	if err != nil {
 		return nil, nil, err
 	}
-	if warning := r.ForeignDirectives(payload.Script); warning != "" {
-		r.Warn(scriptLabel(c) + ": " + warning)
+	if warning := requests.Last().ForeignDirectives(payload.Script); warning != "" {
+		requests[0].Warn(label + ": " + warning)
 	}
-	if path := c.Args().First(); len(payload.Script) > 0 && path != "" && path != "-" {
-		r.Command, _ = filepath.Abs(path) // Submitter has found the working directory
+	if len(payload.Script) > 0 && len(args) > 0 && args[0] != "-" {
+		path, _ := filepath.Abs(args[0]) // Submitter has found the working directory
+		for _, r := range requests {
+			r.Command = path
+		}
 	}
-	job, notes, err := r.Submission(payload, name, sender)
+	jobs, notes, err := requests.Submissions(payload, name, sender)
 	switch {
-	case err != nil && directives == 0:
+	case err != nil && len(slices.Concat(directives...)) == 0:
 		return nil, nil, command.UsageErrorf("%s: %w", command.Name(c), err)
 	case err != nil:
 		return nil, nil, err
 	}
-	slurmcli.SetDefaultOutput(&job.Spec)
+	for i := range jobs {
+		slurmcli.SetDefaultOutput(&jobs[i].Spec)
+	}
 	command.WarnAll(c.App.ErrWriter, notes)
-	return job, r, nil
+	return jobs, requests, nil
 }
 
-// applyScript applies the script's #SBATCH directives, if any, and returns their number.
-func applyScript(r *batch.Request, payload *core.Payload) (directives int, err error) {
+// scriptDirectives returns the script's #SBATCH directives, if any, by component.
+func scriptDirectives(payload *core.Payload) ([][]batch.Setting, error) {
 	if len(payload.Script) == 0 {
-		return 0, nil
+		return nil, nil
 	}
 	if err := payload.Validate(); err != nil {
-		return 0, err
+		return nil, err
 	}
-	settings, err := batch.Directives(payload.Script)
-	if err == nil {
-		err = command.AsInvalid(r.Apply(settings))
+	return batch.ComponentDirectives(payload.Script)
+}
+
+// batchRequests applies to each component its directives, the SBATCH_ variables and its part of the command line.
+func batchRequests(lines []*cli.Context, directives [][]batch.Setting, label string, now time.Time) (batch.Components, error) {
+	var requests batch.Components
+	name, size := command.Name(lines[0]), max(len(lines), len(directives))
+	for i := range size {
+		r := batch.New(now)
+		if err := requests.Add(r); err != nil {
+			return nil, command.UsageErrorf("%s: %w", name, err)
+		}
+		if i < len(directives) {
+			if err := r.Apply(directives[i]); err != nil {
+				return nil, fmt.Errorf("%s: %w", label, command.AsInvalid(batch.Blame(err, i, size)))
+			}
+		}
+		variables, err := batch.Variables(os.Environ())
+		if err == nil {
+			err = cmp.Or(r.Apply(variables), r.ApplyHintVariables("SBATCH", os.Environ()))
+		}
+		if err == nil { // as in Slurm, the last part of the command line also applies to the script's further components
+			err = r.Apply(command.OptionSettings(lines[min(i, len(lines)-1)], batch.OnSubmit))
+		}
+		if err != nil {
+			return nil, command.UsageErrorf("%s: %w", name, batch.Blame(err, i, size))
+		}
 	}
-	return len(settings), err
+	return requests, nil
 }
 
 // batchPayload returns the payload and default job name for a script file, standard input, a command or --wrap.
-func batchPayload(c *cli.Context) (core.Payload, string, error) {
-	args := c.Args().Slice()
+func batchPayload(c *cli.Context, args []string) (core.Payload, string, error) {
 	switch {
-	case c.Args().First() == ":":
-		return core.Payload{}, "", command.UsageErrorf("%s: %w", command.Name(c), batch.RefuseComponent(":"))
 	case c.IsSet("wrap") && len(args) > 0:
 		return core.Payload{}, "",
 			command.UsageErrorf("%s: --wrap and a script are mutually exclusive: give one of them", command.Name(c))
@@ -234,12 +272,12 @@ func readScript(from io.Reader, name string) ([]byte, error) {
 }
 
 // scriptLabel names the script in errors.
-func scriptLabel(c *cli.Context) string {
+func scriptLabel(c *cli.Context, args []string) string {
 	switch {
 	case c.IsSet("wrap"):
 		return "--wrap"
-	case c.NArg() == 0 || c.Args().First() == "-":
+	case len(args) == 0 || args[0] == "-":
 		return "standard input"
 	}
-	return c.Args().First()
+	return args[0]
 }
