@@ -12,10 +12,13 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// RefersTo reports whether ref names the job, its array or one of its elements.
+// RefersTo reports whether ref names the job, its whole array or heterogeneous job, or one of its elements.
 func RefersTo(ref core.JobRef, j *core.Job) bool {
+	if ref.Offset != nil {
+		return ref.ID == j.HetLeader() && *ref.Offset == j.Spec.On().HetOffset
+	}
 	if ref.Index == nil {
-		return ref.ID == j.ID || ref.ID == j.ArrayID
+		return ref.ID == j.ID || ref.ID == j.WholeID()
 	}
 	if j.ArrayMaster() {
 		return ref.ID == j.ArrayID && j.ArrayPending.Contains(*ref.Index)

@@ -209,7 +209,7 @@ func (f *filter) parseRunTime(c *cli.Context, now time.Time) error {
 func (f *filter) passes(j *core.Job) bool {
 	names := func(ref core.JobRef) bool { return slurmcli.RefersTo(ref, j) }
 	return slices.Contains(f.states, j.State) && f.owners.Own(j) &&
-		(f.refs == nil || slices.ContainsFunc(f.refs[j.ID], names) || slices.ContainsFunc(f.refs[j.ArrayID], names)) &&
+		(f.refs == nil || slices.ContainsFunc(f.refs[j.ID], names) || slices.ContainsFunc(f.refs[j.WholeID()], names)) &&
 		!slices.ContainsFunc(f.tests, func(test func(*core.Job) bool) bool { return !test(j) })
 }
 
@@ -238,7 +238,7 @@ func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*co
 	}
 	seen := map[core.JobID]bool{}
 	return slices.DeleteFunc(jobs, func(j *core.Job) bool {
-		if len(request.IDs) < 2 { // only an array and one of its elements give a job twice
+		if len(request.IDs) < 2 { // only a whole job and one of its parts give a record twice
 			return !f.passes(j)
 		}
 		repeated := seen[j.ID]
