@@ -2,11 +2,9 @@ package client
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -83,36 +81,10 @@ func jobSocket() string {
 	if record := os.Getenv(localsock.RecordVariable); record != "" {
 		return localsock.OfRecord(record)
 	}
-	if spool := shimSpool("/proc", os.Getppid()); spool != "" {
+	if spool := localsock.ShimSpool("/proc", os.Getppid()); spool != "" {
 		return localsock.InSpool(spool)
 	}
 	return ""
-}
-
-// shimSpool returns the spool directory of the nearest shim among a process and its ancestors, or "". It ignores the
-// processes of other users than root, who could otherwise direct a command under sudo to their own socket.
-func shimSpool(proc string, pid int) string {
-	const maxDepth = 256
-	for depth := 0; pid > 1 && depth < maxDepth; depth++ {
-		dir := filepath.Join(proc, strconv.Itoa(pid))
-		status, _ := os.ReadFile(filepath.Join(dir, "status")) // unreadable: no parent, so the loop ends
-		line, _ := os.ReadFile(filepath.Join(dir, "cmdline"))
-		words := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
-		uid := statusNumber(status, "Uid")
-		if len(words) >= 3 && words[0] == localsock.ShimName && (uid == 0 || uid == os.Geteuid()) {
-			return words[len(words)-2]
-		}
-		pid = statusNumber(status, "PPid")
-	}
-	return ""
-}
-
-// statusNumber returns the first number of a line of /proc/PID/status, or -1.
-func statusNumber(status []byte, key string) int {
-	_, rest, _ := strings.Cut(string(status), "\n"+key+":")
-	n := -1
-	_, _ = fmt.Sscan(rest, &n)
-	return n
 }
 
 func exists(path string) bool {

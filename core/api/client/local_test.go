@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
 func TestFindSocket(t *testing.T) {
@@ -63,7 +65,7 @@ func TestShimSpoolSkipsOtherUsersProcesses(t *testing.T) {
 	writeProcess(t, proc, 12, status(11, os.Geteuid()), "bash\x00-c\x00true\x00")
 	writeProcess(t, proc, 11, status(10, os.Geteuid()+1), "rowel-shim\x00shim\x00/fake\x00a\x00")
 	writeProcess(t, proc, 10, status(1, 0), "rowel-shim\x00shim\x00/spool\x00a\x00")
-	if inJob, outside := shimSpool(proc, 12), shimSpool(proc, 13); inJob != "/spool" || outside != "" {
+	if inJob, outside := localsock.ShimSpool(proc, 12), localsock.ShimSpool(proc, 13); inJob != "/spool" || outside != "" {
 		t.Errorf("got %q in a job and %q outside", inJob, outside)
 	}
 }
@@ -74,7 +76,7 @@ func FuzzShimSpool(f *testing.F) {
 	proc := f.TempDir()
 	f.Fuzz(func(t *testing.T, status, cmdline string) {
 		writeProcess(t, proc, 2, status, cmdline)
-		if spool := shimSpool(proc, 2); spool != "" && !strings.HasPrefix(cmdline, "rowel-shim\x00") {
+		if spool := localsock.ShimSpool(proc, 2); spool != "" && !strings.HasPrefix(cmdline, "rowel-shim\x00") {
 			t.Errorf("got %q from a process that is no shim", spool)
 		}
 	})
