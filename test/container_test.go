@@ -139,7 +139,7 @@ func TestJobsRunInImages(t *testing.T) {
 		t.Errorf("a script wrote %q (%v)", text, err)
 	}
 	c.runInImageAsNobody()
-	if _, stderr, code := cli(t, c, "", "run", "--container-image=missing", "true"); code != 65 || !strings.Contains(stderr, "missing: no such file") {
+	if _, stderr, code := cli(t, c, "", "run", "--container-image=./missing", "true"); code != 65 || !strings.Contains(stderr, "missing: no such file") {
 		t.Errorf("without the image: exit code %d, %q", code, stderr)
 	}
 }
