@@ -1,6 +1,12 @@
 # The image of agent pods. Jobs run in it, so set BASE to an image with the site's software. After `make image`:
 #   buildah build --build-arg BASE=IMAGE --file deploy/agent.Containerfile --tag rowel-agent .
-ARG BASE=docker.io/library/debian:stable-slim
+ARG BASE=standard
+
+# The default base. Another one needs these packages only for jobs with --container-image.
+FROM docker.io/library/debian:stable-slim AS standard
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates crun fuse-overlayfs squashfs-tools squashfuse \
+    && rm -rf /var/lib/apt/lists/*
+
 FROM ${BASE}
 ARG VERSION=unknown
 # bin/rowel resolves users through NSS (sssd, LDAP), and needs a glibc at least as new as the build machine's.

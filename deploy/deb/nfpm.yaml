@@ -15,6 +15,13 @@ description: |
 depends:
   - libc6 ${LIBC_VERSION}
   - passwd
+# For containers: mounting images, converting pulled ones, and an OCI runtime.
+recommends:
+  - squashfuse
+  - squashfs-tools
+  - fuse-overlayfs
+  - crun | runc
+  - ca-certificates
 # For "rowel pmix-helper", which builds the PMIx helper against the node's own libpmix.
 suggests:
   - gcc
