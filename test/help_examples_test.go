@@ -25,6 +25,7 @@ const (
 	runningJob   = `rowel release $job; until test -e began.$job; do sleep 0.02; done`
 	suspendedJob = runningJob + `; rowel suspend $job`
 	finishedJob  = `touch end.$job; rowel release $job; rowel wait $job`
+	imageCache   = `export XDG_CACHE_HOME=$PWD/cache`
 	slurmSite    = `site=$repository/cmd/rowel/internal; mkdir -p etc/slurm
 		cp -r "$site"/slurmimport/testdata/site/* etc/slurm; cp etc/slurm/{cluster.cfg,qos.txt} "$site"/sacctfile/testdata/sacct.txt .`
 )
@@ -56,6 +57,9 @@ var exampleSteps = []exampleStep{
 			rowel plugin activate power --config power.json --grant=action:{power,drain,resume} --grant=command:{suspend,resume}`,
 		after: `rowel plugin deactivate power; rowel node resume 'n[1-2]'; rowel run -w 'n[1-2]' -N2 true`,
 	},
+	{command: "image pull", before: imageCache},
+	{command: "image list", before: imageCache},
+	{command: "image remove", before: imageCache},
 	{command: "node drain"},
 	{command: "node resume"},
 

@@ -90,10 +90,12 @@ func newExampleSite(t *testing.T) *exampleSite {
 	}
 	// The embedded policy stands for every installed one, because the controllers have its machine code.
 	policy := c.install(t, writeFile(t, s.work, "strict.wasm", string(plugin.Embedded()), 0o644))
+	registry := memoryRegistry(t)
+	pushImage(t, registry+"/team/app:1", nil)
 	s.names = strings.NewReplacer(
 		" /", " "+s.work+"/",
 		"ctl-1.example.org:6817", c.replicas[0].api, "ctl-2.example.org:6817", ports[0], "ctl-4.example.org:6821", ports[9],
-		"registry.example.org", memoryRegistry(t),
+		"registry.example.org", registry,
 		"strict@1.0.0", "$policy", "strict@2.0.0", "$policy", "backfill@1.1.0", "$policy",
 		" strict ", " "+policy.Name+" ", " strict\n", " "+policy.Name+"\n",
 		"--nodes 5000 --jobs 10000", "--nodes 20 --jobs 50",

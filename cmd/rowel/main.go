@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/clustercmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemoncmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/imagecmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
 	_ "github.com/rowelhq/rowel/cmd/rowel/internal/lite/redirect" // frequent commands run in rowel-lite
@@ -82,6 +83,7 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.Logs(),
 		runcmd.Wait(now),
 		jobcmd.History(now),
+		imagecmd.Image(daemoncmd.LoadContainerSettings),
 
 		clustercmd.Nodes(),
 		clustercmd.Node(now, daemoncmd.NodeInspect()),

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Containers says where a node gets container images, and how it runs them.
@@ -16,6 +17,8 @@ type Containers struct {
 	Registries []string          `hcl:"registries"` // permitted; nil: all
 	Mirrors    map[string]string `hcl:"mirrors"`    // by registry
 	CAFiles    []string          `hcl:"ca_files"`
+
+	StallTimeout time.Duration `hcl:"stall_timeout"` // of a registry that sends nothing
 }
 
 func (k *checker) containers() {
@@ -26,6 +29,7 @@ func (k *checker) containers() {
 	if c.CacheSize != 0 {
 		k.between("containers.cache_size", c.CacheSize, MiB, 1<<50)
 	}
+	k.atLeast("containers.stall_timeout", c.StallTimeout, time.Second)
 	k.absolute("containers.image_dirs", c.ImageDirs...)
 	k.absolute("containers.ca_files", c.CAFiles...)
 	for _, registry := range c.Registries {

@@ -58,6 +58,7 @@ func (a *allocation) runStep(ctx context.Context, c *cli.Context, r *batch.Reque
 	}
 	address := a.launchAddress(s.Environment)
 	s.Options.Variables = append(s.Options.Variables, "SLURM_LAUNCH_NODE_IPADDR="+address, "SLURM_SRUN_COMM_HOST="+address)
+	s.Options.Variables = append(s.Options.Variables, pullProgress(call)...)
 	var hookEnvironment []string // nil: the step never got its resources
 	restore := func() {}
 	s.Options.Granted = func(variables []string) error {

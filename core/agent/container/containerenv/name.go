@@ -26,8 +26,8 @@ func ResolveImage(name, dir string) (string, error) {
 	if !hasScheme {
 		rest = name
 	}
-	if at := strings.LastIndexByte(rest, '@'); at >= 0 && strings.HasPrefix(rest[at:], "@sha") && !strings.ContainsAny(rest[at:], "#/") {
-		rest = rest[:at] // a digest
+	if at := strings.LastIndexByte(rest, '@'); at >= 0 && isDigest(rest[at+1:]) {
+		rest = rest[:at]
 	}
 	if at := strings.LastIndexByte(rest, '@'); at >= 0 && strings.Contains(rest[:at], ":") {
 		return "", ErrPassword
@@ -38,6 +38,10 @@ func ResolveImage(name, dir string) (string, error) {
 // ErrPassword refuses an image name with a password, which the job's record would show. Do not print the name with it.
 var ErrPassword = errors.New("invalid image name: use [USER@][REGISTRY#]IMAGE[:TAG][@sha256:DIGEST], " +
 	"and keep passwords in ~/.docker/config.json or ~/.config/enroot/.credentials")
+
+func isDigest(text string) bool {
+	return (strings.HasPrefix(text, "sha256:") || strings.HasPrefix(text, "sha512:")) && !strings.ContainsAny(text, "#/")
+}
 
 func spelledAsPath(name string) bool {
 	extensions := []string{".sqsh", ".sqfs", ".squashfs", ".sif", ".simg", ".tar", ".tgz", ".gz", ".zst"}

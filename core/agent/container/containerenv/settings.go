@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/rowelhq/rowel/core/internal/localsock"
 )
@@ -20,23 +21,43 @@ type Settings struct {
 	Registries []string          `json:"registries"` // permitted; nil: all
 	Mirrors    map[string]string `json:"mirrors"`    // by registry
 	CAFiles    []string          `json:"ca_files"`   // trusted besides the system's CAs
+
+	StallTimeout time.Duration `json:"stall_timeout"` // of a registry that sends nothing
 }
 
 // DefaultSettings returns the settings of an empty containers block.
-func DefaultSettings() Settings { return Settings{CacheSize: 100 << 30} }
+func DefaultSettings() Settings {
+	return Settings{CacheSize: 100 << 30, StallTimeout: 30 * time.Second}
+}
 
 // SettingsFile returns the path of the settings in a spool directory.
 func SettingsFile(spool string) string { return filepath.Join(spool, "containers.json") }
 
+// Progress is "1" for the tasks of an srun that can show the progress of a pull on a terminal.
+const Progress = "ROWEL_CONTAINER_PROGRESS"
+
+// InJob reports whether this process belongs to a job on this node.
+func InJob() bool { return jobSpool() != "" }
+
+// jobSpool asks the shim among the ancestors first, because a job can change its variables.
+func jobSpool() string {
+	if spool := localsock.ShimSpool("/proc", os.Getppid()); spool != "" {
+		return spool
+	}
+	if record := os.Getenv(localsock.RecordVariable); record != "" {
+		return filepath.Dir(filepath.Dir(record))
+	}
+	return ""
+}
+
 // NodeSettings returns the settings of the agent that runs this process's job. Outside a job, and under an agent that
 // wrote none, they are the defaults.
 func NodeSettings() (Settings, error) {
-	settings := DefaultSettings()
-	record := os.Getenv(localsock.RecordVariable)
-	if record == "" {
+	settings, spool := DefaultSettings(), jobSpool()
+	if spool == "" {
 		return settings, nil
 	}
-	path := SettingsFile(filepath.Dir(filepath.Dir(record)))
+	path := SettingsFile(spool)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return settings, nil

@@ -103,7 +103,7 @@ func sifPartition(file *io.SectionReader) (*io.SectionReader, error) {
 		switch {
 		case d.FileSystem != sifSquashfs:
 			return nil, errors.New("unsupported SIF image: its root file system is encrypted or not squashfs")
-		case known && !runsHere(architecture):
+		case known && !runsOn(architecture, runtime.GOARCH):
 			return nil, fmt.Errorf("wrong architecture: the image is for %s, and this node is %s", architecture, runtime.GOARCH)
 		case d.Offset < 0 || d.Size < 0 || d.Size > file.Size()-d.Offset:
 			return nil, fmt.Errorf("truncated SIF image: it has %d of %d bytes; copy or build it again", file.Size(), d.Offset+d.Size)
@@ -113,9 +113,7 @@ func sifPartition(file *io.SectionReader) (*io.SectionReader, error) {
 	return nil, errors.New("unsupported SIF image: it has no system partition; build it without --oci")
 }
 
-func runsHere(architecture string) bool {
-	return architecture == runtime.GOARCH || architecture == "386" && runtime.GOARCH == "amd64"
-}
+func runsOn(image, node string) bool { return image == node || image == "386" && node == "amd64" }
 
 func decodeAt(file *io.SectionReader, offset int64, value any) error {
 	if offset < 0 || offset > file.Size() {

@@ -7,8 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 )
@@ -18,12 +21,23 @@ type Request struct {
 	Name        string
 	Dir         string   // for a relative path; empty: the working directory
 	Scratch     string   // the job's temporary directory on this node
-	Environment []string // the job's: for credentials, proxies and the default cache directory
+	Environment []string // the task's. Credentials, proxies and the default cache come from this process's own
 	Settings    containerenv.Settings
 	Progress    io.Writer // for the messages of a pull; nil: none
 
+	Architecture string // empty: this node's
+
 	// Prepare, if set, is called once for an archive that was unpacked, before any process gets its root.
 	Prepare func(root string) error
+}
+
+func (r Request) variable(name string) string {
+	for _, variable := range slices.Backward(r.Environment) {
+		if value, found := strings.CutPrefix(variable, name+"="); found {
+			return value
+		}
+	}
+	return ""
 }
 
 // Image is a squashfs, if File is set, or a root directory.
@@ -52,15 +66,50 @@ func (i *Image) Close() error {
 }
 
 // Open returns the image of a request. An archive or OCI layout is unpacked in Scratch, once for all tasks of the job.
-func Open(_ context.Context, r Request) (*Image, error) {
+func Open(ctx context.Context, r Request) (*Image, error) {
 	name, err := containerenv.ResolveImage(r.Name, r.Dir)
 	if err != nil {
 		return nil, err
 	}
-	if !filepath.IsAbs(name) {
-		return nil, errors.New("no such file or directory")
+	if filepath.IsAbs(name) {
+		return openPath(name, r)
 	}
-	return openPath(name, r)
+	parsed, err := parseReference(name)
+	if err != nil {
+		return nil, err
+	}
+	for _, dir := range r.Settings.ImageDirs {
+		for _, file := range parsed.siteNames() {
+			path := filepath.Join(dir, file)
+			if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) && len(file) <= maxName {
+				return openPath(path, r)
+			}
+		}
+	}
+	image, err := openPulled(ctx, r, parsed)
+	if err != nil && !strings.ContainsAny(name, ":#@") {
+		return nil, fmt.Errorf("no such file, and as %s: %w", parsed, err)
+	}
+	return image, err
+}
+
+func openPulled(ctx context.Context, r Request, name reference) (*Image, error) {
+	p, err := newPuller(r, name)
+	if err != nil {
+		return nil, err
+	}
+	if p.cache, err = openCache(r.Settings); err != nil {
+		return nil, err
+	}
+	var image *Image
+	err = p.run(ctx, func(ctx context.Context) (err error) {
+		image, err = p.forJob(ctx)
+		return err
+	})
+	if err != nil && image != nil {
+		return nil, errors.Join(err, image.Close())
+	}
+	return image, err
 }
 
 func openPath(name string, r Request) (*Image, error) {

@@ -1,7 +1,10 @@
 package imagestore
 
 import (
+	"archive/tar"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -27,6 +30,9 @@ func unpackPath(name, root string) (*Image, error) {
 	}
 	defer archive.Close()
 	if err := unpack(archive, root); err != nil {
+		if errors.Is(err, tar.ErrHeader) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
+			err = fmt.Errorf("truncated, corrupt, or not a squashfs, SIF or tar file: %w", err)
+		}
 		return nil, err
 	}
 	if isLayout(root) {

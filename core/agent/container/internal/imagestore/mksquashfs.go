@@ -3,7 +3,6 @@ package imagestore
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // Save writes a root directory to a squashfs file, whose files belong to root. The file appears, or is replaced, only
@@ -34,30 +34,7 @@ func Save(ctx context.Context, root, file string, exclude ...string) error {
 	if len(options) > 0 {
 		options = slices.Insert(options, 0, "-e")
 	}
-	return replaceFile(file, func(partial *os.File) error { return m.run(ctx, nil, root, partial.Name(), options...) })
-}
-
-// replaceFile has write fill a new file, which then takes the place of path.
-func replaceFile(path string, write func(partial *os.File) error) error {
-	path, err := filepath.Abs(path)
-	if err != nil {
-		return err
-	}
-	name := filepath.Join(filepath.Dir(path), ".rowel-"+rand.Text()[:10]+".partial")
-	partial, err := os.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o666)
-	if err != nil {
-		return fmt.Errorf("create %s: %w", path, errors.Unwrap(err))
-	}
-	if err = write(partial); err == nil {
-		err = partial.Sync()
-	}
-	if err = errors.Join(err, partial.Close()); err == nil {
-		err = os.Rename(name, path)
-	}
-	if err != nil {
-		_ = os.Remove(name)
-	}
-	return err
+	return replaceFile(file, 0o666, func(partial *os.File) error { return m.run(ctx, nil, root, partial, options...) })
 }
 
 // mksquashfs is the node's program of that name.
@@ -104,23 +81,31 @@ func (m *mksquashfs) compression() []string {
 
 // run writes the squashfs of a source. By default mksquashfs would take a quarter of the node's memory, whatever the
 // job's limit.
-func (m *mksquashfs) run(ctx context.Context, stdin io.Reader, source, file string, options ...string) error {
+func (m *mksquashfs) run(ctx context.Context, stdin io.Reader, source string, to *os.File, options ...string) error {
 	words := slices.Concat([]string{
-		source, file, "-noappend", "-all-root", "-no-xattrs", "-no-progress", "-exit-on-error",
+		source, "/proc/self/fd/3", "-noappend", "-all-root", "-no-xattrs", "-no-progress", "-exit-on-error",
 		"-mem", "128M", "-processors", strconv.Itoa(min(runtime.GOMAXPROCS(0), 32)),
 	}, m.compression(), options)
 	program := exec.CommandContext(ctx, m.path, words...)
-	program.Stdin = stdin
+	program.Stdin, program.ExtraFiles = stdin, []*os.File{to}
 	program.Env = []string{"LC_ALL=C", "LD_LIBRARY_PATH=" + os.Getenv("LD_LIBRARY_PATH")}
+	return runProgram(ctx, program)
+}
+
+// runProgram runs a program that does not outlive this process. Its error has the end of the program's messages.
+func runProgram(ctx context.Context, program *exec.Cmd) error {
+	var messages bytes.Buffer
+	program.Stderr, program.WaitDelay = &messages, time.Minute
 	program.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	runtime.LockOSThread() // that signal comes when the thread ends
 	defer runtime.UnlockOSThread()
-	_, err := program.Output()
+	err := program.Run()
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if exit, failed := errors.AsType[*exec.ExitError](err); failed {
-		return fmt.Errorf("mksquashfs: %w: %.300q", err, strings.Join(strings.Fields(string(exit.Stderr)), " "))
+	if _, failed := errors.AsType[*exec.ExitError](err); failed {
+		end := messages.Bytes()[max(0, messages.Len()-400):]
+		return fmt.Errorf("%s: %w: %s", filepath.Base(program.Path), err, printable(string(end)))
 	}
 	return err
 }

@@ -4,12 +4,12 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	layers "github.com/moby/go-archive"
 )
@@ -37,7 +37,7 @@ func unpack(archive io.Reader, dir string) error {
 }
 
 func decompress(archive io.Reader) (io.Reader, error) {
-	buffered := bufio.NewReader(archive)
+	buffered := bufio.NewReaderSize(archive, 256<<10)
 	magic, err := buffered.Peek(4)
 	switch {
 	case err != nil:
@@ -45,7 +45,7 @@ func decompress(archive io.Reader) (io.Reader, error) {
 	case bytes.HasPrefix(magic, []byte{0x1f, 0x8b}):
 		return gzip.NewReader(buffered)
 	case bytes.Equal(magic, []byte{0x28, 0xb5, 0x2f, 0xfd}):
-		return zstd.NewReader(buffered)
+		return zstd.NewReader(buffered, zstd.WithDecoderConcurrency(1)) // which starts no goroutine
 	}
 	return buffered, nil
 }
