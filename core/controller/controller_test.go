@@ -72,7 +72,7 @@ func launch(t testing.TB, change func(*config.Config)) (replica *Controller, sto
 
 func until(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	deadline, tick := time.After(90*time.Second), time.NewTicker(5*time.Millisecond)
+	deadline, tick := time.After(testenv.Patience), time.NewTicker(5*time.Millisecond)
 	defer tick.Stop()
 	for !holds() {
 		select {
