@@ -27,9 +27,13 @@ func (s *Scheduler) Cycle(ctx context.Context) (Outcome, error) {
 func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (total Outcome, _ error) {
 	assignments, release := s.assign(view)
 	defer release()
-	if s.reserved.byPolicy == nil {
+	inherits := s.reserved.byPolicy == nil
+	if inherits {
 		s.reserved.byPolicy, s.reserved.all = map[Policy][]core.ExpectedStart{}, s.reserved.stored.Load(view, s.clock())
 		s.preemptions = inheritPreemptions(view)
+	}
+	if inherits && len(s.reserved.all) > 0 {
+		s.inheritClaims(view, assignments[1:])
 	}
 	s.assigned.Store(&assignments)
 	force = s.absent.refresh(view, s.clock()) || force
@@ -57,6 +61,16 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	}
 	s.publishStrandings()
 	return total, s.storeReservations(ctx, view, due, &total)
+}
+
+// inheritClaims makes the stored reservations of the later policies bind the first pass of a new leader.
+func (s *Scheduler) inheritClaims(view *state.View, later []assignment) {
+	for _, a := range later {
+		p := s.pipelineOf(a.policy)
+		p.loadReservations(s.reserved.all)
+		p.selectJobs(s.scopeOf(a, view, s.clock()), s.config.MaxJobs)
+		p.claims = p.claimsOf(s.reserved.all)
+	}
 }
 
 // assignment is a policy with the partitions that it schedules.
