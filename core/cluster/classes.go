@@ -26,6 +26,7 @@ type Classes struct {
 	last    *Class
 	counts  []Count // by number
 	numbers map[numbered]uint32
+	levels  map[Level]*Level // see shared
 }
 
 // numbered is what has a number. A count has one for each of its maximums, because a policy sees one for each number.

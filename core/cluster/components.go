@@ -1,23 +1,52 @@
 package cluster
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"slices"
+	"time"
 
-// StandIn returns the record whose level decides whether and how a running job is preempted. That is the job itself,
-// unless it is heterogeneous. Then it is the first component that cannot be preempted, or else the first of the highest
-// tier. find returns a record by ID.
-func (c *Classes) StandIn(rules *Rules, job *core.Job, find func(core.JobID) *core.Job) *core.Job {
+	"github.com/rowelhq/rowel/core"
+)
+
+// modesByPrecedence decides how a heterogeneous job is preempted: by the first mode that any component has.
+var modesByPrecedence = []string{"", core.PreemptSuspend, core.PreemptRequeue, core.PreemptCancel}
+
+// AsVictim returns the level by which a running job is preempted, and when it has had its minimum run time. A
+// heterogeneous job makes way only if all its running components would. find returns a record by ID.
+func (c *Classes) AsVictim(rules *Rules, job *core.Job, find func(core.JobID) *core.Job) (level Level, exempt time.Time) {
 	if job.HetLeader() == 0 {
-		return job
+		class := c.Of(rules, job.Spec)
+		return class.Level, class.ExemptUntil(job)
 	}
-	var chosen *core.Job
+	var levels []Level
 	for id := range job.Components() {
-		switch component := find(id); {
-		case !component.State.Allocated():
-		case c.Of(rules, component.Spec).Level.Preempt == "":
-			return component
-		case chosen == nil || c.Of(rules, component.Spec).Level.Tier > c.Of(rules, chosen.Spec).Level.Tier:
-			chosen = component
+		component := find(id)
+		if id != job.ID && !component.State.Allocated() {
+			continue
+		}
+		class := c.Of(rules, component.Spec)
+		if !slices.Contains(levels, class.Level) {
+			levels = append(levels, class.Level)
+		}
+		if until := class.ExemptUntil(component); until.After(exempt) {
+			exempt = until
 		}
 	}
-	return chosen
+	slices.SortStableFunc(levels, func(a, b Level) int {
+		return slices.Index(modesByPrecedence, b.Preempt) - slices.Index(modesByPrecedence, a.Preempt)
+	})
+	for i := range levels[1:] {
+		levels[i+1].Also = c.shared(levels[i])
+	}
+	return levels[len(levels)-1], exempt
+}
+
+// shared returns one pointer for equal levels, so that levels which refer to them compare equal too.
+func (c *Classes) shared(level Level) *Level {
+	if c.levels == nil {
+		c.levels = map[Level]*Level{}
+	}
+	if c.levels[level] == nil {
+		c.levels[level] = &level
+	}
+	return c.levels[level]
 }

@@ -14,6 +14,9 @@ type Level struct {
 	QOS     string
 	Preempt string // what becomes of jobs that make way: never core.PreemptOff, but empty
 	QOSOnly bool   // a higher tier alone does not preempt its jobs
+
+	// Also is a further level that must make way, for a running heterogeneous job whose components differ.
+	Also *Level
 }
 
 // levelOf returns the level of the jobs of a class.

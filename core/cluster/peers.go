@@ -16,7 +16,7 @@ func (r *Rules) PeerGroup(partition string) uint32 {
 // restarts ends a preemption loop whatever the policy does.
 func (r *Rules) VictimGroup(job *core.Job, level Level) uint32 {
 	ends := level.Preempt == core.PreemptRequeue || level.Preempt == core.PreemptCancel
-	if !ends || job.Attempt%core.AttemptsBetweenRestores > *r.JobRules(job.Spec.Partition).MaxPeerRestarts {
+	if !ends || level.Also != nil || job.Attempt%core.AttemptsBetweenRestores > *r.JobRules(job.Spec.Partition).MaxPeerRestarts {
 		return 0
 	}
 	return r.PeerGroup(job.Spec.Partition)

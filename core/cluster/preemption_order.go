@@ -20,7 +20,7 @@ import (
 
 // Preempts reports whether pending jobs of one level may preempt running ones of another. It is MakesWay without cycles.
 func (r *Rules) Preempts(pending, running Level) bool {
-	if !r.MakesWay(running, pending) {
+	if !r.MakesWay(running, pending) || running.Also != nil && !r.Preempts(pending, *running.Also) {
 		return false
 	}
 	find := r.reaches[running.QOS]

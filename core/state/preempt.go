@@ -99,10 +99,10 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 	case victim.State != core.JobRunning && victim.State != core.JobSuspended:
 		return core.Refuse(core.Conflict, "victim_state", victim.DisplayID(), victim.State, job.DisplayID())
 	}
-	switch victim := e.classes.StandIn(e.rules, victim, e.job); {
-	case e.at.Before(e.classes.Of(e.rules, victim.Spec).ExemptUntil(victim)):
+	switch own, exempt := e.classes.AsVictim(e.rules, victim, e.job); {
+	case e.at.Before(exempt):
 		return core.Refuse(core.Conflict, "victim_too_young", victim.DisplayID())
-	case !e.preempts(level, e.classes.Of(e.rules, victim.Spec).Level) && !e.yieldsToPeer(victim, job, level):
+	case !e.preempts(level, own) && !e.yieldsToPeer(victim, job, own, level):
 		return core.Refuse(core.Denied, "victim_protected", victim.DisplayID(), job.DisplayID())
 	}
 	return nil
@@ -119,9 +119,8 @@ func (e *entry) preempts(pending, running cluster.Level) bool {
 	return e.rules.Preempts(pending, running)
 }
 
-// yieldsToPeer reports whether preempt_peers lets a job of the given level preempt the victim.
-func (e *entry) yieldsToPeer(victim, job *core.Job, level cluster.Level) bool {
-	own := e.classes.Of(e.rules, victim.Spec).Level
+// yieldsToPeer reports whether preempt_peers lets a job of the given level preempt a victim of the level own.
+func (e *entry) yieldsToPeer(victim, job *core.Job, own, level cluster.Level) bool {
 	group := e.rules.VictimGroup(victim, own)
 	return group != 0 && group == e.rules.PeerGroup(job.Spec.Partition) && !e.preempts(own, level)
 }
@@ -157,8 +156,8 @@ func (e *entry) suffices(name string, victims []core.JobID, need core.Resources,
 
 // fate is what becomes of a job that makes way.
 func (e *entry) fate(job *core.Job) string {
-	job = e.classes.StandIn(e.rules, job, e.job)
-	fate := e.classes.Of(e.rules, job.Spec).Level.Preempt
+	level, _ := e.classes.AsVictim(e.rules, job, e.job)
+	fate := level.Preempt
 	if fate == core.PreemptRequeue && job.Spec.NoRequeue {
 		return core.PreemptCancel
 	}

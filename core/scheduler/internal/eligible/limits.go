@@ -64,17 +64,23 @@ func (l *Limits) RunningLevel(job *core.Job) (level cluster.Level, until time.Ti
 	if !l.HasLevels {
 		return level, until
 	}
-	job = l.classes.StandIn(l.Rules, job, l.source.Job)
-	class := l.class(job.Spec)
-	return class.LevelAt(job, l.now), class.ExemptUntil(job)
+	return l.victimLevel(job)
+}
+
+func (l *Limits) victimLevel(job *core.Job) (level cluster.Level, until time.Time) {
+	if level, until = l.classes.AsVictim(l.Rules, job, l.source.Job); l.now.Before(until) {
+		level.Preempt = ""
+	}
+	return level, until
 }
 
 // VictimGroup returns the peer group whose jobs may preempt a running job, or 0.
 func (l *Limits) VictimGroup(job *core.Job) uint32 {
-	if job = l.classes.StandIn(l.Rules, job, l.source.Job); l.Rules.PeerGroup(job.Spec.Partition) == 0 {
+	if l.Rules.PeerGroup(job.Spec.Partition) == 0 {
 		return 0
 	}
-	return l.Rules.VictimGroup(job, l.class(job.Spec).LevelAt(job, l.now))
+	level, _ := l.victimLevel(job)
+	return l.Rules.VictimGroup(job, level)
 }
 
 // room loads the usage of the limits in takes, and calls Usage.Room.
