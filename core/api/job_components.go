@@ -1,8 +1,6 @@
 package api
 
-import (
-	"github.com/rowelhq/rowel/core"
-)
+import "github.com/rowelhq/rowel/core"
 
 // shareLeadersPayload shows admission rules the script and environment of a heterogeneous job with each of its components.
 func shareLeadersPayload(jobs []core.Submission) {
@@ -29,7 +27,8 @@ func (d drafter) finishComponents(jobs []core.Submission, notes []string) ([]str
 			continue
 		}
 		count := nodes[spec.Partition]
-		why := d.view.Rules().WhyInfeasible(core.JobSpec{Partition: spec.Partition, Nodes: count, Tasks: count, CPUsPerTask: 1}, d.view.Nodes())
+		together := core.JobSpec{Name: spec.Name, Partition: spec.Partition, Nodes: count, Tasks: count, CPUsPerTask: 1}
+		why := d.view.Rules().WhyInfeasible(together, d.view.Nodes())
 		if why == (core.Message{}) {
 			continue
 		}

@@ -76,7 +76,7 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 			if reflect.DeepEqual(before, after) {
 				t.Errorf("rules cannot read %s: see core/internal/jobgen/table.go", field.Name)
 			}
-			if slices.Contains([]string{"User", "UID", "GID", "AllMemory"}, field.Name) { // read-only
+			if slices.Contains([]string{"User", "UID", "GID", "AllMemory", "HetOffset", "HetSize"}, field.Name) { // read-only
 				continue
 			}
 			after.Job.Partition = strings.Join(want.Spec.Partitions(), ",")

@@ -95,6 +95,12 @@ func busyAtLevel6(t *testing.T) *replica {
 		r.mustStart(id, "again")
 		requeueRunning(r, id)
 	}
+	r.addNode("beside", 1, 0)
+	part := job(func(s *core.JobSpec) { s.Account = "again" })
+	leader := r.submitHet(part, part)
+	want(t, "refusals", r.plan(core.Start{Job: leader, Nodes: []string{"again"}}, core.Start{Job: leader + 1, Nodes: []string{"beside"}}).Refused, nil)
+	r.report(leader, core.JobFailed)
+	r.submitHet(part, part)
 	r.addReceipts()
 	r.addOperatorRecords()
 	return r

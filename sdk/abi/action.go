@@ -97,7 +97,7 @@ type Action struct {
 	User    string     `json:"user,omitempty"` // the owner of a new job; not root
 	Signal  int32      `json:"signal,omitempty"`
 	Scope   string     `json:"scope,omitempty"`
-	Undrain bool       `json:"undrain,omitempty"` // PoweringDown also ends a drain, whoever began it; requires ActionResume's grant
+	Undrain bool       `json:"undrain,omitempty"` // PoweringDown also ends any drain, also an operator's; requires ActionResume's grant
 	Split   bool       `json:"split,omitempty"`   // with Retry: each line of Stdin is a record, so a failing run can be halved
 }
 

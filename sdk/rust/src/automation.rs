@@ -58,7 +58,7 @@ pub struct Action {
     pub nodes: Vec<String>,
     /// For `power`: `powering_down`, `powered_down` or `powering_up`.
     pub power: String,
-    /// For `powering_down`: also ends the drain, whoever began it.
+    /// For `powering_down`: also ends the drain, also one set by an operator or another plugin.
     pub undrain: bool,
 
     /// For `run` and `power`: the name of a command. The host list of `nodes` is its last argument.
