@@ -18,6 +18,8 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
+
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // credentialTimeout bounds a credential helper, and a command in enroot's file.
@@ -72,6 +74,9 @@ func enrootCredentials(ctx context.Context, r reference) (none authn.AuthConfig,
 	text, err := io.ReadAll(io.LimitReader(file, 1<<20))
 	if err != nil {
 		return none, err
+	}
+	if problem := inputfile.CheckLines(text); problem != nil {
+		return none, fmt.Errorf("%s: %w", path, problem)
 	}
 	entry, found := findLogin(parseNetrc(string(text)), r)
 	if !found || !entry.expands {

@@ -39,6 +39,11 @@ func createPartial(dir string, mode fs.FileMode) (*partialFile, error) {
 	return p, nil
 }
 
+func hasUnnamedFiles(dir string) bool {
+	file, err := os.OpenFile(dir, unix.O_TMPFILE|os.O_RDWR, 0o600)
+	return err == nil && file.Close() == nil
+}
+
 // publish renames the file, which the caller has synced.
 func (p *partialFile) publish(path string) error {
 	if p.unnamed {

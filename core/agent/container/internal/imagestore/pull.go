@@ -231,7 +231,7 @@ func (p *puller) intoCache(ctx context.Context, digest string) (image *Image, er
 // pull adds an image to the cache. It reports its status in lock, unless that is nil.
 func (p *puller) pull(ctx context.Context, digest string, lock *os.File) (*Image, error) {
 	key, dir := keyOf(digest, p.architecture), p.cache.dir
-	if lock != nil {
+	if lock != nil && (p.request.Scratch == "" || !hasUnnamedFiles(dir)) {
 		dir = p.cache.path(key, ".partial")
 		if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 			return nil, err
