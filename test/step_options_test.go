@@ -216,7 +216,7 @@ func TestNoStepOptionIsIgnored(t *testing.T) {
 	}
 	options := batch.Options()
 	for i, o := range options {
-		if o.Lacks != "" || !o.At(batch.OnRun) || slices.Contains(covered, o.Name) || strings.HasPrefix(o.Name, "container-") {
+		if o.Lacks != "" || !o.At(batch.OnRun) || slices.Contains(covered, o.Name) || strings.Contains(o.Name, "container-") {
 			continue
 		}
 		warned := slices.ContainsFunc([]string{"1", "a=b", "yes", "off", "now", "afterok:1", "END", "disable-binding"}, func(value string) bool {

@@ -11,8 +11,8 @@ import (
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 )
 
-// publishContainerSettings writes the node's container settings to the spool, and creates the parent of the users'
-// image caches. A failure concerns only jobs with containers, so the agent runs on.
+// publishContainerSettings writes the node's container settings to the spool, and creates the parents of the users'
+// directories. A failure concerns only jobs with containers, so the agent runs on.
 func (a *Agent) publishContainerSettings() {
 	settings := a.cfg.Containers
 	if settings == nil {
@@ -28,16 +28,21 @@ func (a *Agent) publishContainerSettings() {
 	if err != nil {
 		a.logger.Error("container settings not written: jobs use the previous ones", "error", err)
 	}
-	if settings.CacheDir == "" {
-		return
+	if settings.CacheDir != "" {
+		go a.makeUsersDir("containers.cache_dir", settings.CacheDir) // it may be on a network file system that hangs
 	}
-	go func() { // the directory may be on a network file system that hangs
-		err := os.Mkdir(settings.CacheDir, 0o700)
-		if err == nil {
-			err = os.Chmod(settings.CacheDir, fs.ModeSticky|0o777)
-		}
-		if err != nil && !errors.Is(err, fs.ErrExist) {
-			a.logger.Warn("image cache directory not created: create it with mode 1777", "error", err)
-		}
-	}()
+	if settings.Scope == "global" {
+		go a.makeUsersDir("containers.data_dir", settings.DataDir)
+	}
+}
+
+// makeUsersDir creates a directory in which each user can create their own.
+func (a *Agent) makeUsersDir(key, dir string) {
+	err := os.Mkdir(dir, 0o700)
+	if err == nil {
+		err = os.Chmod(dir, fs.ModeSticky|0o777)
+	}
+	if err != nil && !errors.Is(err, fs.ErrExist) {
+		a.logger.Warn("directory not created: create it with mode 1777", "key", key, "error", err)
+	}
 }

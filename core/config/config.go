@@ -312,7 +312,7 @@ func Default() *Config {
 		Mail:      Mail{Timeout: 30 * time.Second},
 
 		Accounting: Accounting{MaxSize: 8 * GiB},
-		Containers: Containers{CacheSize: 100 * GiB, StallTimeout: 30 * time.Second},
+		Containers: Containers{CacheSize: 100 * GiB, StallTimeout: 30 * time.Second, Scope: "job", DataDir: "/var/tmp"},
 	}
 }
 

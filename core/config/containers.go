@@ -19,6 +19,16 @@ type Containers struct {
 	CAFiles    []string          `hcl:"ca_files"`
 
 	StallTimeout time.Duration `hcl:"stall_timeout"` // of a registry that sends nothing
+
+	RemapRoot  *bool    `hcl:"remap_root"` // nil: only under runc
+	Writable   *bool    `hcl:"writable"`   // nil: unless the image is a directory
+	MountHome  bool     `hcl:"mount_home"`
+	Entrypoint bool     `hcl:"entrypoint"`
+	Unshare    []string `hcl:"unshare"`
+	RootHome   bool     `hcl:"root_home"`
+	DropLocale bool     `hcl:"drop_locale"`
+	Scope      string   `hcl:"scope"`
+	DataDir    string   `hcl:"data_dir"`
 }
 
 func (k *checker) containers() {
@@ -30,6 +40,15 @@ func (k *checker) containers() {
 		k.between("containers.cache_size", c.CacheSize, MiB, 1<<50)
 	}
 	k.atLeast("containers.stall_timeout", c.StallTimeout, time.Second)
+	if c.Scope != "job" && c.Scope != "global" {
+		k.addf("containers.scope", `%.80q must be "job" or "global"`, c.Scope)
+	}
+	for _, namespace := range c.Unshare {
+		if namespace != "net" && namespace != "ipc" && namespace != "uts" {
+			k.addf("containers.unshare", `%.80q must be "net", "ipc" or "uts"`, namespace)
+		}
+	}
+	k.absolute("containers.data_dir", c.DataDir)
 	k.absolute("containers.image_dirs", c.ImageDirs...)
 	k.absolute("containers.ca_files", c.CAFiles...)
 	for _, registry := range c.Registries {

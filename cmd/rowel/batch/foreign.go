@@ -26,8 +26,6 @@ func foreignOptions() []Option {
 		{"cluster-constraint", "Rowel has no federations; select a cluster with --address"},
 		{"container", noContainers},
 		{"container-id", noContainers},
-		{"container-name", "containers are not persistent; unpack the image once, and give its directory"},
-		{"container-save", "containers are not persistent; write to a path in --container-mounts"},
 		{"extra", "it is specific to Slurm's node records; use --comment"},
 		{"mcs-label", "Rowel has no MCS labels; use --exclusive=user"},
 		{"reboot", "nodes are never rebooted for a job; remove it"},

@@ -77,7 +77,16 @@ func NewStep(now time.Time, environment []string) *Request {
 }
 
 // rivals are options that exclude each other if they come from one source.
-var rivals = [][2]string{{"mem", "mem-per-cpu"}, {"mem", "mem-per-gpu"}, {"mem-per-cpu", "mem-per-gpu"}, {"cpus-per-task", "cpus-per-gpu"}}
+var rivals = [][2]string{
+	{"mem", "mem-per-cpu"},
+	{"mem", "mem-per-gpu"},
+	{"mem-per-cpu", "mem-per-gpu"},
+	{"cpus-per-task", "cpus-per-gpu"},
+	{"container-mount-home", "no-container-mount-home"},
+	{"container-remap-root", "no-container-remap-root"},
+	{"container-entrypoint", "no-container-entrypoint"},
+	{"container-writable", "container-readonly"},
+}
 
 // Apply takes over the options of one source, later ones over earlier ones.
 func (r *Request) Apply(settings []Setting) error {

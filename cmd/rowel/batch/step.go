@@ -65,7 +65,7 @@ func (r *Request) Step(argv []string, by Submitter) (*Step, error) {
 	}
 	for _, name := range r.given[r.fromVariables:] {
 		warned := slices.ContainsFunc(r.warnings, func(text string) bool { return strings.Contains(text, "--"+name+" ") })
-		if !warned && !isStepOption(name) && !slices.Contains(forSteps, name) && !strings.HasPrefix(name, "container-") {
+		if !warned && !isStepOption(name) && !slices.Contains(forSteps, name) && !isContainerOption(name) {
 			s.Notes = append(s.Notes, fmt.Sprintf("--%s applies to a whole job and has no effect on a step within one", name))
 		}
 	}

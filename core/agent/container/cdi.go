@@ -40,6 +40,26 @@ func gpuNames(asked map[string]string, variable string) []string {
 	return binding.VendorIDs(asked, variable, strings.Split(indices, ","))
 }
 
+// gpuCache has the edits for each set of GPUs that a keeper's tasks have had.
+type gpuCache map[string]*specs.Spec
+
+func (c gpuCache) edits(t *task) (edits *specs.Spec, err error) {
+	var key string
+	for _, kind := range gpuKinds {
+		for _, name := range gpuNames(t.variables, kind[1]) {
+			key += t.variables[cdiDirs] + kind[0] + "=" + name + " "
+		}
+	}
+	if edits = c[key]; edits != nil {
+		return edits, nil
+	} else if t.Quick && key != "" {
+		return nil, errSlow
+	}
+	edits, err = gpuEdits(t.variables, t.notes)
+	c[key] = edits
+	return edits, err
+}
+
 // gpuEdits returns the mounts, hooks and variables that the node's CDI specifications give for the container's GPUs.
 // Its device files are not needed: the container has the node's /dev.
 func gpuEdits(asked map[string]string, warnings io.Writer) (*specs.Spec, error) {

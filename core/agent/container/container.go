@@ -1,22 +1,34 @@
-// Package container runs a job's program in a container image, through the node's OCI runtime. Everything,
-// including unpacking the image, runs as the job's user and within the job's limits.
+// Package container runs a job's program in a container image. Everything, including reading the image, runs as the
+// job's user and within the job's limits.
 //
-// The program shares the node's processes, network and devices. Its root file system is the image, and its
-// /tmp is the job's temporary directory. It also gets the node's resolver, the user's name, and GPU drivers.
+// Each container has a keeper, a process of the job in user and mount namespaces of its own. It mounts the image and a
+// writable layer, has the node's OCI runtime create the container, and holds the container's namespaces. Tasks get
+// those from its socket and enter them; see docs/decisions/0029-container-keeper.md.
+//
+// The program shares the node's processes, network and devices. Its /tmp is the job's temporary directory. It also
+// gets the node's resolver and time zone, the user's name, and GPU drivers.
 package container
 
 import (
-	"encoding/json"
+	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
+	"runtime"
+	"runtime/debug"
 	"strings"
-	"syscall"
+	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
+	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 )
 
 // The variables with which a job asks for a container; see package containerenv.
@@ -29,69 +41,133 @@ const (
 	Root    = containerenv.Root
 )
 
-// scriptName is where a job's script is within a container.
-const scriptName = "/tmp/.rowel-script"
+// scriptName is the job's script within its temporary directory.
+const scriptName = ".rowel-script"
 
-// Exec replaces this process by the runtime with a command in the image that the environment asks
-// for. script says that the command begins with a file of the node's. It returns only with an error.
+// Exec runs a command in the container that the environment asks for, and ends this process as the command ended.
+// script says that the command begins with a file of the node's. It returns only with an error.
+//
+// The command is a child in this process's group, and gets the signals that are sent to the group. To start a keeper,
+// Exec runs this program again, with another command at the end of os.Args; that must lead to Exec too.
 func Exec(argv, environment []string, script bool) error {
-	asked := variablesOf(environment)
-	runtime, err := findRuntime()
+	stop := make(chan os.Signal, 1)
+	signal.Notify(make(chan os.Signal, 1)) // no signal for the command may end this process
+	if dir := os.Getenv(keeperVariable); dir != "" {
+		if err := keep(dir); err != nil {
+			return err
+		}
+		os.Exit(0)
+	}
+	signal.Notify(stop, unix.SIGTERM, unix.SIGINT, unix.SIGHUP, unix.SIGQUIT)
+	dir, _ := os.Getwd() // only relative paths need it
+	t, err := newTask(containerlink.Request{Environment: environment, Dir: dir, Script: script})
 	if err != nil {
 		return err
-	}
-	tmp := asked["SLURM_TMPDIR"]
-	if tmp == "" {
-		return fmt.Errorf("SLURM_TMPDIR is not set: containers run within jobs")
-	}
-	bundle, err := os.MkdirTemp(tmp, ".container-")
-	if err != nil {
-		return fmt.Errorf("directory for the container: %w", err)
-	}
-	image, err := openOnce(asked[Image], tmp)
-	if err != nil {
-		return fmt.Errorf("container image %s: %w", asked[Image], err)
 	}
 	if script {
-		text, err := os.ReadFile(argv[0])
-		if err == nil {
-			err = os.WriteFile(filepath.Join(tmp, filepath.Base(scriptName)), text, 0o700)
-		}
-		if err != nil {
+		if err := copyScript(argv[0], t.tmp); err != nil {
 			return fmt.Errorf("script for the container: %w", err)
 		}
-		argv = append([]string{scriptName}, argv[1:]...)
 	}
-	if filepath.Base(runtime) == "runc" {
-		asked[Root] = "1" // it knows no container without a root, and a user has one identity to give
-	}
-	spec, err := specOf(image, argv, asked, tmp)
-	if err == nil {
-		err = complete(spec, image, asked, bundle)
-	}
+	var lease *containerlink.Lease
+	err = interruptible(stop, func(ctx context.Context) (err error) {
+		lease, err = join(ctx, t, os.Args[:max(1, len(os.Args)-len(argv))])
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	wrapHooks(spec)
-	text, err := json.Marshal(spec)
-	if err == nil {
-		err = os.WriteFile(filepath.Join(bundle, "config.json"), text, 0o600)
+	if script {
+		argv = append([]string{lease.Script}, argv[1:]...)
 	}
+	status := runProgram(lease, t, argv)
+	for len(stop) > 0 { // those were the command's
+		<-stop
+	}
+	err = interruptible(stop, func(ctx context.Context) error { return lease.Finish(ctx, os.Stderr) })
+	if err != nil && t.options[containerenv.Save] != "" {
+		fmt.Fprintf(os.Stderr, "rowel: container not saved: %v\n", err)
+		if status == 0 {
+			os.Exit(1)
+		}
+	}
+	if status.Signaled() {
+		dieOf(status.Signal())
+	}
+	os.Exit(status.ExitStatus())
+	return nil
+}
+
+func copyScript(path, tmp string) error {
+	text, err := os.ReadFile(path)
 	if err != nil {
-		return fmt.Errorf("configuration of the container: %w", err)
+		return err
 	}
-	words := []string{filepath.Base(runtime), "--root", filepath.Join(bundle, "state")}
-	if words[0] == "crun" {
-		words = append(words, "--cgroup-manager=disabled") // the job has its group
-	} else {
-		words = append(words, "--log", filepath.Join(bundle, "log")) // its warnings; errors come here too
+	return os.WriteFile(filepath.Join(tmp, scriptName), text, 0o700)
+}
+
+// runProgram returns how the command ended. If it cannot start, that is the exit code that a shell gives.
+func runProgram(lease *containerlink.Lease, t *task, argv []string) (status unix.WaitStatus) {
+	runtime.LockOSThread() // the command dies with the thread that started it
+	command := spawn.Command{Args: argv, Env: t.Environment, Attached: true}
+	for _, name := range []string{"SLURM_TASK_PID", "ROWEL_TASK_PID"} {
+		if t.variables[name] != "" {
+			command.PIDVariables = append(command.PIDVariables, name)
+		}
 	}
-	words = append(words, "run", "--bundle", bundle)
-	if asked["PMI_FD"] == "3" {
-		words = append(words, "--preserve-fds", "1")
+	pid, err := lease.Start(command)
+	if failed, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrNotExist) {
+		fmt.Fprintf(os.Stderr, "rowel: command %q or its interpreter not found in the container\n", failed.Path)
+		return 127 << 8
+	} else if errors.Is(err, unix.EIO) {
+		fmt.Fprintf(os.Stderr, "rowel: start %s in the container: %v: its image is corrupt\n", argv[0], unix.EIO)
+		return 126 << 8
+	} else if err != nil {
+		fmt.Fprintf(os.Stderr, "rowel: start %s in the container's %s: %v\n", argv[0], lease.Dir, err)
+		return 126 << 8
 	}
-	words = append(words, filepath.Base(bundle)[1:])
-	return fmt.Errorf("run %s: %w", runtime, syscall.Exec(runtime, words, os.Environ()))
+	time.AfterFunc(time.Second, debug.FreeOSMemory) // what a pull has used counts against the job's limit
+	for err = unix.EINTR; err == unix.EINTR; {
+		_, err = unix.Wait4(pid, &status, 0, nil)
+	}
+	return status
+}
+
+// cleanupTimeout is how long an interrupted pull gets to remove its files.
+const cleanupTimeout = 2 * time.Second
+
+// interruptible runs work, and ends this process if a signal arrives first.
+func interruptible(signals <-chan os.Signal, work func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- work(ctx) }()
+	var sig os.Signal
+	select {
+	case err := <-done:
+		if len(signals) == 0 {
+			return err
+		}
+		sig = <-signals
+	case sig = <-signals:
+		cancel()
+		select {
+		case <-done:
+		case <-time.After(cleanupTimeout):
+		}
+	}
+	dieOf(sig.(unix.Signal))
+	return nil
+}
+
+// dieOf ends this process by a signal, without a core file or a stack trace.
+func dieOf(sig unix.Signal) {
+	runtime.LockOSThread()
+	_ = unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0)
+	var defaultAction [8]uint64
+	_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, uintptr(sig), uintptr(unsafe.Pointer(&defaultAction)), 0, 8, 0, 0)
+	_ = unix.Tgkill(os.Getpid(), unix.Gettid(), sig)
+	os.Exit(128 + int(sig))
 }
 
 func variablesOf(environment []string) map[string]string {
@@ -103,25 +179,17 @@ func variablesOf(environment []string) map[string]string {
 	return variables
 }
 
-// findRuntime looks for the program that keeps the container within the job's control group. With
-// version 2 runc would make one beside it, for root; with version 1 beside others, crun gives up.
-func findRuntime() (string, error) {
-	runtimes := []string{"runc", "crun"}
-	var groups unix.Statfs_t
-	if err := unix.Statfs("/sys/fs/cgroup", &groups); err == nil && groups.Type == unix.CGROUP2_SUPER_MAGIC {
-		if runtimes = []string{"crun", "runc"}; os.Getuid() == 0 {
-			runtimes = runtimes[:1]
+// systemPath has the node's programs. A job's PATH may be anything.
+const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// findProgram returns the path of the first of the programs that the node has, or "".
+func findProgram(names ...string) string {
+	for _, name := range names {
+		for _, dir := range filepath.SplitList(os.Getenv("PATH") + ":" + systemPath) {
+			if path, err := exec.LookPath(dir + "/" + name); err == nil && filepath.IsAbs(dir) {
+				return path
+			}
 		}
 	}
-	for _, name := range runtimes {
-		if path, err := exec.LookPath(name); err == nil {
-			return path, nil
-		}
-	}
-	for _, name := range runtimes { // a job's PATH may be anything
-		if path := "/usr/bin/" + name; unix.Access(path, unix.X_OK) == nil {
-			return path, nil
-		}
-	}
-	return "", fmt.Errorf("this node has no OCI runtime: install %s", strings.Join(runtimes, " or "))
+	return ""
 }

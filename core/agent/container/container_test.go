@@ -13,12 +13,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestMain stands in for "rowel contain" when the test runs itself with an image.
 func TestMain(m *testing.M) {
-	if os.Getenv(Image) != "" {
+	if containerenv.Read(os.Environ()).Asked() {
 		fmt.Fprintln(os.Stderr, Exec(os.Args[1:], os.Environ(), false))
 		os.Exit(1)
 	}
@@ -137,11 +138,11 @@ func TestContainerHasResolverUserDriverAndPMI(t *testing.T) {
 	}
 }
 
-// Only crun runs a container without a root, and it requires cgroup v2.
+// crun requires cgroup v2.
 func TestContainerUnderCrun(t *testing.T) {
 	testenv.Root(t, "mount cgroup v2 in a private mount namespace")
 	testenv.Program(t, "crun", "crun")
-	const script = `mount -nt tmpfs none /sys/fs/cgroup && mount -nt cgroup2 none /sys/fs/cgroup && exec "$0" -test.run=TestContainerHas`
+	const script = `mount -nt tmpfs none /sys/fs/cgroup && mount -nt cgroup2 none /sys/fs/cgroup && exec "$0" -test.run="TestContainerHas|TestMounts"`
 	// A new cgroup namespace keeps the mount from changing the options of the machine's hierarchy.
 	if output, err := exec.Command("unshare", "--mount", "--cgroup", "sh", "-c", script, os.Args[0]).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, output)

@@ -1,10 +1,9 @@
 package container
 
 import (
+	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -12,23 +11,24 @@ import (
 	"strconv"
 	"strings"
 
-	securejoin "github.com/cyphar/filepath-securejoin"
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 )
 
-// etcMounts returns the node's files for name resolution and, for an image that is not written to, copies in the bundle
-// of its passwd and group files with the user's entries.
-func etcMounts(i *image, bundle string) (mounts []specs.Mount, err error) {
+// resolverMounts returns the node's files for name resolution.
+func resolverMounts() (mounts []specs.Mount) {
 	for _, path := range []string{"/etc/resolv.conf", "/etc/hosts"} {
 		if _, err := os.Stat(path); err == nil {
 			mounts = append(mounts, bind(path, path, "ro"))
 		}
 	}
-	if !i.Shared {
-		return mounts, nil
-	}
-	for _, file := range identityFiles() {
-		text, err := file.merge(i.Root)
+	return mounts
+}
+
+// identityMounts returns, for an image that is not written to, copies in the bundle of its passwd and group files with
+// the user's entries.
+func identityMounts(root, bundle string, user identity) (mounts []specs.Mount, err error) {
+	for _, file := range user.files() {
+		text, err := file.merge(root)
 		if err != nil {
 			return nil, err
 		}
@@ -41,52 +41,92 @@ func etcMounts(i *image, bundle string) (mounts []specs.Mount, err error) {
 	return mounts, nil
 }
 
-// addIdentity adds the user's entries to the passwd and group files of an unpacked image.
-func addIdentity(root string) error {
-	for _, file := range identityFiles() {
+// adapt gives a root of the job's own the user's name and home directory, and the node's time zone.
+func adapt(root string, user identity) error {
+	for _, file := range user.files() {
 		text, err := file.merge(root)
-		if err != nil {
-			return err
+		if err == nil {
+			err = writeImageFile(root, file.path, text)
 		}
-		path, err := securejoin.SecureJoin(root, file.path)
 		if err != nil {
-			return err
-		}
-		_ = os.Remove(path) // it may be read-only, or a hard link
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, text, 0o644)); err != nil {
 			return err
 		}
 	}
-	return nil
+	if home, err := resolve(root, user.Home); err == nil {
+		_ = os.MkdirAll(root+home, 0o755) // most programs need none
+	}
+	if hasFile(root, "/etc/apt/apt.conf.d") { // apt cannot become its own user
+		if err := writeImageFile(root, "/etc/apt/apt.conf.d/rowel", []byte("APT::Sandbox::User \"root\";\n")); err != nil {
+			return err
+		}
+	}
+	zone := missingTimeZone(root)
+	if zone == nil {
+		return nil
+	}
+	if target, err := filepath.EvalSymlinks(localtime); err == nil && target != localtime && hasFile(root, target) {
+		// Some programs take the zone's name from the link.
+		return replaceImageFile(root, localtime, func(path string) error { return os.Symlink(target, path) })
+	}
+	return writeImageFile(root, localtime, zone)
+}
+
+const localtime = "/etc/localtime"
+
+// missingTimeZone returns the node's time zone, unless an image has it already.
+func missingTimeZone(root string) []byte {
+	zone, _ := os.ReadFile(localtime)
+	images, _ := readImageFile(root, localtime)
+	isUTC := func(zone []byte) bool { return zone == nil || bytes.HasSuffix(zone, []byte("\nUTC0\n")) }
+	if bytes.Equal(zone, images) || isUTC(zone) && isUTC(images) {
+		return nil
+	}
+	return zone
+}
+
+// timeZoneMounts returns the node's time zone for an image that is not written to. It replaces a link, not its target.
+func timeZoneMounts(root string) []specs.Mount {
+	etc, err := resolve(root, "/etc")
+	if err != nil || missingTimeZone(root) == nil {
+		return nil
+	}
+	m := bind(localtime, filepath.Join(etc, "localtime"), "ro")
+	m.Options = withLockedFlags(&m)
+	return []specs.Mount{m}
+}
+
+// identity is the job's user.
+type identity struct {
+	UID, GID          int
+	Name, Group, Home string
+}
+
+func currentIdentity() identity {
+	i := identity{UID: os.Getuid(), GID: os.Getgid(), Name: cmp.Or(os.Getenv("ROWEL_JOB_USER"), "user"), Home: "/"}
+	if u, err := user.LookupId(strconv.Itoa(i.UID)); err == nil {
+		i.Name, i.Home = u.Username, u.HomeDir
+	}
+	i.Group = i.Name
+	if g, err := user.LookupGroupId(strconv.Itoa(i.GID)); err == nil {
+		i.Group = g.Name
+	}
+	return i
 }
 
 // identityFile is the passwd or group file, with the entries for root and the user.
 type identityFile struct{ path, root, own string }
 
-func identityFiles() []identityFile {
-	uid, gid := strconv.Itoa(os.Getuid()), strconv.Itoa(os.Getgid())
-	name, home := cmp.Or(os.Getenv("ROWEL_JOB_USER"), "user"), "/"
-	if u, err := user.LookupId(uid); err == nil {
-		name, home = u.Username, u.HomeDir
-	}
-	group := name
-	if g, err := user.LookupGroupId(gid); err == nil {
-		group = g.Name
-	}
+func (i identity) files() []identityFile {
 	return []identityFile{
-		{"/etc/passwd", "root:x:0:0::/root:/bin/sh", fmt.Sprintf("%s:x:%s:%s::%s:/bin/sh", name, uid, gid, home)},
-		{"/etc/group", "root:x:0:", fmt.Sprintf("%s:x:%s:", group, gid)},
+		{"/etc/passwd", "root:x:0:0::/root:/bin/sh", fmt.Sprintf("%s:x:%d:%d::%s:/bin/sh", i.Name, i.UID, i.GID, i.Home)},
+		{"/etc/group", "root:x:0:", fmt.Sprintf("%s:x:%d:", i.Group, i.GID)},
 	}
 }
 
 // merge returns the image's file with the user's entry in place of those with the same name or ID.
 func (f identityFile) merge(root string) ([]byte, error) {
-	path, err := securejoin.SecureJoin(root, f.path)
+	text, err := readImageFile(root, f.path)
 	if err != nil {
-		return nil, err
-	}
-	text, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	sameAs := func(entry string) func(string) bool {

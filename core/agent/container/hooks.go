@@ -1,42 +1,37 @@
 package container
 
 import (
-	"os"
 	"slices"
 	"strings"
 
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 )
 
-// Shell commands around a hook, "$@", for the container's root, "$0".
+// Shell commands for the container's root, "$0".
 const (
-	// A job's tasks share an unpacked image, and ldconfig fails beside another. Some file systems cannot lock.
+	// The job's containers may share a root, and ldconfig fails beside another. Some file systems cannot lock.
 	runHook = `export PATH="${PATH:+$PATH:}/usr/bin:/bin"; exec 9<"$0"; flock 9 2>/dev/null
 		output=$("$@" 2>&1 9<&-) || { printf 'rowel: CDI hook failed: %s\n' "$output" >&2; exit 1; }`
-	// pivot_root refuses a mount that was inherited from another user namespace.
-	remountRoot = `mount -n --rbind "$0" "$0" && exec "$@"`
+	remountReadOnly = `PATH=/usr/bin:/bin exec mount -n -o remount,bind,ro "$0"`
 )
 
-// wrapHooks makes the hooks that prepare the container's root work for an ordinary user. NVIDIA's create namespaces and
-// mounts, which only the root of a user namespace can. If the container has no root, each hook gets a namespace that has
-// one. The files that it writes there stay; its mounts do not.
-func wrapHooks(spec *specs.Spec) {
+// wrapHooks runs the hooks that prepare the container's root one at a time, with their errors in a log.
+func wrapHooks(spec *specs.Spec, log string) {
 	if spec.Hooks == nil {
 		return
 	}
+	hooks := *spec.Hooks
+	spec.Hooks, hooks.CreateContainer = &hooks, slices.Clone(hooks.CreateContainer)
 	wrapper := []string{"sh", "-c", runHook, spec.Root.Path}
-	if spec.Process.User.UID != 0 {
-		wrapper = append(wrapper, "unshare", "--map-root-user", "--mount", "sh", "-c", remountRoot, spec.Root.Path)
-	}
-	for i := range spec.Hooks.CreateContainer {
-		hook := &spec.Hooks.CreateContainer[i]
+	for i := range hooks.CreateContainer {
+		hook := &hooks.CreateContainer[i]
 		hook.Path, hook.Args = "/bin/sh", slices.Concat(wrapper, []string{hook.Path}, hook.Args[min(1, len(hook.Args)):])
 	}
-	// crun discards the messages of hooks unless it gets a file for them, and fails if it cannot open that.
-	const stderr = "/proc/self/fd/2"
-	if file, err := os.OpenFile(stderr, os.O_WRONLY|os.O_APPEND, 0); err == nil && file.Close() == nil {
-		spec.Annotations = map[string]string{"run.oci.hooks.stderr": stderr}
+	if spec.Root.Readonly { // crun would make it so before it runs the hooks
+		remount := specs.Hook{Path: "/bin/sh", Args: []string{"sh", "-c", remountReadOnly, spec.Root.Path}}
+		spec.Root.Readonly, hooks.CreateContainer = false, append(hooks.CreateContainer, remount)
 	}
+	spec.Annotations = map[string]string{"run.oci.hooks.stderr": log} // crun discards them otherwise
 }
 
 // hookDirs returns the directories of the container in which NVIDIA's hooks create files.

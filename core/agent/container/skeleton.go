@@ -39,15 +39,11 @@ func useSkeleton(spec *specs.Spec, dir string) error {
 	if err != nil {
 		return err
 	}
-	needed := []string{cwd}
 	for _, mount := range spec.Mounts {
-		needed, s.covered[mount.Destination] = append(needed, mount.Destination), true
+		s.need(mount.Destination)
+		s.covered[mount.Destination] = true
 	}
-	for _, target := range needed {
-		if _, err := os.Lstat(s.image + target); errors.Is(err, fs.ErrNotExist) {
-			s.ownParents(target)
-		}
-	}
+	s.need(cwd)
 	if spec.Hooks != nil {
 		if err := s.ownHookPaths(spec.Hooks); err != nil {
 			return err
@@ -60,8 +56,19 @@ func useSkeleton(spec *specs.Spec, dir string) error {
 		return err
 	}
 	spec.Root.Path, spec.Mounts = dir, append(s.mounts, spec.Mounts...)
-	spec.Root.Readonly = spec.Hooks == nil // crun makes the root read-only before it runs hooks
 	return nil
+}
+
+// need makes room for a mount point that the image lacks, unless it is within an earlier mount.
+func (s *skeleton) need(target string) {
+	for dir := target; dir != "/"; dir = path.Dir(dir) {
+		if s.covered[dir] {
+			return
+		}
+	}
+	if info, err := os.Lstat(s.image + target); errors.Is(err, fs.ErrNotExist) || err == nil && info.Mode().Type() == fs.ModeSymlink {
+		s.ownParents(target)
+	}
 }
 
 // ownHookPaths makes the places writable that hooks write to.
@@ -128,7 +135,9 @@ func (s *skeleton) add(name string, entry fs.DirEntry) error {
 		}
 		return os.WriteFile(to, content, 0o644)
 	case entry.IsDir() || entry.Type().IsRegular():
-		s.mounts = append(s.mounts, bind(from, name, "ro"))
+		m := bind(from, name, "ro")
+		m.Options = withLockedFlags(&m)
+		s.mounts = append(s.mounts, m)
 	}
 	return nil
 }

@@ -1,136 +1,244 @@
 package container
 
 import (
+	"errors"
 	"fmt"
-	"maps"
+	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	specs "github.com/opencontainers/runtime-spec/specs-go"
-	"golang.org/x/term"
+	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
+	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
-// specOf describes the container to its runtime. asked is the job's environment.
-func specOf(i *image, argv []string, asked map[string]string, tmp string) (*specs.Spec, error) {
-	inside := uint32(os.Getuid())
-	group := uint32(os.Getgid())
-	if asked[Root] == "1" {
-		inside, group = 0, 0
+// plan is what a step wants of its container. Steps with equal plans can use the same instance.
+type plan struct {
+	root
+	Dir     string
+	Script  string
+	Mounts  []specs.Mount // without those that take time to find
+	Sources [][2]uint64   // the device and inode of each, which change when it is replaced
+	Unshare []string
+	RDMA    string // the visible devices
+
+	home bool
+	gpus *specs.Spec
+}
+
+func (p *plan) key() string {
+	return containerlink.Hash(fmt.Sprint(p.root, p.Dir, p.Script, p.Sources, p.Unshare, p.RDMA), fmt.Sprintf("%+v", p.Mounts),
+		fmt.Sprintf("%+v %+v", p.gpus.Mounts, p.gpus.Hooks))
+}
+
+// planOf returns what every container has of its node, and what the image and the task ask for.
+func (k *keeper) planOf(t *task, s *step, r root) (p *plan, err error) {
+	p = &plan{root: r, Dir: s.dir, Script: "/tmp/" + scriptName, home: t.wants(Home, k.Settings.MountHome)}
+	p.Unshare = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.unshare, k.Settings.Unshare))))
+	if p.RDMA = t.variables[rdmaVariable]; p.RDMA == "" {
+		p.RDMA = s.image[rdmaVariable]
 	}
-	mounts, err := mountsOf(asked, tmp)
-	if err != nil {
+	if p.gpus, err = k.gpus.edits(t); err != nil {
 		return nil, err
 	}
-	cwd := asked[Workdir]
-	if cwd == "" {
-		cwd = i.Workdir
-	}
-	if !filepath.IsAbs(cwd) {
-		cwd = "/" + cwd
-	}
-	terminal := term.IsTerminal(int(os.Stdin.Fd()))
-	return &specs.Spec{
-		Version: "1.0.0",
-		Root:    &specs.Root{Path: i.Root, Readonly: i.Shared},
-		Process: &specs.Process{
-			Terminal: terminal, Args: argv, Cwd: cwd, Env: environmentOf(i, asked), NoNewPrivileges: true,
-			User: specs.User{UID: inside, GID: group},
-		},
-		Mounts: mounts,
-		Linux: &specs.Linux{
-			Namespaces:  []specs.LinuxNamespace{{Type: specs.UserNamespace}, {Type: specs.MountNamespace}},
-			UIDMappings: []specs.LinuxIDMapping{{ContainerID: inside, HostID: uint32(os.Getuid()), Size: 1}},
-			GIDMappings: []specs.LinuxIDMapping{{ContainerID: group, HostID: uint32(os.Getgid()), Size: 1}},
-		},
-	}, nil
-}
-
-// environmentOf puts the image's variables over the job's, but for those that are to be kept.
-func environmentOf(i *image, asked map[string]string) []string {
-	variables := maps.Clone(asked)
-	kept := strings.Split(asked[Keep], ",")
-	for _, variable := range i.Environment {
-		name, value, _ := strings.Cut(variable, "=")
-		if !slices.Contains(kept, name) {
-			variables[name] = value
+	p.Mounts = slices.Concat(resolverMounts(), nodeMounts(p.Unshare), jobMounts(t))
+	if home := t.variables["HOME"]; p.home && filepath.IsAbs(home) {
+		m := containerenv.Mount{Source: home, Target: home}
+		if t.options[Home] == "" { // a site's default must not stop the jobs of users without a home
+			m.Flags = []string{"nofail"}
+		}
+		if err = p.add(t, m); err == nil && s.asRoot && k.Settings.RootHome {
+			m.Target = "/root"
+			err = p.add(t, m)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("home directory: %w", err)
 		}
 	}
-	for _, name := range []string{"TMPDIR", "SLURM_TMPDIR", "ROWEL_TMPDIR"} {
-		variables[name] = "/tmp"
+	for _, m := range k.root.config.mounts(t.variables, r.Path) {
+		if name, inImage := strings.CutPrefix(m.Source, r.Path+"/"); inImage { // a volume
+			if name, err = resolve(r.Path, name); err == nil {
+				m.Source = r.Path + name
+				_ = os.MkdirAll(m.Source, 0o755) // add reports it
+			}
+		}
+		if err := errors.Join(err, p.add(t, m)); err != nil {
+			return nil, fmt.Errorf("the image's /etc/fstab: %w", err)
+		}
 	}
-	var list []string
-	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		list = append(list, name+"="+variables[name])
+	for _, m := range t.mounts {
+		if err := p.add(t, m); err != nil {
+			return nil, fmt.Errorf("--container-mounts: %w", err)
+		}
 	}
-	return list
+	if t.Script && p.sourceAt("/tmp") != t.tmp {
+		p.Script = "/" + scriptName
+		p.Mounts = append(p.Mounts, bind(filepath.Join(t.tmp, scriptName), p.Script, "ro"))
+	}
+	for _, m := range p.Mounts {
+		if info := new(unix.Stat_t); m.Type == "bind" && unix.Stat(m.Source, info) == nil {
+			p.Sources = append(p.Sources, [2]uint64{info.Dev, info.Ino})
+		}
+	}
+	return p, nil
 }
 
-// mountsOf returns what every container has of its node, and what was asked for.
-func mountsOf(asked map[string]string, tmp string) ([]specs.Mount, error) {
-	mounts := []specs.Mount{bind("/proc", "/proc"), bind("/sys", "/sys", "ro"), bind("/dev", "/dev"), bind(tmp, "/tmp")}
-	if _, pmix := asked["PMIX_RANK"]; pmix { // its server names session directories by their paths on the node
-		mounts = append(mounts, bind(tmp, tmp))
+func nodeMounts(unshare []string) []specs.Mount {
+	mounts := []specs.Mount{bind("/proc", "/proc"), bind("/sys", "/sys", "ro"), bind("/dev", "/dev")}
+	if slices.Contains(unshare, "net") {
+		mounts[1] = special("sysfs", "/sys", "ro", "nosuid", "nodev", "noexec")
 	}
-	if record := asked[localsock.RecordVariable]; record != "" {
+	if slices.Contains(unshare, "ipc") {
+		for _, m := range []specs.Mount{special("tmpfs", "/dev/shm", "mode=1777"), special("mqueue", "/dev/mqueue")} {
+			if _, err := os.Stat(m.Destination); err == nil {
+				mounts = append(mounts, m)
+			}
+		}
+	}
+	return mounts
+}
+
+// jobMounts returns the job's temporary directory and the agent's socket.
+func jobMounts(t *task) (mounts []specs.Mount) {
+	targets := []string{"/tmp"}
+	if !strings.HasPrefix(t.tmp, "/tmp/") { // PMIx names files by their paths on the node; see also linkTmp
+		targets = append(targets, t.tmp)
+	}
+	for _, target := range targets { // neither "du /tmp" nor "rm -r /tmp" may reach the containers themselves
+		mounts = append(mounts, specs.Mount{Type: "bind", Source: t.tmp, Destination: target, Options: []string{"bind"}},
+			special("tmpfs", containerlink.Dir(target), "ro"))
+	}
+	if record := t.variables[localsock.RecordVariable]; record != "" {
 		// The directory, because a restarted agent replaces the socket.
 		dir := filepath.Dir(localsock.OfRecord(record))
 		if _, err := os.Stat(dir); err == nil {
 			mounts = append(mounts, bind(dir, localsock.RunDir))
 		}
 	}
-	if home := asked["HOME"]; asked[Home] == "1" && home != "" {
-		mounts = append(mounts, bind(home, home))
-	}
-	if asked[Mounts] == "" {
-		return mounts, nil
-	}
-	for mount := range strings.SplitSeq(asked[Mounts], ",") {
-		parts := strings.Split(mount, ":")
-		if len(parts) == 1 {
-			parts = append(parts, parts[0])
-		}
-		if len(parts) > 3 || !filepath.IsAbs(parts[0]) || !filepath.IsAbs(parts[1]) || len(parts) == 3 && parts[2] != "ro" && parts[2] != "rw" {
-			return nil, fmt.Errorf("invalid container mount %q: use SRC[:DST[:ro]] with absolute paths", mount)
-		}
-		mounts = append(mounts, bind(parts[0], parts[1], parts[2:]...))
-	}
-	return mounts, nil
+	return mounts
 }
 
-// complete adds the node's files and GPU drivers to a container, and makes sure that all can be mounted.
-func complete(spec *specs.Spec, i *image, asked map[string]string, bundle string) error {
-	etc, err := etcMounts(i, bundle)
-	if err != nil {
-		return fmt.Errorf("files in the container's /etc: %w", err)
+// linkTmp makes the node's path of a temporary directory below /tmp valid in the container, for a task with PMIx.
+func linkTmp(t *task) {
+	below, found := strings.CutPrefix(t.tmp, "/tmp/")
+	if _, pmix := t.variables["PMIX_RANK"]; pmix && found {
+		link := filepath.Join(t.tmp, below)
+		_ = os.MkdirAll(filepath.Dir(link), 0o700)
+		_ = os.Symlink(strings.Repeat("../", strings.Count(below, "/"))+".", link) // another task may have
 	}
-	gpus, err := gpuEdits(asked, os.Stderr)
-	if err != nil {
-		return err
-	}
-	spec.Mounts, spec.Hooks = slices.Concat(etc, gpus.Mounts, spec.Mounts), gpus.Hooks
-	for _, variable := range gpus.Process.Env {
-		name, _, _ := strings.Cut(variable, "=")
-		replaced := func(other string) bool { return strings.HasPrefix(other, name+"=") }
-		spec.Process.Env = append(slices.DeleteFunc(spec.Process.Env, replaced), variable)
-	}
-	for n := range spec.Mounts {
-		if spec.Mounts[n].Destination, err = resolve(i.Root, spec.Mounts[n].Destination); err != nil {
+}
+
+// add adds a mount of the user's or the image's.
+func (p *plan) add(t *task, m containerenv.Mount) error {
+	target := path.Join("/", m.Target)
+	options := slices.DeleteFunc(slices.Clone(m.Flags), func(flag string) bool {
+		return strings.HasPrefix(flag, "x-") || slices.Contains([]string{"bind", "rbind", "defaults", "auto", "nofail", "silent", "loud"}, flag)
+	})
+	added, optional := special("tmpfs", target, options...), slices.Contains(m.Flags, "nofail")
+	switch {
+	case m.Source == "umount" && p.sourceAt(target) == "" && !optional:
+		return fmt.Errorf("cannot unmount %s: it is none of the container's mounts; cover it with tmpfs:%[1]s", target)
+	case m.Source != "umount" && m.Source != "tmpfs":
+		added = bind(t.onNode(m.Source), target, options...)
+		if _, err := os.Stat(added.Source); err != nil && optional {
+			return nil
+		} else if errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("source path does not exist: %s", added.Source)
+		} else if err != nil {
 			return err
 		}
 	}
-	if !i.Shared {
-		return nil
-	}
-	if err := useSkeleton(spec, filepath.Join(bundle, "root")); err != nil {
-		return fmt.Errorf("mount points for image %s: %w", i.Root, err)
+	// runc fails on a mount that a later one hides, and a mount point would be created for nothing.
+	p.Mounts = slices.DeleteFunc(p.Mounts, func(other specs.Mount) bool { return within(other.Destination, target) })
+	if m.Source != "umount" {
+		p.Mounts = append(p.Mounts, added)
 	}
 	return nil
 }
 
+// sourceAt returns what is mounted at a path, or "".
+func (p *plan) sourceAt(target string) string {
+	for _, m := range slices.Backward(p.Mounts) {
+		if m.Destination == target {
+			return m.Source
+		}
+	}
+	return ""
+}
+
+func within(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
+
+// specOf describes an instance to the runtime, and makes sure that all can be mounted. The keeper's user namespace is
+// also the container's.
+func (k *keeper) specOf(p *plan, bundle string) (spec *specs.Spec, err error) {
+	spec = &specs.Spec{
+		Version: "1.0.0",
+		Root:    &specs.Root{Path: p.Path, Readonly: !p.Writable},
+		Process: &specs.Process{Args: []string{"/proc/self/exe"}, Cwd: p.Dir, NoNewPrivileges: true}, // it exists, and never runs
+		Linux:   &specs.Linux{Namespaces: []specs.LinuxNamespace{{Type: specs.MountNamespace}}},
+	}
+	for _, name := range p.Unshare {
+		kind := specs.LinuxNamespaceType(strings.Replace(name, "net", "network", 1))
+		spec.Linux.Namespaces = append(spec.Linux.Namespaces, specs.LinuxNamespace{Type: kind})
+	}
+	var etc []specs.Mount
+	if p.Shared {
+		if etc, err = identityMounts(p.Path, bundle, k.Identity); err != nil {
+			return nil, fmt.Errorf("files in the container's /etc: %w", err)
+		}
+	}
+	devices, err := rdmaMounts("/", p.RDMA, bundle)
+	if err != nil {
+		return nil, err
+	}
+	spec.Mounts = slices.Concat(etc, rdmaProviders("/", p.Path), p.gpus.Mounts, p.Mounts, devices)
+	for n := range spec.Mounts {
+		m := &spec.Mounts[n]
+		if m.Destination, err = resolve(p.Path, m.Destination); err != nil {
+			return nil, err
+		}
+		m.Options = withLockedFlags(m)
+	}
+	spec.Hooks = p.gpus.Hooks
+	if p.Shared {
+		spec.Mounts = slices.Insert(spec.Mounts, 0, timeZoneMounts(p.Path)...)
+		if err := useSkeleton(spec, filepath.Join(bundle, "root")); err != nil {
+			return nil, fmt.Errorf("mount points for image %s: %w", p.Path, err)
+		}
+	}
+	wrapHooks(spec, filepath.Join(bundle, "output"))
+	return spec, nil
+}
+
+// withLockedFlags returns a mount's options with those of its source that a user namespace cannot remove.
+func withLockedFlags(m *specs.Mount) []string {
+	var source unix.Statfs_t
+	if m.Type != "bind" || len(m.Options) < 2 || unix.Statfs(m.Source, &source) != nil {
+		return m.Options
+	}
+	options := slices.Clone(m.Options)
+	for _, locked := range []struct {
+		bit  int64
+		name string
+	}{{unix.ST_RDONLY, "ro"}, {unix.ST_NOSUID, "nosuid"}, {unix.ST_NODEV, "nodev"}, {unix.ST_NOEXEC, "noexec"}} {
+		if int64(source.Flags)&locked.bit != 0 {
+			options = append(options, locked.name)
+		}
+	}
+	return options
+}
+
 func bind(source, target string, options ...string) specs.Mount {
 	return specs.Mount{Type: "bind", Source: source, Destination: target, Options: append([]string{"rbind"}, options...)}
+}
+
+// special returns the mount of a file system without a source.
+func special(kind, target string, options ...string) specs.Mount {
+	return specs.Mount{Type: kind, Source: kind, Destination: target, Options: options}
 }

@@ -2,10 +2,12 @@ package shim
 
 import (
 	"os"
+	"strconv"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/notice"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/wire"
@@ -65,7 +67,7 @@ func (j *job) signal(sig unix.Signal, scope wire.SignalScope) {
 	}
 	isScript, all := len(j.payload.Script) > 0, scope == wire.SignalScope_SIGNAL_SCOPE_ALL
 	if isScript && scope == wire.SignalScope_SIGNAL_SCOPE_SCRIPT {
-		procfs.Signal(procfs.Stat{PID: j.process.pid, Start: j.process.start}, sig)
+		procfs.Signal(j.script(), sig)
 		return
 	}
 	hasSteps := j.steps != nil && j.steps.Signal(sig)
@@ -73,14 +75,39 @@ func (j *job) signal(sig unix.Signal, scope wire.SignalScope) {
 	case all && sig == unix.SIGKILL:
 		spared{}.signalOthers(sig)
 	case (all || !isScript) && hasSteps:
-		j.stepProcesses(true).signalOthers(sig)
+		j.stepProcesses(true).withKeepers().signalOthers(sig)
 	case all || !isScript:
-		spared{}.signalOthers(sig)
+		spared{}.withKeepers().signalOthers(sig)
 	case !hasSteps && (j.steps == nil || !j.order.GetLaunch().GetSlurm().GetStrict()):
+		script, keepers := j.script(), spared{}.withKeepers()
 		for _, member := range procfs.Descendants(os.Getpid()) {
-			if member.PID != j.process.pid && (member.PID != j.host.pid || !j.host.runs()) {
+			if member.PID != j.process.pid && member.PID != script.PID && !keepers[member.Session] &&
+				(member.PID != j.host.pid || !j.host.runs()) {
 				procfs.Signal(member, sig)
 			}
 		}
 	}
+}
+
+// script returns the process of the job's script; the caller holds mu. In a container it is the first process's child.
+func (j *job) script() procfs.Stat {
+	if j.contained() {
+		if below := procfs.Descendants(j.process.pid); len(below) > 0 {
+			return below[0]
+		}
+	}
+	return procfs.Stat{PID: j.process.pid, Start: j.process.start}
+}
+
+// withKeepers also spares the processes that hold the job's containers. Only the job's end concerns them.
+func (s spared) withKeepers() spared {
+	for _, member := range procfs.Descendants(os.Getpid()) {
+		if member.Session != member.PID || member.Parent != os.Getpid() {
+			continue
+		}
+		if name, _ := os.ReadFile("/proc/" + strconv.Itoa(member.PID) + "/comm"); string(name) == containerlink.KeeperName+"\n" {
+			s[member.PID] = true
+		}
+	}
+	return s
 }

@@ -99,10 +99,15 @@ func (a account) checkDirectory(path string) error {
 	return unix.Close(fd)
 }
 
+// contained reports whether the job's first process is "rowel contain".
+func (j *job) contained() bool {
+	return !j.order.GetHost() && containerenv.Read(j.payload.Environment).Asked()
+}
+
 // setProgram says what is run: the script by its own first line, or the command. In a container that
 // is for the program to find out that stands for it.
 func (j *job) setProgram(c *command, acc account) (err error) {
-	contained := slices.ContainsFunc(j.payload.Environment, func(v string) bool { return strings.HasPrefix(v, containerenv.Image+"=") })
+	contained := j.contained()
 	if contained && len(j.payload.Script) == 0 {
 		c.argv = slices.Concat(j.order.GetContainer(), []string{"--"}, j.payload.Argv)
 		c.path = c.argv[0]

@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 	"github.com/rowelhq/rowel/core/agent/spool"
@@ -26,13 +27,17 @@ import (
 // self is this program. It runs task prologs and sets up containers, and then executes the task.
 const self = "/proc/self/exe"
 
+// contain precedes the command of a task in a container.
+var contain = [...]string{self, "contain", "--"}
+
 // task is one process of a step.
 type task struct {
 	crew        *crew
 	rank        uint32
 	local       int
 	environment []string
-	pid         int // 0: it was not started
+	pid         int                  // 0: it was not started
+	lease       *containerlink.Lease // on a container that it has entered without "rowel contain"; may be nil
 	streams
 
 	// The crew's mutex guards these.
@@ -81,6 +86,13 @@ func (t *task) start(environment []string, binding bind.Task) error {
 	if binding.Notice != "" {
 		t.notify(strings.TrimSuffix(binding.Notice, "\n"))
 	}
+	if len(command.Args) > len(contain) && slices.Equal(command.Args[:len(contain)], contain[:]) {
+		direct := *command
+		direct.Args = command.Args[len(contain):]
+		if t.pid, t.lease = containerlink.StartQuickly(direct); t.lease != nil {
+			return nil
+		}
+	}
 	t.pid, err = spawn.Start(command)
 	if failed, ok := errors.AsType[*os.PathError](err); ok {
 		errno, _ := errors.AsType[syscall.Errno](failed.Err)
@@ -98,8 +110,8 @@ func (t *task) program() (path string, argv []string, err error) {
 			return "", nil, err
 		}
 	}
-	if _, contained := lookup(t.environment, containerenv.Image); contained {
-		argv = append([]string{self, "contain", "--"}, argv...)
+	if containerenv.Read(t.environment).Asked() {
+		argv = slices.Concat(contain[:], argv)
 	}
 	if path, err = findProgram(argv[0], t.environment, t.crew.directory); err != nil {
 		return "", nil, err
@@ -136,6 +148,7 @@ func (t *task) discard() {
 	if t.pid != 0 {
 		t.signalGroup(unix.SIGKILL)
 		_, _ = reap(t.pid)
+		t.lease.Leave()
 	}
 	for _, p := range t.pumps {
 		_ = p.file.Close()
@@ -159,6 +172,7 @@ func reap(pid int) (status unix.WaitStatus, used unix.Rusage) {
 // wait returns how the task ended, with the exit code that a shell would give.
 func (t *task) wait() *wire.TaskEnd {
 	status, used := reap(t.pid)
+	t.lease.Leave()
 	t.crew.mu.Lock()
 	t.exited = true
 	t.signalGroup(0)

@@ -30,5 +30,7 @@ func containerSettings(c config.Containers) containerenv.Settings {
 	return containerenv.Settings{
 		CacheDir: c.CacheDir, CacheSize: int64(c.CacheSize), ImageDirs: c.ImageDirs, Registries: c.Registries,
 		Mirrors: c.Mirrors, CAFiles: c.CAFiles, StallTimeout: c.StallTimeout,
+		RemapRoot: c.RemapRoot, Writable: c.Writable, MountHome: c.MountHome, Entrypoint: c.Entrypoint, Unshare: c.Unshare,
+		RootHome: c.RootHome, DropLocale: c.DropLocale, Scope: c.Scope, DataDir: c.DataDir,
 	}
 }

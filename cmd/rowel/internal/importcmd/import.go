@@ -44,6 +44,9 @@ No cluster is contacted.`,
 				&cli.StringFlag{Name: "gres", Usage: "`FILE` path of gres.conf (default: beside slurm.conf)"},
 				&cli.StringFlag{Name: "topology", Usage: "`FILE` path of topology.conf (default: beside slurm.conf)"},
 				&cli.StringFlag{Name: "cgroup", Usage: "`FILE` path of cgroup.conf (default: beside slurm.conf)"},
+				&cli.StringFlag{
+					Name: "enroot", Usage: "`FILE` path of enroot.conf (default: beside slurm.conf, in ../enroot or in /etc/enroot)",
+				},
 				&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Value: "rowel-import", Usage: "`DIR` output directory (default: rowel-import)"},
 				&cli.IntFlag{
 					Name: "port", Value: 6817,
@@ -79,7 +82,8 @@ func importSlurm(c *cli.Context) error {
 	}
 	result, err := slurmimport.Import(slurmimport.Input{
 		SlurmConf: path, GresConf: c.String("gres"), TopologyConf: c.String("topology"), CgroupConf: c.String("cgroup"),
-		Dump: c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"), GroupMembers: systemGroups(c.Context),
+		EnrootConf: c.String("enroot"),
+		Dump:       c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"), GroupMembers: systemGroups(c.Context),
 	})
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadInput, Err: err}

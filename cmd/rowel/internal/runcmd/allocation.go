@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/step"
 )
 
@@ -59,7 +60,9 @@ func allocationFromEnv() (*allocation, error) {
 	for i, name := range names {
 		a.nodes = append(a.nodes, core.Placement{Node: name, Resources: core.Resources{CPUs: cpus[i]}})
 	}
-	if record := os.Getenv("ROWEL_JOB_RECORD"); record != "" {
+	if os.Getenv(containerenv.Inside) != "" && containerenv.Read(os.Environ()).Asked() {
+		a.localNode = "" // a container cannot start containers, so hosts start all tasks
+	} else if record := os.Getenv("ROWEL_JOB_RECORD"); record != "" {
 		a.spool = filepath.Dir(filepath.Dir(record))
 	}
 	return a, nil

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"slices"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -123,7 +123,7 @@ func (a *allocation) runUtilityStep(
 ) error {
 	shape := &wire.StepShape{TasksPerNode: 1, MinNodes: uint32(len(nodes)), MaxNodes: uint32(len(nodes))}
 	environment = slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
-		return !utf8.ValidString(variable) || strings.HasPrefix(variable, "ROWEL_CONTAINER_")
+		return !utf8.ValidString(variable) || containerenv.IsOption(variable)
 	})
 	code, err := a.run(ctx, c, &step.Call{
 		Argv: argv, Environment: environment, Directory: "/",

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zclconf/go-cty/cty"
+
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -30,6 +32,7 @@ type daemons struct {
 	health               []string
 	reboot               []string
 	cgroups, isolateGPUs bool
+	containers           map[string]cty.Value // the keys of that block; nil: the site has no pyxis
 }
 
 func (im *importer) convertDaemons() {

@@ -158,6 +158,12 @@ func (im *importer) agentConfig(h *hardware) []byte {
 		}
 		hooks.duration("timeout", d.hookTimeout)
 	}
+	if d.containers != nil {
+		containers := top.block("containers")
+		for _, key := range slices.Sorted(maps.Keys(d.containers)) {
+			containers.SetAttributeValue(key, d.containers[key])
+		}
+	}
 	if d.health != nil {
 		top.command(command{name: healthCommand, argv: d.health})
 	}

@@ -23,6 +23,8 @@ type Input struct {
 	// These default to the files of their usual names beside SlurmConf, if they exist.
 	GresConf, TopologyConf, CgroupConf string
 
+	EnrootConf string // default: beside SlurmConf, in ../enroot, or in /etc/enroot
+
 	Dump string // written by "sacctmgr dump"
 	QOS  string // the output of "sacctmgr -P show qos"
 
@@ -81,6 +83,7 @@ func Import(in Input) (*Result, error) {
 	im.addDefaults()
 	im.convertDaemons()
 	im.reportSPANK()
+	im.convertEnroot()
 	im.convertAccounting()
 	im.convertPartitions()
 	im.convertSite()

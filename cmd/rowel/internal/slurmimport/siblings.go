@@ -19,7 +19,7 @@ func siblingRules() []rule {
 		{Restriction, "resources.yaml", "", "not enforced: Rowel has licenses, but no hierarchical resources"},
 		{Restriction, "slurmdbd.conf", "", "accounting is built in: replace PrivateData with rights.others_jobs, and purging with " +
 			"accounting.max_age"},
-		{Unsupported, "oci.conf scrun.lua", "", "jobs use --container-image, not OCI bundles; see docs/jobs.md#containers"},
+		{Unsupported, "oci.conf scrun.lua", "", "jobs use --container-image, not OCI bundles; see docs/containers.md"},
 		{Unsupported, "mpi.conf", "", "Rowel's PMIx server has no such settings; see docs/mpi.md"},
 		{Unsupported, "helpers.conf knl.conf knl_*", "", "a job cannot change a node's features: list the active ones in the " +
 			"specification"},
@@ -113,15 +113,18 @@ func (im *importer) reportSPANK() {
 	}
 	im.registerConf(conf, path)
 	for _, s := range slices.Concat(conf.Records...) {
-		s.Value, _, _ = strings.Cut(strings.Join(strings.Fields(s.Value), " "), " ") // its arguments can be secrets
+		var arguments string
+		s.Value, arguments, _ = strings.Cut(strings.Join(strings.Fields(s.Value), " "), " ") // they can be secrets
+		if strings.Contains(filepath.Base(lower(s)), "pyxis") {
+			im.convertPyxis(s, strings.Fields(arguments))
+			continue
+		}
 		im.note(Unsupported, s, "Rowel loads no SPANK plugins: %s", spankRemedy(filepath.Base(lower(s))))
 	}
 }
 
 func spankRemedy(library string) string {
 	switch {
-	case strings.Contains(library, "pyxis"):
-		return "--container-image and its main options are built in; see docs/jobs.md#containers"
 	case strings.Contains(library, "x11") || strings.Contains(library, "tunnel"):
 		return "forward displays and ports with ssh to a node of the job; see docs/ssh.md"
 	case strings.Contains(library, "tmp"):

@@ -23,11 +23,23 @@ type Settings struct {
 	CAFiles    []string          `json:"ca_files"`   // trusted besides the system's CAs
 
 	StallTimeout time.Duration `json:"stall_timeout"` // of a registry that sends nothing
+
+	// The defaults of a job's options.
+	RemapRoot  *bool    `json:"remap_root"` // nil: only under runc
+	Writable   *bool    `json:"writable"`   // nil: unless the image is a directory
+	MountHome  bool     `json:"mount_home"`
+	Entrypoint bool     `json:"entrypoint"`
+	Unshare    []string `json:"unshare"`
+
+	RootHome   bool   `json:"root_home"`   // a remapped user's home directory is /root
+	DropLocale bool   `json:"drop_locale"` // the job's LANG, LANGUAGE and LC_ALL do not enter containers
+	Scope      string `json:"scope"`       // of container names: "job" or "global"
+	DataDir    string `json:"data_dir"`    // has the layers of global containers
 }
 
 // DefaultSettings returns the settings of an empty containers block.
 func DefaultSettings() Settings {
-	return Settings{CacheSize: 100 << 30, StallTimeout: 30 * time.Second}
+	return Settings{CacheSize: 100 << 30, StallTimeout: 30 * time.Second, Scope: "job", DataDir: "/var/tmp"}
 }
 
 // SettingsFile returns the path of the settings in a spool directory.

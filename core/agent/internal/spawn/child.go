@@ -21,6 +21,7 @@ type call struct {
 	number, a, b, c, d uintptr
 	purpose            string // for the error; empty: a failure is harmless
 	newFailure         bool   // after it, b is the descriptor for the report
+	searching          bool   // it is harmless if the file is missing or not executable
 }
 
 const (
@@ -68,6 +69,9 @@ func (c *child) split() (uintptr, syscall.Errno) {
 	for i := range c.calls {
 		call := &c.calls[i]
 		_, _, errno := syscall.RawSyscall6(call.number, call.a, call.b, call.c, call.d, 0, 0)
+		if call.searching && (errno == unix.ENOENT || errno == unix.ENOTDIR || errno == unix.EACCES) {
+			continue
+		}
 		if errno != 0 && call.purpose != "" {
 			c.report[0], c.report[1] = uint32(i), uint32(errno)
 			break

@@ -28,6 +28,11 @@ type Command struct {
 	Files     []*os.File // its descriptors from 0; the caller closes them
 	Terminal  bool       // descriptor 0 becomes its controlling terminal
 
+	Try        []string          // paths to execute if one exists, before Path
+	Attached   bool              // it stays in the caller's process group, and dies with the caller's thread
+	Namespaces []*os.File        // to enter, in this order; it can then gain no privileges
+	Filter     []unix.SockFilter // for seccomp, if the kernel has that; requires Namespaces
+
 	PIDVariables []string // names of further variables, which get its PID
 
 	CPUs        []int // its affinity; nil: the caller's
@@ -53,7 +58,7 @@ func Start(c *Command) (pid int, err error) {
 	if err == nil {
 		pid, err = forkLocked(child)
 	}
-	runtime.KeepAlive(c.Files)
+	runtime.KeepAlive(c)
 	_ = unix.Close(pipe[1])
 	if err != nil {
 		return 0, err
@@ -66,7 +71,7 @@ func Start(c *Command) (pid int, err error) {
 		_, err = unix.Wait4(pid, nil, 0, nil)
 	}
 	failed, errno := int(binary.NativeEndian.Uint32(report[:])), syscall.Errno(binary.NativeEndian.Uint32(report[4:]))
-	if failed == len(child.calls)-1 {
+	if child.calls[failed].number == unix.SYS_EXECVE {
 		return 0, &os.PathError{Op: "exec", Path: c.Path, Err: errno}
 	}
 	return 0, fmt.Errorf("%s: %w", child.calls[failed].purpose, errno)
@@ -91,7 +96,12 @@ func prepare(command *Command, failure uintptr) (*child, error) {
 		return nil, errors.New("the command or its environment contains a NUL byte")
 	}
 	c := &child{failure: failure, calls: make([]call, 0, lastSignal+32)}
-	c.add("start a session", unix.SYS_SETSID)
+	c.addNamespaces(command)
+	if command.Attached {
+		c.add("", unix.SYS_PRCTL, unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL))
+	} else {
+		c.add("start a session", unix.SYS_SETSID)
+	}
 	c.addFiles(command)
 	if command.Dir != "" {
 		c.add("enter the working directory", unix.SYS_CHDIR, address(c, cString(command.Dir)))
@@ -117,8 +127,26 @@ func prepare(command *Command, failure uintptr) (*child, error) {
 		envp, c.pids = append(envp, &entry[0]), append(c.pids, (*[pidDigits]byte)(entry[len(name)+1:]))
 	}
 	argv, envp = append(argv, nil), append(envp, nil)
+	for _, path := range command.Try {
+		c.add("exec", unix.SYS_EXECVE, address(c, cString(path)), address(c, &argv[0]), address(c, &envp[0]))
+		c.calls[len(c.calls)-1].searching = true
+	}
 	c.add("exec", unix.SYS_EXECVE, address(c, cString(command.Path)), address(c, &argv[0]), address(c, &envp[0]))
 	return c, nil
+}
+
+// addNamespaces comes before addFiles, which may overwrite their descriptors.
+func (c *child) addNamespaces(command *Command) {
+	for _, namespace := range command.Namespaces {
+		c.add("enter the container", unix.SYS_SETNS, namespace.Fd())
+	}
+	if len(command.Namespaces) > 0 {
+		c.add("enter the container", unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1)
+	}
+	if len(command.Filter) > 0 { // the flag keeps older kernels from turning on slow mitigations
+		program := &unix.SockFprog{Len: uint16(len(command.Filter)), Filter: &command.Filter[0]}
+		c.add("", unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW, address(c, program))
+	}
 }
 
 // addFiles gives the files their numbers, by way of spare ones so that none overwrites another.

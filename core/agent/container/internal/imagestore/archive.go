@@ -39,9 +39,6 @@ func unpackOnce(path string, r Request) (*Image, error) {
 		return nil, err
 	}
 	i, err := unpackPath(path, filepath.Join(dir, "rootfs"))
-	if err == nil && r.Prepare != nil {
-		err = r.Prepare(i.Root)
-	}
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}

@@ -16,12 +16,7 @@ import (
 func enrootFiles(c v1.Config) ([]byte, error) {
 	var archive bytes.Buffer
 	out := tar.NewWriter(&archive)
-	for _, file := range [][2]string{
-		{"etc/environment", environmentFile(c)},
-		{"etc/fstab", fstabFile(c)},
-		{"etc/rc", rcFile(c)},
-		{"etc/rc.local", "# /etc/rc sources this file before it runs the entry point.\n"},
-	} {
+	for _, file := range enrootTexts(c) {
 		if err := out.WriteHeader(&tar.Header{Name: file[0], Mode: 0o644, Size: int64(len(file[1]))}); err != nil {
 			return nil, err
 		}
@@ -31,6 +26,23 @@ func enrootFiles(c v1.Config) ([]byte, error) {
 	}
 	err := out.Close()
 	return archive.Bytes(), err
+}
+
+// EnrootFiles returns the names and texts of the files in which a squashfs would have the image's OCI configuration.
+func (i *Image) EnrootFiles() [][2]string {
+	if len(i.Env)+len(i.Workdir)+len(i.Entrypoint) == 0 {
+		return nil
+	}
+	return enrootTexts(v1.Config{Env: i.Env, WorkingDir: i.Workdir, Entrypoint: i.Entrypoint, Cmd: i.Cmd})
+}
+
+func enrootTexts(c v1.Config) [][2]string {
+	return [][2]string{
+		{"etc/environment", environmentFile(c)},
+		{"etc/fstab", fstabFile(c)},
+		{"etc/rc", rcFile(c)},
+		{"etc/rc.local", "# /etc/rc sources this file before it runs the entry point.\n"},
+	}
 }
 
 // environmentFile has a variable on each line, so a newline in a value becomes a space.

@@ -26,9 +26,6 @@ type Request struct {
 	Progress    io.Writer // for the messages of a pull; nil: none
 
 	Architecture string // empty: this node's
-
-	// Prepare, if set, is called once for an archive that was unpacked, before any process gets its root.
-	Prepare func(root string) error
 }
 
 func (r Request) variable(name string) string {
