@@ -110,6 +110,9 @@ ON CONFLICT (cluster_id) DO UPDATE SET mark = greatest(rowel_marks.mark, exclude
 // write puts rows and the mark that they lead to into the database, all or nothing. Rows that
 // are there already are replaced.
 func (a *Archive) write(ctx context.Context, clusterID string, jobs []*core.Job, mark history.Mark) error {
+	if err := a.prepareComponents(ctx, jobs); err != nil {
+		return err
+	}
 	batch := &pgx.Batch{}
 	for _, job := range jobs {
 		row, err := a.row(job)
@@ -117,6 +120,9 @@ func (a *Archive) write(ctx context.Context, clusterID string, jobs []*core.Job,
 			return err
 		}
 		batch.Queue(upsert, row...)
+		if leader := job.HetLeader(); leader != 0 {
+			batch.Queue(insertComponent, a.cluster, int64(job.ID), job.SubmittedAt, int64(leader), int64(job.Spec.On().HetOffset))
+		}
 	}
 	batch.Queue(moveMark, clusterID, a.cluster, []byte(mark))
 	err := pgx.BeginFunc(ctx, a.pool, func(tx pgx.Tx) error { return tx.SendBatch(ctx, batch).Close() })

@@ -16,11 +16,12 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// The schema versions that added the tables of jobs and of steps, and the newest that this version knows.
+// The schema versions that added the tables of jobs, steps and components, and the newest that this version knows.
 const (
-	jobsVersion   = 1
-	stepsVersion  = 2
-	schemaVersion = stepsVersion
+	jobsVersion       = 1
+	stepsVersion      = 2
+	componentsVersion = 3
+	schemaVersion     = componentsVersion
 )
 
 // migrationLock keeps controllers from migrating at the same time. The number is this

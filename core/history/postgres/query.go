@@ -34,7 +34,11 @@ func (a *Archive) Each(ctx context.Context, filter history.Filter, each func(*co
 }
 
 func (a *Archive) read(ctx context.Context, filter history.Filter, limit string, each func(*core.Job)) error {
-	conditions, values := where(a.cluster, filter)
+	components, err := a.componentsOf(ctx, filter.IDs)
+	if err != nil {
+		return core.Errorf(core.Unavailable, "query the database for components: %w", err)
+	}
+	conditions, values := where(a.cluster, filter, components)
 	rows, err := a.pool.Query(ctx, "SELECT record FROM rowel_jobs WHERE "+conditions+" ORDER BY ended_at DESC, job DESC, attempt DESC"+limit, values)
 	if err != nil {
 		return core.Errorf(core.Unavailable, "query the database for jobs: %w", err)
@@ -57,8 +61,8 @@ func (a *Archive) read(ctx context.Context, filter history.Filter, limit string,
 	return nil
 }
 
-// where writes a filter as conditions, with the values that they name.
-func where(cluster string, f history.Filter) (string, pgx.NamedArgs) {
+// where writes a filter as conditions, with the values that they name. components are those of its IDs.
+func where(cluster string, f history.Filter, components []int64) (string, pgx.NamedArgs) {
 	conditions, values := []string{"cluster = @cluster"}, pgx.NamedArgs{"cluster": cluster}
 	add := func(condition, name string, value any) {
 		conditions, values[name] = append(conditions, condition), value
@@ -74,11 +78,12 @@ func where(cluster string, f history.Filter) (string, pgx.NamedArgs) {
 		}
 	}
 	if len(f.IDs) > 0 {
-		ids := make([]int64, len(f.IDs))
-		for i, id := range f.IDs {
-			ids[i] = int64(id)
+		named := "job = ANY (@ids) OR array_job = ANY (@ids)"
+		if len(components) > 0 { // the IDs let the index find the rows, and the times exclude other jobs with these IDs
+			named += " OR job = ANY (@components) AND (job, submitted_at) IN (SELECT job, submitted_at " + ofLeaders + ")"
+			values["components"] = components
 		}
-		add("(job = ANY (@ids) OR array_job = ANY (@ids))", "ids", ids)
+		add("("+named+")", "ids", numbers(f.IDs))
 	}
 	if len(f.States) > 0 {
 		states := make([]string, len(f.States))

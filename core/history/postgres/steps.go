@@ -93,14 +93,10 @@ func (c *stepCopier) write(ctx context.Context, batches []core.StepBatch, mark h
 func (a *Archive) Steps(
 	ctx context.Context, jobs []core.JobID, from core.StepKey, limit int,
 ) (steps []core.Step, more bool, err error) {
-	ids := make([]int64, len(jobs))
-	for i, id := range jobs {
-		ids[i] = int64(id)
-	}
 	rows, _ := a.pool.Query(ctx, `SELECT DISTINCT ON (job, attempt, step) record FROM rowel_steps
 		WHERE cluster = $1 AND job = ANY ($2) AND (job, attempt, step) >= ($3, $4, $5)
 		ORDER BY job, attempt, step, submitted_at DESC LIMIT $6`,
-		a.cluster, ids, int64(from.Job), int64(from.Attempt), int64(from.ID), limit+1) // rows has the error
+		a.cluster, numbers(jobs), int64(from.Job), int64(from.Attempt), int64(from.ID), limit+1) // rows has the error
 	var record []byte
 	_, err = pgx.ForEachRow(rows, []any{&record}, func() error {
 		var message wire.StepRecord
