@@ -228,6 +228,9 @@ func (s *Server) oneJob(ctx context.Context, view *state.View, ref core.JobRef) 
 	if len(jobs) > 1 && jobs[0].HetLeader() == 0 || jobs[0].ArrayMaster() {
 		return nil, core.Refuse(core.Invalid, "array_needs_element", ref.ID, ref.ID, firstIndex(jobs[0]))
 	}
+	if jobs[0].Spec.On().HetOffset > 0 {
+		return s.oneJob(ctx, view, core.JobRef{ID: jobs[0].HetLeader()})
+	}
 	return jobs[0], nil
 }
 

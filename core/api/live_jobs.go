@@ -34,7 +34,11 @@ func (s liveJobService) Notify(
 // notify succeeds if any element of an array gets the message.
 func (s liveJobService) notify(ctx context.Context, id identity, q *wire.NotifyJobRequest) (*wire.ControlResponse, error) {
 	message := strings.Join(strings.FieldsFunc(q.GetMessage(), unicode.IsControl), " ") // it reaches a terminal
-	return s.forEach(id, wire.ToJobRef(q.GetRef()), func(job *core.Job) error {
+	ref := wire.ToJobRef(q.GetRef())
+	if job := s.server.config.View().Job(ref.ID); job != nil && job.HetLeader() == ref.ID && ref.Offset == nil {
+		ref.Offset = new(uint32(0)) // only the leader has a script or a client
+	}
+	return s.forEach(id, ref, func(job *core.Job) error {
 		if message == "" || len(message) > maxNoticeBytes {
 			return core.Refuse(core.Invalid, "notice_size_invalid", len(message), maxNoticeBytes)
 		}
