@@ -34,7 +34,7 @@ func (t *tracker) launch(ctx context.Context, r *run, job *core.Job, cluster *wi
 }
 
 func (t *tracker) start(ctx context.Context, r *run, job *core.Job, cluster *wire.ClusterBinding) *core.JobReport {
-	if !strings.HasPrefix(job.Spec.Comment, v1alpha1.Comment) {
+	if !strings.HasPrefix(job.Spec.Comment, v1alpha1.Comment) || job.HetLeader() != 0 {
 		return launchFailure("node " + r.node + " runs only pods: submit a RowelJob, or use a partition without Kubernetes nodes")
 	}
 	owner, err := t.awaitOwner(ctx, r, job)
