@@ -60,6 +60,9 @@ func write(n news, cluster string, strict bool, now time.Time) (letter, error) {
 	if job.ArrayID != 0 {
 		l.environment = append(l.environment, "SLURM_ARRAY_JOB_ID="+job.ArrayID.String(), fmt.Sprint("SLURM_ARRAY_TASK_ID=", job.ArrayIndex))
 	}
+	if job.HetLeader() != 0 {
+		l.environment = append(l.environment, "SLURM_HET_JOB_ID="+job.HetLeader().String(), fmt.Sprint("SLURM_HET_JOB_OFFSET=", job.Spec.On().HetOffset))
+	}
 	return l, nil
 }
 

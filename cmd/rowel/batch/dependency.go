@@ -45,7 +45,8 @@ func parseDependency(kind, text string) ([]core.Dependency, error) {
 	if delayed {
 		n, err := strconv.ParseUint(minutes, 10, 32)
 		if err != nil || kind != core.After {
-			return nil, fmt.Errorf("invalid job ID %.40q: only after takes a delay, in minutes, as in after:7+10", text)
+			return nil, fmt.Errorf("invalid job ID %.40q: only after takes a delay, in minutes, as in after:7+10; "+
+				"name a component of a heterogeneous job by its own job ID", text)
 		}
 		d.Delay = time.Duration(n) * time.Minute
 	}

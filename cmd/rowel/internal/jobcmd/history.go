@@ -75,6 +75,11 @@ func history(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	ids, err := jobflag.ParseIDs(c.StringSlice("jobs"))
+	if err != nil {
+		return err
+	}
+	filter.IDs = ids.Numbers()
 	var layout *columns.Layout[view.Record]
 	if format := c.String("format"); format != "" || c.Bool("parsable") || c.Bool("parsable2") {
 		options := &acctfields.Options{Now: now}
@@ -87,6 +92,7 @@ func history(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
+		jobs = ids.Select(jobs)
 		records, err := historyRecords(c, client, jobs, filter)
 		if err != nil {
 			return err
@@ -133,9 +139,6 @@ func historyFilter(c *cli.Context, now time.Time) (api.HistoryFilter, error) {
 		return filter, command.UsageErrorf("%s: --limit must be at least 1", command.Name(c))
 	}
 	var err error
-	if filter.IDs, err = jobflag.ParseIDs(c.StringSlice("jobs")); err != nil {
-		return filter, err
-	}
 	if filter.States, err = jobflag.ParseStates(c.StringSlice("states")); err != nil {
 		return filter, err
 	}

@@ -19,7 +19,7 @@ import (
 
 // jobShowOutput is the JSON output of job show.
 type jobShowOutput struct {
-	Jobs    []view.Job     `json:"jobs"`    // the job, or each record of an array
+	Jobs    []view.Job     `json:"jobs"`    // the job, or each record of an array or heterogeneous job
 	Payload *payloadOutput `json:"payload"` // its script or command; null for a finished job
 }
 
@@ -39,7 +39,7 @@ func Job(now command.Clock) *cli.Command {
 			Name:      "show",
 			Usage:     "show the details of a job",
 			ArgsUsage: "[JOB]",
-			Description: command.Manual(`Prints a job's record like scontrol show job, or all records of an array.
+			Description: command.Manual(`Prints a job's record like scontrol show job, or all records of an array or heterogeneous job.
 Without a job, prints all unfinished jobs.`,
 				`rowel job show 7
 				rowel job show 12_3 --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
@@ -102,6 +102,9 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 	}
 	if j.ArrayID != 0 {
 		lines = append(lines, fmt.Sprintf("ArrayJobId=%d ArrayTaskId=%s", j.ArrayID, view.ArrayTask(j)))
+	}
+	if leader := j.HetLeader(); leader != 0 {
+		lines = append(lines, fmt.Sprintf("HetJobId=%d HetJobOffset=%d HetJobIdSet=%s", leader, s.On().HetOffset, view.HetIDSet(j)))
 	}
 	lines = append(lines,
 		fmt.Sprintf("UserId=%s(%d) GroupId=%d", s.User, s.UID, s.GID),

@@ -62,7 +62,7 @@ func queue(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	filter := api.JobFilter{IDs: ids, Users: c.StringSlice("user"), States: states, All: c.Bool("all"), Stale: c.Bool("stale")}
+	filter := api.JobFilter{IDs: ids.Numbers(), Users: c.StringSlice("user"), States: states, All: c.Bool("all"), Stale: c.Bool("stale")}
 	if c.Bool("me") {
 		filter.Users = append(filter.Users, jobflag.UserName())
 	}
@@ -71,6 +71,7 @@ func queue(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
+		jobs = ids.Select(jobs)
 		if c.Bool("start") {
 			starts, err := client.Expected(c.Context)
 			if err != nil {

@@ -113,7 +113,10 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 		return 0, err
 	}
 	named := func(j api.JobPriority) bool {
-		return slices.ContainsFunc(refs, func(ref core.JobRef) bool { return ref.ID == j.Job.PayloadID() || ref.ID == j.Job.ID })
+		return slices.ContainsFunc(refs, func(ref core.JobRef) bool {
+			ref.Index = nil // an array's pending elements have one priority
+			return jobflag.RefersTo(ref, j.Job)
+		})
 	}
 	var of *cluster.Key
 	for _, j := range waiting {

@@ -1,11 +1,13 @@
 package jobcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -42,6 +44,15 @@ func updateRelative(
 		if err != nil && core.KindOf(err) != core.NotFound {
 			return done, err
 		}
+		if parts := unfinishedComponents(jobs); len(parts) > 1 { // each has its own limit
+			changes.TimeLimit = &difference
+			each, err := updateRelative(ctx, client, parts, changes)
+			if err != nil {
+				return done, err
+			}
+			done.Changed, done.Notes, done.Errors[i] = done.Changed+each.Changed, append(done.Notes, each.Notes...), cmp.Or(each.Errors...)
+			continue
+		}
 		if err == nil {
 			changes.TimeLimit, err = shiftedLimit(ref, jobs, difference)
 		}
@@ -57,6 +68,15 @@ func updateRelative(
 		}
 	}
 	return done, nil
+}
+
+func unfinishedComponents(jobs []*core.Job) (refs []core.JobRef) {
+	for _, job := range jobs {
+		if job.HetLeader() != 0 && !job.State.Terminal() {
+			refs = append(refs, jobflag.OneRecord(job))
+		}
+	}
+	return refs
 }
 
 // shiftedLimit adds a difference to the time limit that the unfinished jobs of a reference share.

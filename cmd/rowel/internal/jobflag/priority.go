@@ -1,6 +1,8 @@
 package jobflag
 
 import (
+	"slices"
+
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
@@ -17,9 +19,15 @@ func FetchPriorities(c *cli.Context, jobs []string) (list []api.JobPriority, wei
 	}
 	err = remote.Do(c, func(client *api.Client) error {
 		list, weights, err = client.Priorities(c.Context, api.PriorityFilter{
-			IDs: ids, Users: c.StringSlice("user"), Partitions: c.StringSlice("partition"), Stale: c.Bool("stale"),
+			IDs: ids.Numbers(), Users: c.StringSlice("user"), Partitions: c.StringSlice("partition"), Stale: c.Bool("stale"),
 		})
 		return err
 	})
-	return list, weights, err
+	return ids.SelectPriorities(list), weights, err
+}
+
+// SelectPriorities is Select for the priorities of jobs.
+func (ids IDs) SelectPriorities(list []api.JobPriority) []api.JobPriority {
+	unwanted := ids.unwanted()
+	return slices.DeleteFunc(list, func(p api.JobPriority) bool { return unwanted(p.Job) })
 }

@@ -52,6 +52,10 @@ func forecast(c *cli.Context, client *api.Client, components []core.Submission) 
 		if err != nil {
 			return slurmcli.SubmissionError{Err: batch.Blame(err, i, len(components)), TestOnly: true}
 		}
+		if slices.ContainsFunc(e.Expected.Nodes, func(node string) bool { return slices.Contains(nodes, node) }) {
+			notes = append(notes, fmt.Sprintf("warning: the forecast gives component %d a node of an earlier one: "+
+				"the job may start later, or never", i))
+		}
 		command.WarnAll(c.App.ErrWriter, notes)
 		nodes, cpus = append(nodes, e.Expected.Nodes...), cpus+e.Nodes*e.Need.CPUs
 		if i == 0 || !last.Expected.At.IsZero() && (e.Expected.At.IsZero() || e.Expected.At.After(last.Expected.At)) {

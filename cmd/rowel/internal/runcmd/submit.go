@@ -108,6 +108,9 @@ func submit(c *cli.Context, now time.Time) error {
 // submitJob submits the components of one job.
 func submitJob(c *cli.Context, client *api.Client, components []core.Submission) (api.Submitted, error) {
 	submitted, err := client.Submit(c.Context, api.NewRequestKey(), components)
+	if len(components) > 1 && core.CodeOf(err) == "payload_missing" { // see core.JoinComponents
+		err = core.Errorf(core.Invalid, "the controllers are too old for heterogeneous jobs: upgrade them")
+	}
 	if err != nil {
 		return submitted, slurmcli.SubmissionError{Err: err}
 	}

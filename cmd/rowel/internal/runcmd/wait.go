@@ -17,8 +17,8 @@ func Wait(now command.Clock) *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "wait for jobs to finish and return their exit code",
 		ArgsUsage: "JOB...",
-		Description: command.Manual(`Waits for the jobs, including all elements of an array. Prints nothing on standard
-output without --json.`,
+		Description: command.Manual(`Waits for the jobs, including all elements of an array and all components of a heterogeneous job,
+whose exit code is its leader's. Prints nothing on standard output without --json.`,
 			`rowel wait 7 && echo it worked`,
 			"0 every job is COMPLETED", "N the highest exit code of the jobs; 128+signal if a signal killed one",
 			"1 job not found, or one ended as TIMEOUT, CANCELLED or similar; standard error has the reason",

@@ -102,6 +102,8 @@ func (im *importer) schedulerParameters(policy *policyConfig, hasTopology bool, 
 			policy.MaxWait = &wait
 		case name == "max_array_tasks":
 			im.note(Restriction, s, "%s is not enforced: set max.array_elements of the limits rule", item)
+		case name == "whole_hetjob":
+			im.note(Unsupported, s, "%s: a later component's ID names only that component; see docs/heterogeneous.md", item)
 		case name == "max_script_size":
 			im.note(Restriction, s, "%s is not enforced: set jobs.max_script on the controllers", item)
 		default:

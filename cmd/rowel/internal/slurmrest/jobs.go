@@ -24,7 +24,7 @@ func (c *call) target() (jobflag.StepRef, error) {
 			return refs[0], nil
 		}
 	}
-	return jobflag.StepRef{}, invalidf("invalid job_id %.80q: give one job (7), array element (7_3) or step (7.0)", c.name)
+	return jobflag.StepRef{}, invalidf("invalid job_id %.80q: give one job (7), array element (7_3), component (7+1) or step (7.0)", c.name)
 }
 
 func getJob(c *call) (any, error) {
@@ -50,16 +50,13 @@ func getJobs(c *call) (any, error) {
 	if err != nil {
 		return nil, invalidf("job_id: %w", err)
 	}
-	slices.Sort(ids)
 	jobs, _, err := slurmjob.Fetch(c.Context(), c.client, nil) // the controller's filter refuses IDs that have left the queue
 	if err != nil {
 		return nil, err
 	}
 	accounts := c.query["account"]
-	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
-		_, named := slices.BinarySearch(ids, j.ID)
-		_, inArray := slices.BinarySearch(ids, j.PayloadID())
-		return len(ids) > 0 && !named && !inArray || len(accounts) > 0 && !slices.Contains(accounts, j.Spec.Account)
+	jobs = slices.DeleteFunc(ids.Select(jobs), func(j *core.Job) bool {
+		return len(accounts) > 0 && !slices.Contains(accounts, j.Spec.Account)
 	})
 	return slurmjob.JSON(c.Context(), c.client, slurmjob.Wrap(jobs, c.settings.Name()))
 }

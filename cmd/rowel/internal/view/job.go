@@ -91,3 +91,12 @@ func ExpectedStarts(jobs []*core.Job, starts []core.ExpectedStart) ([]*core.Job,
 	})
 	return waiting, known
 }
+
+// HetIDSet returns the IDs of a heterogeneous job's components as a range, or "" for another job.
+func HetIDSet(j *core.Job) string {
+	leader := j.HetLeader()
+	if leader == 0 {
+		return ""
+	}
+	return leader.String() + "-" + (leader + core.JobID(j.Spec.On().HetSize) - 1).String()
+}

@@ -13,17 +13,19 @@ type JobList struct {
 
 // Job is the JSON form of a job record.
 type Job struct {
-	ID           string      `json:"id"`            // job ID as squeue shows it: "12", "12_3" or "12_[4-7%2]"
-	JobID        core.JobID  `json:"job_id"`        // numeric job ID
-	ArrayJobID   *core.JobID `json:"array_job_id"`  // ID of the array; null outside arrays
-	ArrayIndex   *uint32     `json:"array_index"`   // index of an array element
-	ArrayPending *string     `json:"array_pending"` // indexes of an array that have not started, such as "4-7"
-	Name         string      `json:"name"`          // job name
-	User         string      `json:"user"`          // owner
-	UID          uint32      `json:"uid"`           // user ID
-	GID          uint32      `json:"gid"`           // group ID
-	Partition    string      `json:"partition"`     // current partition
-	Comment      string      `json:"comment"`       // text of --comment
+	ID           string      `json:"id"`             // job ID as squeue shows it: "12", "12_3", "12_[4-7%2]" or "12+1"
+	JobID        core.JobID  `json:"job_id"`         // numeric job ID
+	ArrayJobID   *core.JobID `json:"array_job_id"`   // ID of the array; null outside arrays
+	ArrayIndex   *uint32     `json:"array_index"`    // index of an array element
+	ArrayPending *string     `json:"array_pending"`  // indexes of an array that have not started, such as "4-7"
+	HetJobID     *core.JobID `json:"het_job_id"`     // ID of a heterogeneous job's leader; null for other jobs
+	HetJobOffset *uint32     `json:"het_job_offset"` // number of a heterogeneous job's component, from 0
+	Name         string      `json:"name"`           // job name
+	User         string      `json:"user"`           // owner
+	UID          uint32      `json:"uid"`            // user ID
+	GID          uint32      `json:"gid"`            // group ID
+	Partition    string      `json:"partition"`      // current partition
+	Comment      string      `json:"comment"`        // text of --comment
 
 	State       core.JobState `json:"state"`        // job state; see docs/states.md
 	Reason      string        `json:"reason"`       // reason for the state; "None" if there is none
@@ -110,6 +112,9 @@ func ToJob(j *core.Job, now time.Time) Job {
 	if j.State.Terminal() {
 		code := j.ExitCode
 		out.ExitCode = &code
+	}
+	if leader := j.HetLeader(); leader != 0 {
+		out.HetJobID, out.HetJobOffset = &leader, new(s.On().HetOffset)
 	}
 	if j.ArrayID != 0 {
 		id, index, pending := j.ArrayID, j.ArrayIndex, j.ArrayPending.String()

@@ -66,7 +66,7 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 		"derived_exit_code": slurmfmt.ExitCode(core.JobCompleted, code, signal),
 		"kill_request_user": j.CancelledBy, "restart_cnt": slurmjob.Of(j).Restarts(), "flags": flags, "time": times,
 		"reservation": object{"id": 0, "name": on.Reservation}, "wckey": object{"wckey": on.WCKey, "flags": []string{}},
-		"het": object{"job_id": 0, "job_offset": slurmfmt.Unset()}, "mcs": object{"label": ""},
+		"het": hetJSON(j), "mcs": object{"label": ""},
 		"working_directory": s.WorkDir,
 	}
 	for key, file := range map[string]string{"stdin": on.Input, "stdout": s.Output, "stderr": s.Error} {
@@ -76,6 +76,13 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 		job[key] = ""
 	}
 	return job
+}
+
+func hetJSON(j *core.Job) object {
+	if j.HetLeader() == 0 {
+		return object{"job_id": 0, "job_offset": slurmfmt.Unset()}
+	}
+	return object{"job_id": j.HetLeader(), "job_offset": slurmfmt.Number(j.Spec.On().HetOffset)}
 }
 
 func arrayJSON(j *core.Job) object {

@@ -15,7 +15,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/core"
@@ -32,6 +31,7 @@ type query struct {
 	conditions []func(*core.Job) bool
 
 	expandArrays bool
+	wholeHetJob  *bool // nil: a leader's ID selects all components, and any other filter only those that pass it
 }
 
 func selectionFlags() []cli.Flag {
@@ -60,7 +60,10 @@ func selectionFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "completion", Aliases: []string{"c"}, Usage: "only finished jobs, without steps"},
 		&cli.StringFlag{Name: "file", Aliases: []string{"f"}, Usage: "`PATH` refused: Rowel has no job completion files"},
 		&cli.BoolFlag{Name: "allclusters", Aliases: []string{"L"}, Usage: "use all clusters, which is this one"},
-		command.OptionalValue(&cli.StringFlag{Name: "whole-hetjob", Usage: "`BOOL` no effect: jobs have one component"}),
+		command.OptionalValue(&cli.StringFlag{
+			Name:  "whole-hetjob",
+			Usage: "`yes|no` show all components of a heterogeneous job if one is selected (default: only for the leader's ID)",
+		}),
 	)
 }
 
@@ -73,6 +76,13 @@ func parseQuery(c *cli.Context, now time.Time) (q *query, err error) {
 	q = &query{filter: client.HistoryFilter{Users: owners.Names()}, expandArrays: c.Bool("array")}
 	if q.refs, err = jobflag.ParseStepRefs(c.StringSlice("jobs")); err != nil {
 		return nil, command.UsageErrorf("%s: fatal: Bad job/step specified: %w", command.Name(c), err)
+	}
+	if c.IsSet("whole-hetjob") {
+		whole, known := map[string]bool{"": true, "y": true, "yes": true, "n": false, "no": false}[strings.ToLower(c.String("whole-hetjob"))]
+		if !known {
+			return nil, command.UsageErrorf("%s: Invalid --whole-hetjob value %.80q: use yes or no", command.Name(c), c.String("whole-hetjob"))
+		}
+		q.wholeHetJob = &whole
 	}
 	if len(q.refs) == 0 && wantsPayloads(c) {
 		return nil, command.UsageErrorf("%s: --batch-script and --env-vars require --jobs", command.Name(c))
@@ -125,12 +135,40 @@ func (q *query) fetch(ctx context.Context, from *client.Client, options *acctfie
 		jobs = expandArrays(jobs)
 	}
 	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !q.matches(j, options) })
+	if q.wholeHetJob != nil && *q.wholeHetJob {
+		jobs, err = q.withAllComponents(ctx, from, jobs)
+	}
 	slices.SortStableFunc(jobs, compareJobs)
-	return jobs, nil
+	return jobs, err
+}
+
+// withAllComponents completes the heterogeneous jobs among the selected ones, and widens the references to match.
+func (q *query) withAllComponents(ctx context.Context, from *client.Client, jobs []*core.Job) ([]*core.Job, error) {
+	filter := client.HistoryFilter{Attempts: q.filter.Attempts, Archive: q.filter.Archive, Limit: maxJobs}
+	for _, j := range jobs {
+		if j.HetLeader() == 0 {
+			continue
+		}
+		filter.IDs = append(filter.IDs, j.HetLeader())
+		for i, ref := range q.refs {
+			if jobflag.RefersTo(ref.Job, j) {
+				q.refs[i].Job = core.JobRef{ID: j.HetLeader()}
+			}
+		}
+	}
+	if len(filter.IDs) == 0 {
+		return jobs, nil
+	}
+	filter.IDs = slices.Compact(filter.IDs)
+	components, _, err := from.History(ctx, filter)
+	return append(slices.DeleteFunc(jobs, func(j *core.Job) bool { return j.HetLeader() != 0 }), components...), err
 }
 
 func (q *query) matches(j *core.Job, options *acctfields.Options) bool {
-	named := func(ref jobflag.StepRef) bool { return slurmcli.RefersTo(ref.Job, j) }
+	alone := q.wholeHetJob != nil && !*q.wholeHetJob && j.HetLeader() != 0
+	named := func(ref jobflag.StepRef) bool {
+		return jobflag.RefersTo(ref.Job, j) && (!alone || ref.Job.Offset != nil || ref.Job.ID == j.ID)
+	}
 	switch {
 	case len(q.refs) > 0 && !slices.ContainsFunc(q.refs, named):
 		return false

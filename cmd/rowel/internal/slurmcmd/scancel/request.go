@@ -11,7 +11,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -89,7 +88,7 @@ func (r *request) narrow(c *cli.Context, from *client.Client) error {
 	}
 	answers := bufio.NewScanner(c.App.Reader)
 	r.refs = slices.DeleteFunc(r.refs, func(ref jobflag.StepRef) bool {
-		at := slices.IndexFunc(jobs, func(j *core.Job) bool { return slurmcli.RefersTo(ref.Job, j) })
+		at := slices.IndexFunc(jobs, func(j *core.Job) bool { return jobflag.RefersTo(ref.Job, j) })
 		if at < 0 {
 			return local || c.Bool("interactive")
 		}
@@ -107,17 +106,20 @@ func (r *request) narrow(c *cli.Context, from *client.Client) error {
 }
 
 // references names jobs. The ID of an array's pending elements also covers its other elements, to which the
-// controller applies the filter.
+// controller applies the filter. A heterogeneous job is named as a whole if all its components are listed.
 func references(jobs []*core.Job) (refs []jobflag.StepRef) {
-	pending := map[core.JobID]bool{}
+	pending, components := map[core.JobID]bool{}, map[core.JobID]uint32{}
 	for _, j := range jobs {
 		pending[j.ID] = j.ArrayMaster()
+		components[j.HetLeader()]++
 	}
 	for _, j := range jobs {
-		if j.ArrayID == 0 || j.ArrayMaster() {
+		whole := components[j.HetLeader()] == j.Spec.On().HetSize
+		switch {
+		case j.ArrayMaster(), whole && j.HetLeader() == j.ID:
 			refs = append(refs, jobflag.StepRef{Job: core.JobRef{ID: j.ID}})
-		} else if !pending[j.ArrayID] {
-			refs = append(refs, jobflag.StepRef{Job: core.JobRef{ID: j.ArrayID, Index: &j.ArrayIndex}})
+		case !whole && !pending[j.ArrayID]:
+			refs = append(refs, jobflag.StepRef{Job: jobflag.OneRecord(j)})
 		}
 	}
 	return refs

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/core"
@@ -104,8 +105,11 @@ func (s *session) changeJobs(check stateCheck, ids, words []string) error {
 				text = slurmjob.InvalidID
 			} else if err != nil {
 				return err
-			} else if len(jobs) == 1 {
+			} else if len(jobs) == 1 || len(jobs) > 1 && jobs[0].HetLeader() != 0 {
 				text = check(jobs[0].State)
+			}
+			if text == "" && len(jobs) == 1 && jobs[0].HetLeader() != 0 && isOneOf(words[0], "requeue suspend resume") {
+				text = slurmerr.NotAlone.Name
 			}
 			if text != "" {
 				fmt.Fprintf(s.App.ErrWriter, "%s for job %s\n", text, ref)

@@ -79,7 +79,8 @@ func readProcess(proc fs.FS, pid int) process {
 		return variables[name]
 	}
 	if p.node = variables["SLURMD_NODENAME"]; p.node != "" {
-		p.job, p.step = number("SLURM_JOB_ID", ""), number("SLURM_STEP_ID", core.BatchStep.String())
+		p.job = number("ROWEL_JOB_ID", number("SLURM_JOB_ID", "")) // in a heterogeneous job, Slurm's is the leader's
+		p.step = number("SLURM_STEP_ID", core.BatchStep.String())
 		p.local, p.global = number("SLURM_LOCALID", "0"), number("SLURM_PROCID", "0")
 	}
 	return p
@@ -89,6 +90,9 @@ func readProcess(proc fs.FS, pid int) process {
 func listPIDs(s *session, args []string) error {
 	args = append(args, "", "")
 	job, step, _ := strings.Cut(strings.TrimPrefix(args[0], "*"), ".")
+	if ref, err := jobflag.ParseRef(job); err == nil && ref.Offset != nil {
+		job = (ref.ID + core.JobID(*ref.Offset)).String()
+	}
 	processes, err := jobProcesses(os.DirFS("/proc"))
 	if err != nil {
 		return err

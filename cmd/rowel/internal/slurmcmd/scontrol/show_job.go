@@ -65,8 +65,10 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 	return record{
 		{
 			"JobId", j.ID, "ArrayJobId", ifSet(j.ArrayID), "ArrayTaskId", ifSet(j.ArrayTask()),
-			"ArrayTaskThrottle", ifSet(j.Throttle()), "JobName", spec.Name,
+			"ArrayTaskThrottle", ifSet(j.Throttle()), "HetJobId", ifSet(j.HetLeader()), "HetJobOffset", ifSet(j.HetOffset()),
+			"JobName", spec.Name,
 		},
+		{"HetJobIdSet", ifSet(view.HetIDSet(j.Job))},
 		{
 			"UserId", fmt.Sprintf("%s(%d)", spec.User, spec.UID),
 			"GroupId", fmt.Sprintf("%s(%d)", slurmfmt.GroupName(spec.GID), spec.GID), "MCS_label", notAvailable,
@@ -77,7 +79,7 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 		},
 		{"JobState", j.State, "Reason", j.Reason, "Dependency", orNull(j.Dependency())},
 		{
-			"Requeue", slurmjob.Bit(j.Requeueable()), "Restarts", j.Restarts(), "BatchFlag", slurmjob.Bit(!j.Interactive),
+			"Requeue", slurmjob.Bit(j.Requeueable()), "Restarts", j.Restarts(), "BatchFlag", slurmjob.Bit(j.Batch()),
 			"Reboot", 0, "ExitCode", j.Exit(),
 		},
 		{"DerivedExitCode", when(details, j.Derived)},
@@ -141,7 +143,7 @@ func jobResources(j *slurmjob.Job, details bool) record {
 // jobFiles has the rest of Slurm's pairs, followed by Rowel's own.
 func jobFiles(j *slurmjob.Job) record {
 	spec, on := j.Spec, j.Spec.On()
-	file := func(pattern string) any { return when(!j.Interactive, orNull(j.File(pattern, true))) }
+	file := func(pattern string) any { return when(j.Batch(), orNull(j.File(pattern, true))) }
 	return record{
 		{"Command", orNull(spec.From().Command)},
 		{"WorkDir", spec.WorkDir},
@@ -188,7 +190,7 @@ func showSteps(s *session, args []string) error {
 			step := r.Step
 			records[i] = record{
 				{
-					"StepId", r.ID(), "UserId", r.Job.Spec.UID, "StartTime", slurmfmt.Time(step.StartedAt, s.now()),
+					"StepId", slurmjob.StepID(r), "UserId", r.Job.Spec.UID, "StartTime", slurmfmt.Time(step.StartedAt, s.now()),
 					"TimeLimit", notation.TimeLimit(step.TimeLimit),
 				},
 				{"State", step.State, "Partition", r.Job.Spec.Partition, "NodeList", step.Nodes},

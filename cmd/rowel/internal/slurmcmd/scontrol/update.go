@@ -98,7 +98,11 @@ func updateByName(s *session, name string, list []assignment) error {
 	err := s.connect(func(from *client.Client, _ string) error {
 		jobs, err := from.Jobs(s.ctx(), client.JobFilter{})
 		for _, j := range jobs {
-			if j.Spec.Name == name && slurmjob.Owners(command.SplitList(owner)).Own(j) {
+			switch {
+			case j.Spec.Name != name || !slurmjob.Owners(command.SplitList(owner)).Own(j):
+			case j.HetLeader() != 0: // the other components may have other names
+				ids = append(ids, j.DisplayID())
+			default:
 				ids = append(ids, j.PayloadID().String())
 			}
 		}

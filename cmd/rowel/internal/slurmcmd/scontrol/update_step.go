@@ -43,11 +43,7 @@ func updateSteps(s *session, id string, list []assignment) error {
 			}
 		}
 		for i, r := range steps {
-			job := core.JobRef{ID: r.Job.ID}
-			if r.Job.ArrayID != 0 { // one element has the ID of the whole array
-				job = core.JobRef{ID: r.Job.ArrayID, Index: &r.Job.ArrayIndex}
-			}
-			err = errors.Join(err, from.SetStepTimeLimit(s.ctx(), job, r.Step.ID, limits[i]))
+			err = errors.Join(err, from.SetStepTimeLimit(s.ctx(), jobflag.OneRecord(r.Job), r.Step.ID, limits[i]))
 		}
 		return err
 	})

@@ -12,7 +12,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -56,9 +55,9 @@ func run(c *cli.Context, from *client.Client, ref core.JobRef, now time.Time) er
 	if err != nil {
 		return err
 	}
-	// An array's ID is also the ID of one of its elements.
+	// An array's ID is also the ID of one of its elements, and a heterogeneous job's that of its leader.
 	at := slices.IndexFunc(jobs, func(j *core.Job) bool {
-		return slurmcli.RefersTo(ref, j) && (ref.Index != nil || j.ID == ref.ID)
+		return jobflag.RefersTo(ref, j) && (ref.Index != nil || ref.Offset != nil || j.ID == ref.ID)
 	})
 	if at < 0 {
 		fmt.Fprintln(c.App.ErrWriter, "Job not found.")

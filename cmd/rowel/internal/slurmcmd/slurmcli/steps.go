@@ -12,23 +12,9 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// RefersTo reports whether ref names the job, its whole array or heterogeneous job, or one of its elements.
-func RefersTo(ref core.JobRef, j *core.Job) bool {
-	if ref.Offset != nil {
-		return ref.ID == j.HetLeader() && *ref.Offset == j.Spec.On().HetOffset
-	}
-	if ref.Index == nil {
-		return ref.ID == j.ID || ref.ID == j.WholeID()
-	}
-	if j.ArrayMaster() {
-		return ref.ID == j.ArrayID && j.ArrayPending.Contains(*ref.Index)
-	}
-	return ref.ID == j.ArrayID && *ref.Index == j.ArrayIndex
-}
-
 // NamesRecord reports whether ref names the record: a job's reference names the job and all its steps.
 func NamesRecord(ref jobflag.StepRef, r view.Record) bool {
-	return RefersTo(ref.Job, r.Job) && (ref.Step == nil || r.Step != nil && r.Step.ID == *ref.Step)
+	return jobflag.RefersTo(ref.Job, r.Job) && (ref.Step == nil || r.Step != nil && r.Step.ID == *ref.Step)
 }
 
 // SelectRecords keeps the records that refs name, or all if there are no refs.
@@ -59,6 +45,7 @@ func NamedSteps(c *cli.Context, from *client.Client, refs []jobflag.StepRef, mea
 	if err != nil {
 		return nil, err
 	}
+	jobs = jobflag.IDs(jobflag.JobsOf(refs)).Select(jobs)
 	records, err := RunningSteps(c, from, jobs, measureBatch)
 	return SelectRecords(records, refs), err
 }

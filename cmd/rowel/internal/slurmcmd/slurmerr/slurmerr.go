@@ -24,6 +24,7 @@ var (
 	InvalidJob    = Code{2017, "Invalid job id specified"}
 	AlreadyDone   = Code{2021, "Job/step already completing or completed"}
 	NoDirectory   = Code{2063, "Job cannot be submitted without the current working directory specified."}
+	NotAlone      = Code{2108, "Operation not permitted on individual component of heterogeneous job"}
 	NoEnvironment = Code{2127, "Environment is missing in job"}
 	TimedOut      = Code{5004, "Socket timed out on send/recv operation"}
 	InvalidQuery  = Code{9000, "Query empty or not RFC7320 compliant"}
@@ -85,7 +86,7 @@ var refusals = map[Code][]core.Code{
 	{2072, "Invalid generic resource (gres) specification"}:        {"gpus_and_shards", "gres_count_invalid", "gres_invalid"},
 	partitionInUse:                     {"partition_in_use"},
 	{2084, "Job has already finished"}: {"update_job_finished"},
-	{2108, "Operation not permitted on individual component of heterogeneous job"}: {"component_not_alone"},
+	NotAlone:                           {"component_not_alone"},
 }
 
 // aboutState has the refusals whose error depends on their second argument, the job's state.

@@ -121,6 +121,28 @@ func (j *Job) ArrayTask() string {
 	return view.ArrayTask(j.Job)
 }
 
+// HetOffset returns the number of a heterogeneous job's component, or "" for another job.
+func (j *Job) HetOffset() string {
+	if j.HetLeader() == 0 {
+		return ""
+	}
+	return view.Decimal(j.Spec.On().HetOffset)
+}
+
+// Batch reports whether the job was submitted with a script or command. A later component runs neither, but has the
+// output file that every batch submission gets.
+func (j *Job) Batch() bool {
+	return !j.Interactive || j.Spec.On().HetOffset > 0 && j.Spec.Output != ""
+}
+
+// StepID returns a step's ID as squeue and scontrol print it. Unlike sacct, they name a component by its own job ID.
+func StepID(r view.Record) string {
+	if r.Job.HetLeader() != 0 {
+		return r.Job.ID.String() + "." + r.Step.ID.String()
+	}
+	return r.ID()
+}
+
 // Dependency returns the dependencies that are not met, such as "afterok:7(unfulfilled)".
 func (j *Job) Dependency() string {
 	if j.Awaits == nil {

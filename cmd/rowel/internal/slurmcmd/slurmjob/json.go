@@ -31,12 +31,12 @@ func absentFields() object {
 		names string
 	}{
 		{"", `batch_features burst_buffer burst_buffer_state cluster_features container container_id cron
-			extra failed_node federation_origin federation_siblings_active federation_siblings_viable het_job_id_set
+			extra failed_node federation_origin federation_siblings_active federation_siblings_viable
 			mcs_label network resv_ports selinux_context system_comment tres_bind tres_freq tres_per_socket`},
 		{0, "association_id core_spec sockets_per_board"},
 		{[]string{}, "flags job_size_str priority_by_partition"},
 		{slurmfmt.Unset(), "cpu_frequency_minimum cpu_frequency_maximum cpu_frequency_governor"},
-		{slurmfmt.Number(0), `delay_boot het_job_id het_job_offset max_cpus preemptable_time resize_time
+		{slurmfmt.Number(0), `delay_boot max_cpus preemptable_time resize_time
 			tasks_per_board tasks_per_tres`},
 	} {
 		for name := range strings.FieldsSeq(group.names) {
@@ -104,9 +104,11 @@ func (j *Job) identityJSON() object {
 		"job_id": j.ID, "name": s.Name, "cluster": j.Cluster, "comment": s.Comment, "admin_comment": s.On().AdminComment,
 		"array_job_id": slurmfmt.Number(j.ArrayID), "array_task_id": index, "array_task_string": pending,
 		"array_max_tasks": slurmfmt.Number(j.Throttle()),
-		"user_id":         s.UID, "user_name": s.User, "group_id": s.GID, "group_name": slurmfmt.GroupName(s.GID),
+		"het_job_id":      slurmfmt.Number(j.HetLeader()), "het_job_offset": slurmfmt.Number(on.HetOffset),
+		"het_job_id_set": view.HetIDSet(j.Job),
+		"user_id":        s.UID, "user_name": s.User, "group_id": s.GID, "group_name": slurmfmt.GroupName(s.GID),
 		"account": s.Account, "qos": s.QOS, "partition": j.Partitions(), "wckey": on.WCKey, "resv_name": on.Reservation,
-		"batch_flag": !j.Interactive, "command": s.From().Command, "allocating_node": s.From().Host,
+		"batch_flag": j.Batch(), "command": s.From().Command, "allocating_node": s.From().Host,
 		"current_working_directory": s.WorkDir, "standard_input": j.File(j.Input(), true),
 		"standard_output": j.File(s.Output, true), "standard_error": j.File(view.ErrorFile(s), true),
 		"mail_type": mailJSON(on.MailOn), "mail_user": cmp.Or(on.MailTo, s.User),

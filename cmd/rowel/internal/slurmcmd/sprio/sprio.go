@@ -69,17 +69,18 @@ SITE is the base priority, or the one that an operator set.`,
 	}
 }
 
-func run(c *cli.Context, from *client.Client, ids []core.JobID) error {
+func run(c *cli.Context, from *client.Client, ids jobflag.IDs) error {
 	name, err := slurmcli.CheckClusters(c, from)
 	if err != nil {
 		return err
 	}
 	jobs, weights, err := from.Priorities(c.Context, client.PriorityFilter{
-		IDs: ids, Users: slurmcli.UserNames(c.StringSlice("user")), Partitions: c.StringSlice("partition"),
+		IDs: ids.Numbers(), Users: slurmcli.UserNames(c.StringSlice("user")), Partitions: c.StringSlice("partition"),
 	})
 	if err != nil {
 		return err
 	}
+	jobs = ids.SelectPriorities(jobs)
 	fields := Fields(weights, name)
 	layout, err := columns.ParseLetters(fields,
 		cmp.Or(c.String("format"), os.Getenv("SPRIO_FORMAT"), defaultFormat(c, weights)))

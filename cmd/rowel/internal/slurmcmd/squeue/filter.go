@@ -207,7 +207,7 @@ func (f *filter) parseRunTime(c *cli.Context, now time.Time) error {
 }
 
 func (f *filter) passes(j *core.Job) bool {
-	names := func(ref core.JobRef) bool { return slurmcli.RefersTo(ref, j) }
+	names := func(ref core.JobRef) bool { return jobflag.RefersTo(ref, j) }
 	return slices.Contains(f.states, j.State) && f.owners.Own(j) &&
 		(f.refs == nil || slices.ContainsFunc(f.refs[j.ID], names) || slices.ContainsFunc(f.refs[j.WholeID()], names)) &&
 		!slices.ContainsFunc(f.tests, func(test func(*core.Job) bool) bool { return !test(j) })

@@ -31,6 +31,11 @@ func identityFields(style Style) []jobField {
 		number("JobID JOBID A", func(j job) core.JobID { return j.ID }),
 		number("ArrayJobID ARRAY_JOB_ID F", job.PayloadID),
 		optional("ArrayTaskID ARRAY_TASK_ID K", notAvailable, job.ArrayTask),
+		optional("HetJobID,PackJobID HET_JOB_ID", notAvailable, func(j job) string {
+			return strings.TrimPrefix(j.HetLeader().String(), "0")
+		}),
+		optional("HetJobIDSet,PackJobIDSet HET_JOB_ID_SET", notAvailable, func(j job) string { return view.HetIDSet(j.Job) }),
+		optional("HetJobOffset,PackJobOffset HET_JOB_OFFSET", notAvailable, job.HetOffset),
 		text("Name NAME j", null, func(j job) string { return j.Spec.Name }),
 		text("UserName USER u", null, func(j job) string { return j.Spec.User }),
 		number("UserID UID U", func(j job) uint32 { return j.Spec.UID }),
@@ -49,7 +54,7 @@ func identityFields(style Style) []jobField {
 		text("STDIN STDIN", null, func(j job) string { return j.File(j.Input(), style.ExpandPatterns) }),
 		text("STDOUT STDOUT", null, func(j job) string { return j.File(j.Spec.Output, style.ExpandPatterns) }),
 		text("STDERR STDERR", null, func(j job) string { return j.File(view.ErrorFile(j.Spec), style.ExpandPatterns) }),
-		field("BatchFlag BATCH_FLAG", func(j job) string { return slurmjob.Bit(!j.Interactive) }),
+		field("BatchFlag BATCH_FLAG", func(j job) string { return slurmjob.Bit(j.Batch()) }),
 		field("Cluster CLUSTER", func(j job) string { return j.Cluster }),
 	}
 }

@@ -45,7 +45,7 @@ func listSteps(c *cli.Context, now time.Time) error {
 			return err
 		}
 		jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
-			names := func(ref jobflag.StepRef) bool { return slurmcli.RefersTo(ref.Job, j) }
+			names := func(ref jobflag.StepRef) bool { return jobflag.RefersTo(ref.Job, j) }
 			return len(refs) > 0 && !slices.ContainsFunc(refs, names)
 		})
 		records, err := slurmcli.RunningSteps(c, from, jobs, false)
@@ -69,7 +69,7 @@ func compareSteps(a, b view.Record) int { return a.Step.Compare(b.Step.StepKey) 
 // StepFields returns the fields of squeue --steps. The cluster's name is read when a value is formatted.
 func StepFields(now time.Time, cluster *string) []columns.Field[view.Record] {
 	type step = view.Record
-	id := field("StepID STEPID i", step.ID)
+	id := field("StepID STEPID i", slurmjob.StepID)
 	id.Compare = compareSteps
 	return slices.Concat([]columns.Field[step]{
 		id,
