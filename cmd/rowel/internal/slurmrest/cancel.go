@@ -42,8 +42,12 @@ func cancelJob(c *call) (any, error) {
 	} else if !slices.Contains(c.query["flags"], "VERBOSE") {
 		return []object{}, nil
 	}
+	id := ref.Job.ID
+	if ref.Job.Offset != nil {
+		id += core.JobID(*ref.Job.Offset)
+	}
 	return []object{{
-		"job_id": slurmfmt.Number(ref.Job.ID), "step_id": ref.String(), "federation": object{"sibling": ""},
+		"job_id": slurmfmt.Number(id), "step_id": ref.String(), "federation": object{"sibling": ""},
 		"error": object{"code": code.Number, "string": code.Name, "message": message},
 	}}, nil
 }

@@ -35,7 +35,7 @@ func TestAPI(t *testing.T) {
 	s.run("scontrol", "create", "ReservationName=later", "StartTime=now+10days", "Duration=60", "Nodes=n1", "Accounts=physics")
 	for name, test := range map[string]func(site){
 		"run": testRun, "update": testUpdate, "signal": testSignal, "records": testRecords, "errors": testErrors,
-		"privacy": testPrivacy, "token": testToken,
+		"privacy": testPrivacy, "token": testToken, "components": testComponents,
 	} {
 		t.Run(name, func(t *testing.T) { test(site{t, s.dir, s.address, s.token}) })
 	}
@@ -80,6 +80,28 @@ func testUpdate(s site) {
 	s.get(job+"_1").want(200, "jobs.0.job_state=[PENDING]")
 	s.send("DELETE", job+"?flags=VERBOSE", "").want(200, "status.0.error.code=0")
 	s.get(job+"_1").want(200, "jobs.0.job_state=[CANCELLED]")
+}
+
+func testComponents(s site) {
+	submit := func(later string) reply {
+		return s.send("POST", controller+"job/submit", `{"script": "#!/bin/sh", "jobs": [
+			{"name": "first", "account": "physics", "hold": true, "current_working_directory": "/tmp", "environment": ["A=1"]}, `+later+`]}`)
+	}
+	submit(`{"no_such_field": 1}`).fails(422, 9000)
+	submit(`{"array": "1-2"}`).fails(422, 9000)
+	submit(`{"user_id": "nobody-else"}`).fails(500, 2010)
+	id := submit(`{"name": "second", "account": "physics", "tasks": 2}`).want(200, "errors=[]").at("job_id")
+	job := controller + "job/" + id
+	s.get(job).want(200, "jobs.*.het_job_offset.number=[0 1]", "jobs.1.het_job_id.number="+id, "jobs.*.batch_flag=[true true]")
+	s.send("POST", job+"+1", `{"comment": "one"}`).want(200)
+	for _, path := range []string{job + "+1", job + "%2B1", controller + "jobs?job_id=" + id + "+1", controller + "jobs?job_id=" + id + "%2B1"} {
+		s.get(path).want(200, "jobs.*.name=[second]", "jobs.0.comment=one", "jobs.0.current_working_directory=/tmp")
+	}
+	s.get(job+"+2").fails(404, 2017)
+	s.send("DELETE", job+"+1", "").want(200, "status.0.error.code=2108")
+	s.send("DELETE", job, "").want(200, "status=[]")
+	s.get(database+"job/"+id).want(200, "jobs.*.het.job_offset.number=[0 1]", "jobs.1.het.job_id="+id)
+	s.get(database+"jobs?step="+id+"+1").want(200, "jobs.*.name=[second]", "jobs.0.state.current=[CANCELLED]")
 }
 
 func testSignal(s site) {

@@ -53,7 +53,7 @@ func schemas() object {
 			"type": "object", "properties": job, "additionalProperties": false,
 			"required": []string{"current_working_directory", "environment"},
 		},
-		"job_submit": objectOf(object{"script": str, "job": reference("job")}),
+		"job_submit": objectOf(object{"script": str, "job": reference("job"), "jobs": arrayOf(reference("job"))}),
 		"job_update": object{"type": "object", "properties": changes, "additionalProperties": false},
 		"number": object{"oneOf": []object{
 			integer, objectOf(object{"set": typed("boolean"), "infinite": typed("boolean"), "number": integer}),

@@ -94,9 +94,22 @@ func parseQuery(raw string, known []parameter) (values, error) {
 	}
 	given := object{}
 	for name, repeated := range query {
-		given[name] = strings.Join(repeated, ",")
+		value := strings.Join(repeated, ",")
+		if name == "job_id" || name == "step" {
+			value = restorePlus(value)
+		}
+		given[name] = value
 	}
 	return parseValues(given, known, "parameter")
+}
+
+// restorePlus undoes the decoding of an unescaped job ID such as 7+1, whose plus a query turns into a space.
+func restorePlus(list string) string {
+	items := strings.Split(list, ",")
+	for i, item := range items {
+		items[i] = strings.ReplaceAll(strings.TrimSpace(item), " ", "+")
+	}
+	return strings.Join(items, ",")
 }
 
 var errMediaType = errors.New("unsupported media type: send JSON with Content-Type: application/json")

@@ -45,7 +45,7 @@ func routes() []route {
 		{get, controller + "shares", "shares", "List fair-share values", getShares, parameters(list, "accounts users")},
 		{get, controller + "jobs/", "jobs", "List queued and recently finished jobs", getJobs, queue},
 		{post, controller + "job/submit", "job_id", "Submit a batch job", submitJob, nil},
-		{get, controller + "job/{job_id}", "jobs", "Get a job or array", getJob, show},
+		{get, controller + "job/{job_id}", "jobs", "Get a job, array or heterogeneous job", getJob, show},
 		{post, controller + "job/{job_id}", "results", "Update a job", updateJob, nil},
 		{http.MethodDelete, controller + "job/{job_id}", "status", "Cancel or signal a job or step", cancelJob, cancelParameters()},
 		{get, controller + "nodes/", "nodes", "List nodes", nodes, show},

@@ -24,11 +24,11 @@ func submitJob(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	job, err := c.submission(body)
+	jobs, err := c.submissions(body)
 	if err != nil {
 		return nil, err
 	}
-	submitted, err := c.client.Submit(c.Context(), client.NewRequestKey(), []core.Submission{*job})
+	submitted, err := c.client.Submit(c.Context(), client.NewRequestKey(), jobs)
 	if err != nil {
 		return nil, err
 	}
@@ -36,60 +36,98 @@ func submitJob(c *call) (any, error) {
 	return submitted.Jobs[0], nil
 }
 
-// submission builds a job from nothing but the request and the caller's identity.
-func (c *call) submission(body object) (*core.Submission, error) {
+// submissions builds a job's components from nothing but the request and the caller's identity.
+func (c *call) submissions(body object) ([]core.Submission, error) {
 	fields := submitFields()
-	job, err := parseJob(body, fields)
+	jobs, err := parseJobs(body, fields)
 	if err != nil {
 		return nil, failure{err, slurmerr.InvalidQuery}
 	}
+	leader := jobs[0]
+	var requests batch.Components
+	for i, job := range jobs {
+		c.followLeader(job, leader)
+		r, err := c.component(job, fields)
+		if err != nil {
+			return nil, batch.Blame(err, i, len(jobs))
+		}
+		requests = append(requests, r)
+	}
+	submissions, notes, err := requests.Submissions(payloadOf(leader), "sbatch", c.submitter(leader))
+	if err != nil {
+		return nil, failure{err, slurmerr.InvalidQuery}
+	}
+	if strings.Contains(leader.text("script"), "\n#SBATCH") {
+		c.warn("#SBATCH lines are not read, as in slurmrestd: give the options as fields of the job")
+	}
+	c.warnings = append(c.warnings, notes...)
+	for i := range submissions {
+		submissions[i].Spec.WorkDir = c.submitter(jobs[i]).Directory
+		slurmcli.SetDefaultOutput(&submissions[i].Spec)
+	}
+	return submissions, nil
+}
+
+// followLeader gives a component the fields that only the first one needs.
+func (c *call) followLeader(job, leader values) {
+	for _, name := range []string{"script", "argv", "environment"} {
+		if job.has(name) && !slices.Equal(job[name], leader[name]) {
+			c.warn("only the first component runs the script: the " + name + " of a later one is ignored")
+		}
+		job[name] = leader[name]
+	}
+	if name := "current_working_directory"; !job.has(name) {
+		job[name] = leader[name]
+	}
+}
+
+func (c *call) component(job values, fields []field) (*batch.Request, error) {
 	if err := cmp.Or(checkRequired(job), c.checkOwner(job)); err != nil {
 		return nil, err
 	}
 	if !c.isAmong(job["clusters"]) {
 		return nil, invalidf("invalid field clusters: this cluster is %s", c.settings.Name())
 	}
-	submission, notes, err := c.build(job, fields)
+	r, err := c.build(job, fields)
 	if err != nil {
 		return nil, failure{err, slurmerr.InvalidQuery}
 	}
-	if strings.Contains(job.text("script"), "\n#SBATCH") {
-		c.warn("#SBATCH lines are not read, as in slurmrestd: give the options as fields of the job")
-	}
-	c.warnings = append(c.warnings, notes...)
-	slurmcli.SetDefaultOutput(&submission.Spec)
-	return submission, nil
+	return r, nil
 }
 
-// parseJob returns the fields of the one job in a request.
-func parseJob(body object, fields []field) (values, error) {
-	given, isObject := body["job"].(object)
+// parseJobs returns the fields of the job in a request, or of each of its components.
+func parseJobs(body object, fields []field) ([]values, error) {
+	components := []any{body["job"]}
 	if body["jobs"] != nil {
-		components, _ := body["jobs"].([]any)
-		if len(components) != 1 || body["job"] != nil {
-			return nil, errors.New(`unsupported field "jobs": Rowel has no heterogeneous jobs; give one "job"`)
+		components, _ = body["jobs"].([]any)
+		if len(components) == 0 || len(components) > core.MaxComponents || body["job"] != nil {
+			return nil, fmt.Errorf(`invalid field "jobs": give a list of 1 to %d components, and no "job"`, core.MaxComponents)
 		}
-		given, isObject = components[0].(object)
-	}
-	if !isObject {
-		return nil, errors.New(`missing field "job": give an object with the job's fields`)
 	}
 	delete(body, "job")
 	delete(body, "jobs")
-	outer, err := parseValues(body, parameters(text, "script"), "field")
-	if err != nil {
-		return nil, err
-	}
-	if script := outer.text("script"); script != "" {
-		given["script"] = script
-	}
-	var known []parameter
-	for _, f := range fields {
-		if known = append(known, f.parameter); given[f.name] == "" {
-			delete(given, f.name)
+	jobs := make([]values, len(components))
+	for i, component := range components {
+		given, isObject := component.(object)
+		if !isObject {
+			return nil, batch.Blame(errors.New(`missing field "job": give an object with the job's fields`), i, len(jobs))
+		}
+		var known []parameter
+		for _, f := range fields {
+			if known = append(known, f.parameter); given[f.name] == "" {
+				delete(given, f.name)
+			}
+		}
+		var err error
+		if jobs[i], err = parseValues(given, known, "field"); err != nil {
+			return nil, batch.Blame(err, i, len(jobs))
 		}
 	}
-	return parseValues(given, known, "field")
+	outer, err := parseValues(body, parameters(text, "script"), "field")
+	if outer.text("script") != "" {
+		jobs[0]["script"] = outer["script"]
+	}
+	return jobs, err
 }
 
 func checkRequired(job values) error {
@@ -123,35 +161,49 @@ func (c *call) checkOwner(job values) error {
 	return nil
 }
 
-func (c *call) build(job values, fields []field) (*core.Submission, []string, error) {
+func (c *call) build(job values, fields []field) (*batch.Request, error) {
 	r := batch.New(c.now)
 	for _, f := range fields {
 		if f.options != nil && job.text(f.name) != "" {
 			if err := f.apply(r, job); err != nil {
-				return nil, nil, fmt.Errorf("invalid field %s: %w", f.name, err)
+				return nil, fmt.Errorf("invalid field %s: %w", f.name, err)
 			}
 		}
 	}
-	payload := core.Payload{Script: []byte(job.text("script"))}
 	if argv := job["argv"]; len(argv) > 0 {
-		r.Command, payload.Argv = argv[0], argv[1:]
+		r.Command = argv[0]
 	}
-	submission, notes, err := r.Submission(payload, "sbatch", batch.Submitter{
-		User: c.caller.User, UID: c.caller.UID, GID: c.caller.GID,
-		Directory: filepath.Clean(job.text("current_working_directory")), Environment: job["environment"],
-	})
+	if !job.has("minimum_cpus") {
+		return r, nil
+	}
+	submission, _, err := r.Submission(payloadOf(job), "sbatch", c.submitter(job))
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	least, perTask := job.number("minimum_cpus"), uint64(submission.Spec.CPUsPerTask)
 	switch {
 	case least <= perTask*uint64(submission.Spec.Tasks):
-		return submission, notes, nil
+		return r, nil
 	case job.has("tasks"):
-		return nil, nil, errors.New("invalid field minimum_cpus: it exceeds the CPUs of the tasks; raise tasks or cpus_per_task")
+		return nil, errors.New("invalid field minimum_cpus: it exceeds the CPUs of the tasks; raise tasks or cpus_per_task")
 	}
 	job["tasks"] = []string{strconv.FormatUint((least+perTask-1)/perTask, 10)}
 	return c.build(job, fields)
+}
+
+func payloadOf(job values) core.Payload {
+	payload := core.Payload{Script: []byte(job.text("script"))}
+	if argv := job["argv"]; len(argv) > 0 {
+		payload.Argv = argv[1:]
+	}
+	return payload
+}
+
+func (c *call) submitter(job values) batch.Submitter {
+	return batch.Submitter{
+		User: c.caller.User, UID: c.caller.UID, GID: c.caller.GID,
+		Directory: filepath.Clean(job.text("current_working_directory")), Environment: job["environment"],
+	}
 }
 
 func (f field) apply(r *batch.Request, job values) error {

@@ -27,7 +27,11 @@ func submissionOf(fields string) (*core.Submission, error) {
 	if err != nil {
 		return nil, err
 	}
-	return (&call{caller: ann, now: testTime}).submission(body)
+	jobs, err := (&call{caller: ann, now: testTime}).submissions(body)
+	if err != nil {
+		return nil, err
+	}
+	return &jobs[0], nil
 }
 
 // equivalents pairs fields with the options of sbatch that give the same job.
