@@ -20,7 +20,7 @@ type jobPage struct {
 	Pager    // of the elements, or else of the steps
 	ID       string
 	Job      *core.Job
-	Elements []*core.Job // of a whole array
+	Elements []*core.Job // of a whole array or heterogeneous job
 	Steps    []view.Record
 	Why      core.Explanation
 	Size     slurmfmt.TRES
@@ -74,13 +74,33 @@ func jobDetail(r *request) (any, error) {
 	return page, nil
 }
 
+// Kind names what the page shows.
+func (p *jobPage) Kind() string {
+	switch {
+	case p.Elements == nil:
+		return "job"
+	case p.Job.HetLeader() != 0:
+		return "heterogeneous job"
+	}
+	return "array"
+}
+
+// Components returns the IDs of all components of a heterogeneous job, such as 7+1.
+func (p *jobPage) Components() (ids []string) {
+	for offset := range p.Job.Spec.On().HetSize {
+		ids = append(ids, core.JobRef{ID: p.Job.HetLeader(), Offset: &offset}.String())
+	}
+	return ids
+}
+
 func (p *jobPage) offerActions(c *auth.Caller, jobs []*core.Job) {
 	p.Own = c.Role >= core.RoleOperator || c.Role >= core.RoleUser && (c.User == p.Job.Spec.User || c.Coordinator)
 	for _, j := range jobs {
 		pending := j.State == core.JobPending
 		p.Hold, p.Release = p.Hold || pending && j.Held == 0, p.Release || pending && j.Held != 0
-		p.Requeue = p.Requeue || j.State.Allocated() && !j.Interactive && !j.Spec.NoRequeue
-		p.Cancel = p.Cancel || !j.State.Terminal()
+		part := j.HetLeader() != 0 && len(jobs) == 1 // a component is not requeued alone, nor cancelled before it starts
+		p.Requeue = p.Requeue || j.State.Allocated() && !j.Interactive && !j.Spec.NoRequeue && !part
+		p.Cancel = p.Cancel || !j.State.Terminal() && !(part && pending)
 	}
 }
 
