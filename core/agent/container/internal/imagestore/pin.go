@@ -14,7 +14,7 @@ const pinDays = 30
 // and pulls, and the others take its result.
 type pin struct {
 	Digest string `json:"digest"` // empty until it is known
-	Step   string `json:"step"`   // whose pull failed
+	Step   string `json:"step"`   // that has pulled it, or failed to
 	Error  string `json:"error"`
 }
 

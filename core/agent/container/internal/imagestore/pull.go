@@ -144,7 +144,12 @@ func (p *puller) forJob(ctx context.Context) (image *Image, failed error) {
 	var agreed pin
 	settled := func() bool {
 		agreed = readPin(path)
-		if image = p.hold(cmp.Or(p.reference.digest, agreed.Digest)); image == nil && step != "" && agreed.Step == step {
+		image = p.hold(cmp.Or(p.reference.digest, agreed.Digest))
+		switch {
+		case step == "" || agreed.Step != step:
+		case image != nil: // the pull may have been too quick to follow
+			p.reporter.show("done")
+		case agreed.Error != "":
 			failed = errors.New(agreed.Error)
 		}
 		return image != nil || failed != nil
@@ -172,7 +177,11 @@ func (p *puller) forJob(ctx context.Context) (image *Image, failed error) {
 		agreed.Digest, failed = p.resolveOrRecall(ctx)
 	}
 	if failed == nil {
-		pin{Digest: agreed.Digest}.write(lock)
+		agreed = pin{Digest: agreed.Digest}
+		if _, err := os.Stat(p.cache.path(keyOf(agreed.Digest, p.architecture), ".sqsh")); err != nil {
+			agreed.Step = step
+		}
+		agreed.write(lock)
 		image, failed = p.intoCache(ctx, agreed.Digest)
 	}
 	if failed != nil && ctx.Err() == nil {

@@ -167,9 +167,12 @@ func TestFirstTaskShowsTheProgressOfAnotherNode(t *testing.T) {
 	}
 
 	r.push("2", marked(t, "two"))
-	plain := s.tasks(r.host+"/app:2", 2, 0)[0]
-	if s.open(plain); fmt.Sprint(plain.Progress) != "rowel: pulling image "+r.host+"/app:2\n" {
-		t.Errorf("without a terminal: %q", plain.Progress)
+	for step, want := range []string{"rowel: pulling image " + r.host + "/app:2\n", ""} {
+		tasks = s.tasks(r.host+"/app:2", 2, step)
+		s.open(tasks[5])
+		if s.open(tasks[0]); fmt.Sprint(tasks[0].Progress) != want {
+			t.Errorf("step %d without a terminal: %q", step, tasks[0].Progress)
+		}
 	}
 }
 
