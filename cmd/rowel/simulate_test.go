@@ -43,6 +43,19 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 	}
 }
 
+func TestSimulateReportsHeterogeneousJobs(t *testing.T) {
+	testenv.Slow(t)
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
+	trace := writeFile(t, filepath.Join(t.TempDir(), "sacct.txt"), "JobID|Submit|Elapsed|Timelimit|NCPUS\n1|9|60|5|8\n2+0|9|60|5|1\n2+1|9|60|5|1\n")
+	for split, want := range map[string]string{"0": "heterogeneous jobs 1 heterogeneous wait, mean 00:01:00", "1": "heterogeneous jobs 2"} {
+		text := strings.Join(strings.Fields(rowel(t, "simulate", "--trace", trace, "--nodes", "2x4", "--heterogeneous", split).ok(t)), " ")
+		if !strings.Contains(text, "jobs that ran 2") || !strings.Contains(text, want) {
+			t.Errorf("it does not say %q: %s", want, text)
+		}
+	}
+	rowel(t, "simulate", "--heterogeneous", "2").fails(t, core.ExitUsage, "must be from 0 to 1")
+}
+
 func TestSimulateRefusesWhatItCannotDo(t *testing.T) {
 	t.Parallel()
 	small := writeFile(t, filepath.Join(t.TempDir(), "small.swf"), "1 0 0 10 4 0 0 4 300 0 1 3\n")

@@ -149,10 +149,13 @@ func (o *operations) Propose(_ context.Context, command core.Command) (core.Resu
 	var jobs []core.JobID
 	for i := range c.Actions {
 		o.totals.Actions++
-		if c.Actions[i].Job != 0 && !slices.Contains(jobs, c.Actions[i].Job) {
+		if c.Actions[i].Job != 0 {
 			jobs = append(jobs, c.Actions[i].Job)
-			o.noteInterruption(c.Actions[i].Job)
 		}
+	}
+	jobs = o.s.leaders(jobs)
+	for _, id := range jobs {
+		o.noteInterruption(id)
 	}
 	return result, o.follow(append(jobs, o.held...))
 }

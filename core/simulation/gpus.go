@@ -67,8 +67,8 @@ func (m *gpuMeter) begin(s *simulation) {
 		return
 	}
 	var all []gpuShape
-	for i := range s.trace.Jobs {
-		if shape := s.trace.Jobs[i].gpuShape(s.widest); shape.gpus+shape.shards > 0 {
+	for job := range s.trace.requests() {
+		if shape := job.gpuShape(s.widest); shape.gpus+shape.shards > 0 {
 			all = append(all, shape)
 		}
 	}

@@ -25,8 +25,7 @@ func (t *Trace) AdaptGres(nodes []Nodes) (warnings []string) {
 			a.offered[strings.ToLower(kind)], a.offered[item.Name] = kind, item.Name
 		}
 	}
-	for i := range t.Jobs {
-		job := &t.Jobs[i]
+	for job := range t.requests() {
 		job.Gres = a.adapt(job.Gres)
 		if a.divide(job); job.Terms != nil {
 			terms := *job.Terms

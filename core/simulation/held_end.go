@@ -29,14 +29,12 @@ func (o *operations) followHeld(id core.JobID) error {
 	share := s.account.started[id]
 	switch job.State {
 	case core.JobPending:
-		s.account.busy -= share.cpus
 		p.saved, p.began, o.active = 0, none, o.now()
 		s.noteDelay(id)
 		if p.reruns++; p.reruns > maxReruns {
 			return core.Errorf(core.Invalid, "job %d was requeued %d times after it had exited: limit its attempts", id, p.reruns)
 		}
 	case core.JobCancelled:
-		s.account.busy -= share.cpus
 		o.totals.Cancelled++
 		o.drop(id)
 	default:

@@ -95,7 +95,7 @@ func (o *operations) jobsOn(node string) (ids []core.JobID) {
 	for job := range o.s.store.View().JobsOn(node) {
 		ids = append(ids, job.ID)
 	}
-	return ids
+	return o.s.leaders(ids)
 }
 
 func (o *operations) fail(node string) error {

@@ -135,8 +135,8 @@ func (o *operations) specify() error {
 	}
 	if slices.ContainsFunc(o.Automations, setsAllowances) {
 		seen := map[string]bool{"": true}
-		for i := range o.s.trace.Jobs {
-			if name := o.s.trace.Jobs[i].Account; !seen[name] {
+		for job := range o.s.trace.requests() {
+			if name := job.Account; !seen[name] {
 				spec.Accounts, seen[name] = append(spec.Accounts, core.Account{Name: name}), true
 			}
 		}

@@ -33,9 +33,12 @@ func (t *Trace) Resample(nodes []Nodes, fill float64, seed uint64) (*Trace, erro
 			divided += float64(group.Count) * float64(gres.Count(core.GresGPU))
 		}
 	}
-	size := func(job Job) float64 {
-		shape := job.gpuShape(widest)
-		return float64(job.spec(widest).Nodes) * (float64(shape.gpus) + float64(shape.shards)*divided/max(shards, 1))
+	size := func(job Job) (gpus float64) {
+		for part := range job.components() {
+			shape := part.gpuShape(widest)
+			gpus += float64(part.spec(widest).Nodes) * (float64(shape.gpus) + float64(shape.shards)*divided/max(shards, 1))
+		}
+		return gpus
 	}
 	left := fill * float64(countGPUs(nodes))
 	if left == 0 || !slices.ContainsFunc(t.Jobs, func(job Job) bool { return size(job) > 0 }) {
@@ -124,6 +127,6 @@ func (s *simulation) dropPending() error {
 		}
 	}
 	clear(s.indices)
-	s.ends = nil
+	s.ends, s.componentEnds = nil, nil
 	return nil
 }

@@ -56,9 +56,13 @@ func overtakers(picture *abi.Picture, plan *abi.Plan) (jobs []core.JobID) {
 			starts[proposal.Job]++
 		}
 	}
+	later := map[uint32]bool{} // components, which count with their leaders
+	for i, row := range picture.Components.Job {
+		later[row] = row != picture.Components.Leader[i]
+	}
 	past := false
 	for row, started := range starts {
-		if past {
+		if past && !later[uint32(row)] {
 			for range started {
 				jobs = append(jobs, core.JobID(picture.Jobs.ID[row]))
 			}

@@ -18,26 +18,25 @@ func (s *simulation) setPeerPreemption(allowed bool) error {
 
 // requeuePreempted ends the victims of the last plan at once. They lose their work and are pending again.
 func (s *simulation) requeuePreempted() error {
-	var report core.ReportJobs
 	for _, id := range s.preempted {
 		heap.Remove(&s.ends, s.ends.find(id))
 		s.ops.interrupt(id)
-		report.Reports = append(report.Reports, s.report(id, core.JobCancelled))
-		s.account.busy -= s.account.started[id].cpus
 		s.account.preemptions++
-	}
-	_, err := s.apply(report)
-	for _, id := range s.preempted {
+		if err := s.exit(id); err != nil {
+			return err
+		}
 		s.noteDelay(id)
 	}
 	s.preempted = nil
-	return err
+	return nil
 }
 
 // noteDelay makes the end of a requeued job's delay an event.
 func (s *simulation) noteDelay(id core.JobID) {
-	if until := s.store.View().Job(id).Paused().Backoff.Until; until.After(s.now) {
-		at, _ := slices.BinarySearch(s.delays, until.Sub(epoch))
-		s.delays = slices.Insert(s.delays, at, until.Sub(epoch))
+	for _, job := range s.records(id) {
+		if until := job.Paused().Backoff.Until; until.After(s.now) {
+			at, _ := slices.BinarySearch(s.delays, until.Sub(epoch))
+			s.delays = slices.Insert(s.delays, at, until.Sub(epoch))
+		}
 	}
 }

@@ -42,9 +42,11 @@ func (o *operations) start(id core.JobID, work time.Duration) time.Duration {
 		p.deadline = p.began + job.Spec.TimeLimit
 	}
 	// The drain limit can leave a faulty node in service.
-	if slices.ContainsFunc(job.Placements, func(on core.Placement) bool { return o.nodes.open[on.Node] > 0 }) {
-		p.stalled = now
-		return hanging
+	for _, record := range o.s.records(id) {
+		if slices.ContainsFunc(record.Placements, func(on core.Placement) bool { return o.nodes.open[on.Node] > 0 }) {
+			p.stalled = now
+			return hanging
+		}
 	}
 	return p.began + work - p.saved
 }
@@ -58,8 +60,8 @@ func (o *operations) finish(id core.JobID) {
 	if o.users[name] == nil {
 		o.users[name] = &userTime{}
 	}
-	o.users[name].useful += float64(job.cpus) * job.run.Seconds()
-	o.users[name].total += float64(job.cpus) * (job.run + job.wait).Seconds()
+	o.users[name].useful += job.work
+	o.users[name].total += job.work + float64(job.cpus)*job.wait.Seconds()
 	o.active = o.now()
 	delete(o.jobs, id)
 }
@@ -115,21 +117,18 @@ func (o *operations) follow(ids []core.JobID) error {
 		if _, known := s.indices[id]; !known {
 			continue
 		}
+		if err := s.exit(id); err != nil {
+			return err
+		}
 		if o.isHeld(id) {
 			if err := o.followHeld(id); err != nil {
 				return err
 			}
 			continue
 		}
-		if s.store.View().Job(id).State == core.JobCompleting {
-			if _, err := s.apply(core.ReportJobs{Reports: []core.JobReport{s.report(id, core.JobCancelled)}}); err != nil {
-				return err
-			}
-		}
 		state := s.store.View().Job(id).State
 		if at := s.ends.find(id); at >= 0 && !state.Allocated() {
 			heap.Remove(&s.ends, at)
-			s.account.busy -= s.account.started[id].cpus
 			o.interrupt(id)
 			s.noteDelay(id)
 		}
@@ -143,6 +142,7 @@ func (o *operations) follow(ids []core.JobID) error {
 
 // drop forgets a job that has ended without useful work.
 func (o *operations) drop(id core.JobID) {
+	o.s.account.busy -= o.s.account.started[id].held
 	delete(o.s.indices, id)
 	delete(o.s.account.started, id)
 	delete(o.jobs, id)

@@ -32,6 +32,10 @@ type Result struct {
 
 	Preemptions int // the lost work does not count toward Busy, and a job waits until its last start
 
+	// Heterogeneous is how many of Jobs had components, and HeterogeneousWait their part of Wait.
+	Heterogeneous     int
+	HeterogeneousWait Spread
+
 	Operations *OperationsResult // nil without Config.Operations
 
 	GPUs GPUResult // averaged over the makespan
@@ -75,6 +79,7 @@ type account struct {
 	gpus       gpuMeter
 
 	preemptions int
+	hetWaits    []time.Duration // those of waits that are of heterogeneous jobs
 }
 
 // durationSum adds durations that are not negative. A Duration itself holds only 292 years.
@@ -92,7 +97,9 @@ func (s durationSum) mean(count int) time.Duration {
 
 // share is what a job that runs has.
 type share struct {
-	cpus      uint64
+	cpus      uint64  // of all components
+	held      uint64  // those of them that it holds now
+	work      float64 // CPU seconds of the whole run
 	wait, run time.Duration
 }
 
@@ -103,24 +110,54 @@ func (a *account) begin(s *simulation) {
 
 // start notes a job that has its nodes.
 func (a *account) start(s *simulation, id core.JobID, wait, run time.Duration) {
-	cpus := uint64(0)
-	for _, placement := range s.store.View().Job(id).Placements {
+	job, part := share{wait: wait, run: run}, &s.trace.Jobs[s.indices[id]]
+	for _, record := range s.records(id) {
+		job.cpus += heldCPUs(record)
+		job.work += float64(heldCPUs(record)) * min(run, part.duration()).Seconds()
+		part = part.Next
+	}
+	a.started[id] = job
+	a.recount(s, id)
+}
+
+// recount notes how many CPUs a job holds after a change of its state.
+func (a *account) recount(s *simulation, id core.JobID) {
+	job, started := a.started[id]
+	if !started {
+		return
+	}
+	a.busy -= job.held
+	job.held = 0
+	for _, record := range s.records(id) {
+		job.held += heldCPUs(record)
+	}
+	a.busy += job.held
+	a.started[id] = job
+}
+
+func heldCPUs(job *core.Job) (cpus uint64) {
+	if !job.State.Allocated() {
+		return 0
+	}
+	for _, placement := range job.Placements {
 		cpus += uint64(placement.CPUs)
 	}
-	a.started[id] = share{cpus, wait, run}
-	a.busy += cpus
+	return cpus
 }
 
 // end notes a job that is over.
 func (a *account) end(s *simulation, id core.JobID) {
 	job := a.started[id]
 	delete(a.started, id)
-	a.busy -= job.cpus
-	a.busyTotal += float64(job.cpus) * job.run.Seconds()
+	a.busy -= job.held
+	a.busyTotal += job.work
 	a.last = s.now.Sub(epoch)
 	slowdown := max((job.wait+job.run).Seconds()/max(job.run, slowdownBound).Seconds(), 1)
 	a.slowdowns += slowdown
 	a.waits = append(a.waits, job.wait)
+	if s.trace.Jobs[s.indices[id]].Next != nil {
+		a.hetWaits = append(a.hetWaits, job.wait)
+	}
 	name := s.trace.Jobs[s.indices[id]].User
 	user := a.users[name]
 	if user == nil {
@@ -128,7 +165,7 @@ func (a *account) end(s *simulation, id core.JobID) {
 		a.users[name] = user
 	}
 	user.Jobs++
-	user.CPUSeconds += float64(job.cpus) * job.run.Seconds()
+	user.CPUSeconds += job.work
 	a.userWaits[name] = a.userWaits[name].plus(job.wait)
 	user.Slowdown += slowdown
 }
@@ -144,7 +181,7 @@ func (a *account) result(s *simulation, policy *observed, stats scheduler.Stats)
 		Policy: policy.Name(), Jobs: len(a.waits), Unfit: len(s.indices), Makespan: a.last, Busy: a.busyTotal, Wait: spreadOf(a.waits),
 		Slowdown: a.slowdowns / float64(max(len(a.waits), 1)), Backfilled: a.backfilled, Preemptions: a.preemptions,
 		Cycles: stats.Cycles, Fallbacks: stats.Fallbacks, PolicyTime: policy.took, Fuel: policy.fuel, Curve: a.curve,
-		GPUs: a.gpus.result(a.gpus.untilLastEnd, a.last),
+		GPUs: a.gpus.result(a.gpus.untilLastEnd, a.last), Heterogeneous: len(a.hetWaits), HeterogeneousWait: spreadOf(a.hetWaits),
 	}
 	for _, nodes := range s.config.Nodes {
 		r.CPUs += uint64(nodes.Count) * uint64(nodes.Capacity.CPUs)

@@ -70,6 +70,9 @@ type simulation struct {
 	account   account
 	ops       *operations // nil without Config.Operations
 
+	componentEnds ends // of the components that end before their leaders
+	startedWhole  bool // the last cycle has started a heterogeneous job
+
 	preempted []core.JobID    // by the last plan
 	retry     time.Duration   // the time until the policy is called without an event; 0: it is not
 	delays    []time.Duration // when requeued jobs may start again, ascending
@@ -106,17 +109,18 @@ const (
 	lastRetry  = 7 * 24 * time.Hour
 )
 
-// schedule runs a cycle if jobs are pending, and another after each that preempts.
+// schedule runs a cycle if jobs are pending, and another after each that preempts or starts a heterogeneous job.
+// The reservation of that job may have kept other jobs from a policy that does not schedule it.
 func (s *simulation) schedule(ctx context.Context, sched *scheduler.Scheduler, policy *observed) error {
 	policy.deferred = false
 	for s.waiting() > 0 {
-		policy.overtook = 0
+		policy.overtook, s.startedWhole = 0, false
 		if _, err := sched.Cycle(ctx); err != nil || s.gateFault != nil {
 			return cmp.Or(err, s.gateFault)
 		}
 		policy.deferred = policy.deferred || sched.Gated()
 		s.account.backfilled += policy.overtook
-		if len(s.preempted) == 0 {
+		if len(s.preempted) == 0 && !s.startedWhole {
 			break
 		}
 		if err := s.requeuePreempted(); err != nil {
@@ -176,6 +180,9 @@ func (s *simulation) advance() error {
 	if len(s.ends) > 0 && (next < 0 || s.ends[0].at < next) {
 		next = s.ends[0].at
 	}
+	if len(s.componentEnds) > 0 {
+		next = earlier(next, s.componentEnds[0].at)
+	}
 	if s.ops != nil {
 		next = earlier(next, s.ops.next)
 	}
@@ -190,7 +197,7 @@ func (s *simulation) advance() error {
 	s.now = epoch.Add(next)
 	over, _ := slices.BinarySearch(s.delays, next+1)
 	s.delays, s.delayed = s.delays[over:], over > 0
-	if err := s.end(next); err != nil {
+	if err := cmp.Or(s.endComponents(next), s.end(next)); err != nil {
 		return err
 	}
 	for s.submitted < len(s.trace.Jobs) && s.trace.Jobs[s.submitted].Submit <= next {
@@ -219,7 +226,11 @@ func (s *simulation) end(now time.Duration) error {
 		return err
 	}
 	for i := range report.Reports {
-		if id := report.Reports[i].Job; s.ops != nil && s.store.View().Job(id).EndHeld() {
+		id := report.Reports[i].Job
+		if err := s.exit(id); err != nil {
+			return err
+		}
+		if s.ops != nil && s.store.View().Job(id).EndHeld() {
 			s.ops.hold(id)
 		} else {
 			s.finish(id)
@@ -239,7 +250,6 @@ func (s *simulation) end(now time.Duration) error {
 // finish accounts for a job that has exited by itself.
 func (s *simulation) finish(id core.JobID) {
 	if s.failing[s.indices[id]] {
-		s.account.busy -= s.account.started[id].cpus
 		s.ops.totals.Failed++
 		s.ops.drop(id)
 		return
@@ -257,16 +267,22 @@ func (s *simulation) report(id core.JobID, state core.JobState) core.JobReport {
 func (s *simulation) submit(now time.Duration) error {
 	first := s.submitted
 	submission := core.SubmitJobs{RequestKey: fmt.Sprint(first)}
-	for ; s.submitted < len(s.trace.Jobs) && s.trace.Jobs[s.submitted].Submit <= now && len(submission.Jobs) < core.MaxSubmissions; s.submitted++ {
-		job := &s.trace.Jobs[s.submitted]
-		submission.Jobs = append(submission.Jobs, core.Submission{Spec: s.specOf(job), Payload: core.Payload{Argv: []string{"true"}}})
+	for ; s.submitted < len(s.trace.Jobs) && s.trace.Jobs[s.submitted].Submit <= now; s.submitted++ {
+		parts := s.submissionsOf(&s.trace.Jobs[s.submitted])
+		if s.submitted > first && len(submission.Jobs)+len(parts) > core.MaxSubmissions {
+			break
+		}
+		submission.Jobs = append(submission.Jobs, parts...)
 	}
 	result, err := s.apply(submission)
 	if err != nil {
 		return fmt.Errorf("job %d of the trace or one after it: %w", first+1, err)
 	}
 	for i, id := range result.(core.Submitted).Jobs {
-		s.indices[id] = first + i
+		if submission.Jobs[i].Spec.On().HetOffset == 0 {
+			s.indices[id] = first
+			first++
+		}
 	}
 	return nil
 }
@@ -285,19 +301,22 @@ func (s *simulation) Propose(_ context.Context, command core.Command) (core.Resu
 		return nil, err
 	}
 	if planned {
-		s.preempted = append(s.preempted, result.(core.Planned).Preempted...)
+		s.preempted = s.leaders(append(s.preempted, result.(core.Planned).Preempted...))
 		for _, id := range result.(core.Planned).Started {
-			job := &s.trace.Jobs[s.indices[id]]
-			run := job.Run
-			if job.Limit != core.Unlimited {
-				run = min(run, job.Limit)
+			index, leads := s.indices[id]
+			if !leads {
+				s.startedWhole = true
+				continue
 			}
+			job := &s.trace.Jobs[index]
+			run := job.duration()
 			at := s.now.Sub(epoch) + run
 			if s.ops != nil {
 				at = s.ops.start(id, run)
 			}
 			s.account.start(s, id, at-run-job.Submit, run)
 			heap.Push(&s.ends, end{at, id})
+			s.planComponentEnds(id, at)
 		}
 	}
 	return result, nil

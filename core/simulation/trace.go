@@ -36,6 +36,10 @@ type Job struct {
 
 	// MilliGPU is how many thousandths the job needs of the one GPU in Gres; 0: all. AdaptGres turns it into shards.
 	MilliGPU uint32
+
+	// Next is the next component of a heterogeneous job; nil: none. It has the Submit and the User of the first, and ends
+	// with that one unless its own Run or Limit is shorter.
+	Next *Job
 }
 
 // sort puts the jobs in the order in which they came: archives are written as jobs end.
@@ -69,24 +73,50 @@ func (j *Job) spec(cpus uint32) core.JobSpec {
 // FromHistory makes a trace of jobs that are over. Of what they asked for it keeps the size, the time limit, the
 // priority, the user, the account, generic resources and policy hints.
 func FromHistory(jobs []*core.Job) *Trace {
-	t := &Trace{}
+	type attempt struct {
+		id     core.JobID
+		number uint32
+	}
+	t, components := &Trace{}, map[attempt]*core.Job{}
 	for _, job := range jobs {
-		if job.StartedAt.IsZero() || !job.State.Terminal() {
+		if job.HetLeader() != 0 && hasRun(job) {
+			components[attempt{job.ID, job.Attempt}] = job
+		}
+	}
+	for _, job := range jobs {
+		if job.Spec.On().HetOffset > 0 {
+			continue
+		}
+		if !hasRun(job) {
 			t.LeftOut++
 			continue
 		}
-		s, nodes := job.Spec, job.Spec.Nodes
-		if nodes == 1 && s.MaxNodes >= s.Tasks && s.On().GresPerJob == "" { // as for --ntasks without --nodes
-			nodes = 0
+		first := fromRecord(job)
+		last := first
+		for id := range job.Components() {
+			if component := components[attempt{id, job.Attempt}]; component != nil && id != job.ID {
+				last.Next = fromRecord(component)
+				last = last.Next
+			}
 		}
-		t.Jobs = append(t.Jobs, Job{
-			Submit: time.Duration(job.SubmittedAt.Unix()) * time.Second, Run: job.EndedAt.Sub(job.StartedAt), Limit: s.TimeLimit,
-			Nodes: nodes, Tasks: s.Tasks, CPUsPerTask: s.CPUsPerTask, MemPerCPU: s.MemPerCPU, MemoryMiB: s.MemoryMiB, Nice: s.Nice, User: s.User,
-			Account: s.Account, Gres: s.Gres, Terms: simulatedTerms(s.Terms),
-		})
+		t.Jobs = append(t.Jobs, *first)
 	}
 	t.sort()
 	return t
+}
+
+func hasRun(job *core.Job) bool { return !job.StartedAt.IsZero() && job.State.Terminal() }
+
+func fromRecord(job *core.Job) *Job {
+	s, nodes := job.Spec, job.Spec.Nodes
+	if nodes == 1 && s.MaxNodes >= s.Tasks && s.On().GresPerJob == "" { // as for --ntasks without --nodes
+		nodes = 0
+	}
+	return &Job{
+		Submit: time.Duration(job.SubmittedAt.Unix()) * time.Second, Run: job.EndedAt.Sub(job.StartedAt), Limit: s.TimeLimit,
+		Nodes: nodes, Tasks: s.Tasks, CPUsPerTask: s.CPUsPerTask, MemPerCPU: s.MemPerCPU, MemoryMiB: s.MemoryMiB, Nice: s.Nice, User: s.User,
+		Account: s.Account, Gres: s.Gres, Terms: simulatedTerms(s.Terms),
+	}
 }
 
 func simulatedTerms(t *core.Terms) *core.Terms {
@@ -98,8 +128,7 @@ func simulatedTerms(t *core.Terms) *core.Terms {
 
 // IgnoreGres removes the requests for generic resources, to run the trace on nodes that have none.
 func (t *Trace) IgnoreGres() {
-	for i := range t.Jobs {
-		job := &t.Jobs[i]
+	for job := range t.requests() {
 		if job.Gres = ""; job.Terms != nil {
 			job.Terms = simulatedTerms(&core.Terms{Hints: job.Terms.Hints})
 		}

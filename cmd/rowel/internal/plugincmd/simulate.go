@@ -82,7 +82,11 @@ same trace. --automation and --faults add automations and node faults, and repor
 				Name: "load", Value: 0.9,
 				Usage: "`PART` offered load of a synthetic workload, as a fraction of capacity (default: 0.9)",
 			},
-			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload, of outages and failing jobs, or of the first packing test (default: 1)"},
+			&cli.Float64Flag{
+				Name:  "heterogeneous",
+				Usage: "`PART` split this fraction of the multi-node jobs into two components, from 0 to 1 (default: 0)",
+			},
+			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload, of --heterogeneous, of outages and failing jobs, or of the first packing test (default: 1)"},
 			&cli.StringFlag{Name: "inventory", Usage: "`FILE.csv` take the nodes, with their GPUs, from this node list (default: none)"},
 			&cli.Float64Flag{Name: "fill", Usage: "`PART` run a packing test with jobs that request this multiple of the GPUs, such as 1.3 (default: none)"},
 			&cli.IntFlag{Name: "runs", Value: 1, Usage: "`N` number of packing tests, with consecutive seeds (default: 1)"},
@@ -98,10 +102,15 @@ func simulate(c *cli.Context) error {
 	if err := checkPackingFlags(c); err != nil {
 		return err
 	}
+	split := c.Float64("heterogeneous")
+	if !(split >= 0 && split <= 1) {
+		return command.UsageErrorf("%s: --heterogeneous must be from 0 to 1", command.Name(c))
+	}
 	s, err := openSimulation(c)
 	if err != nil {
 		return err
 	}
+	s.trace.SplitJobs(s.nodes, split, c.Uint64("seed"))
 	if err := s.labelNodes(c.String("node-labels")); err != nil {
 		return command.UsageErrorf("%s: --node-labels: %w", command.Name(c), err)
 	}

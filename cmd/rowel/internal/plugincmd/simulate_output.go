@@ -3,6 +3,7 @@ package plugincmd
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -48,7 +49,15 @@ type simulatedOutput struct {
 	GPUAllocation    float64 `json:"gpu_allocation"`    // fraction of GPU time allocated, from 0 to 1
 	GPUFragmentation float64 `json:"gpu_fragmentation"` // fraction of GPU time free but unusable, from 0 to 1
 
+	Heterogeneous *heterogeneousOutput `json:"heterogeneous,omitempty"` // if heterogeneous jobs ran
+
 	Operations *operationsOutput `json:"operations,omitempty"` // with automations, faults, checkpoints or preempting users
+}
+
+type heterogeneousOutput struct {
+	Jobs               int     `json:"jobs"`                 // heterogeneous jobs that ran
+	WaitMeanSeconds    float64 `json:"wait_mean_seconds"`    // their mean wait
+	WaitLongestSeconds float64 `json:"wait_longest_seconds"` // their longest wait
 }
 
 type simulatedUserOutput struct {
@@ -79,6 +88,9 @@ func (s *workload) output(results []*simulation.Result) simulateOutput {
 			Fuel: r.Fuel, Users: []simulatedUserOutput{}, Operations: operationsOf(r),
 			GPUAllocation: r.GPUs.Allocation, GPUFragmentation: r.GPUs.Fragmentation,
 		}
+		if r.Heterogeneous > 0 {
+			item.Heterogeneous = &heterogeneousOutput{r.Heterogeneous, r.HeterogeneousWait.Mean.Seconds(), r.HeterogeneousWait.Most.Seconds()}
+		}
 		for _, user := range r.Users {
 			item.Users = append(item.Users,
 				simulatedUserOutput{user.Name, user.Jobs, user.CPUSeconds, user.Wait.Seconds(), user.Slowdown})
@@ -102,6 +114,7 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 	if _, err := fmt.Fprintf(w, "%d jobs (%s) on %d nodes with %d CPUs\n\n", len(s.trace.Jobs), s.title, s.size(), results[0].CPUs); err != nil {
 		return err
 	}
+	components := slices.ContainsFunc(s.trace.Jobs, func(job simulation.Job) bool { return job.Next != nil })
 	figures := view.NewTable(view.Left(""))
 	for _, r := range results {
 		figures.Columns = append(figures.Columns, view.Right(r.Policy))
@@ -121,6 +134,9 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 		{"wait, p95", func(r *simulation.Result) string { return view.Duration(r.Wait.P95) }},
 		{"wait, p99", func(r *simulation.Result) string { return view.Duration(r.Wait.P99) }},
 		{"wait, longest", func(r *simulation.Result) string { return view.Duration(r.Wait.Most) }},
+		{"heterogeneous jobs", func(r *simulation.Result) string { return fmt.Sprint(r.Heterogeneous) }},
+		{"heterogeneous wait, mean", func(r *simulation.Result) string { return view.Duration(r.HeterogeneousWait.Mean) }},
+		{"heterogeneous wait, longest", func(r *simulation.Result) string { return view.Duration(r.HeterogeneousWait.Most) }},
 		{"bounded slowdown", func(r *simulation.Result) string { return fmt.Sprintf("%.2f", r.Slowdown) }},
 		{"backfilled jobs", func(r *simulation.Result) string { return fmt.Sprint(r.Backfilled) }},
 		{"preemptions", func(r *simulation.Result) string { return fmt.Sprint(r.Preemptions) }},
@@ -131,7 +147,7 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 			return fmt.Sprint(roundTime(r.PolicyTime / time.Duration(max(r.Cycles, 1))))
 		}},
 	} {
-		if results[0].GPUs.Count == 0 && strings.HasPrefix(line.name, "GPU") {
+		if results[0].GPUs.Count == 0 && strings.HasPrefix(line.name, "GPU") || !components && strings.HasPrefix(line.name, "heterogeneous") {
 			continue
 		}
 		cells := []string{line.name}

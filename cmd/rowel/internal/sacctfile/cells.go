@@ -18,6 +18,9 @@ import (
 type row struct {
 	id, user, uid, account string
 
+	leader uint64 // of a heterogeneous job's component
+	offset uint32
+
 	step, active, cancelled, noNodes bool
 
 	submit, start, end int64 // Unix time
@@ -99,6 +102,12 @@ func readID(r *row, cell string) error {
 	}
 	job, _, _ := strings.Cut(cell, "[") // sacct shortens a long list of indices with dots
 	r.id, r.step = cell, strings.Contains(job, ".")
+	first, rest, _ := strings.Cut(cell, "+")
+	leader, err := strconv.ParseUint(first, 10, 64)
+	offset, malformed := strconv.ParseUint(rest, 10, 32)
+	if err == nil && malformed == nil && offset < core.MaxComponents {
+		r.leader, r.offset = leader, uint32(offset)
+	}
 	return nil
 }
 

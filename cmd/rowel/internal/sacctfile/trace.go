@@ -44,6 +44,8 @@ type reader struct {
 	trace simulation.Trace
 	seen  map[jobKey]struct{}
 
+	attempts map[uint64][]attempt // of heterogeneous jobs, by the leader's ID
+
 	changes map[string]int // requests by warning
 }
 
@@ -56,7 +58,7 @@ type jobKey struct {
 // Read returns the finished jobs; steps are skipped, and jobs that never started or still run are counted as left
 // out. The warnings name missing columns and changed requests. An error names its line.
 func Read(from io.Reader) (trace *simulation.Trace, warnings []string, err error) {
-	r := &reader{seen: map[jobKey]struct{}{}, changes: map[string]int{}}
+	r := &reader{seen: map[jobKey]struct{}{}, attempts: map[uint64][]attempt{}, changes: map[string]int{}}
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, maxRowBytes)
 	var row string // incomplete, because a job's name or comment has a line break
@@ -80,6 +82,7 @@ func Read(from io.Reader) (trace *simulation.Trace, warnings []string, err error
 	case len(r.trace.Jobs) == 0:
 		return nil, nil, errors.New("the trace has no finished job that ran")
 	}
+	r.joinComponents()
 	slices.SortStableFunc(r.trace.Jobs, func(a, b simulation.Job) int { return cmp.Compare(a.Submit, b.Submit) })
 	for i, begin := 0, r.trace.Jobs[0].Submit; i < len(r.trace.Jobs); i++ {
 		r.trace.Jobs[i].Submit -= begin
@@ -134,7 +137,9 @@ func (r *reader) add(row *row) error {
 	}
 	cpus := cmp.Or(row.allocated.cpus, row.cpus, row.requested.cpus)
 	if !r.ran(row, run) || cpus == 0 || cpus > core.MaxTasksPerJob {
-		r.trace.LeftOut++
+		if row.offset == 0 {
+			r.trace.LeftOut++
+		}
 		return nil
 	}
 	if len(r.trace.Jobs) == maxJobs {
@@ -148,7 +153,12 @@ func (r *reader) add(row *row) error {
 	}
 	row.size(&job)
 	r.setGres(&job, row)
-	r.trace.Jobs, r.seen[key] = append(r.trace.Jobs, job), struct{}{}
+	r.seen[key] = struct{}{}
+	if row.leader != 0 {
+		r.addComponent(row.leader, row.offset, job)
+	} else {
+		r.trace.Jobs = append(r.trace.Jobs, job)
+	}
 	return nil
 }
 

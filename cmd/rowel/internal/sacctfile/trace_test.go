@@ -34,7 +34,7 @@ func TestReadsSlurmsOutput(t *testing.T) {
 		Run: time.Second, Limit: 24 * time.Hour, Nodes: 2, Tasks: 2, CPUsPerTask: 1, MemoryMiB: 200, Gres: "gpu:2",
 		User: "root", Account: "root",
 	}
-	want := &simulation.Trace{LeftOut: 4, Jobs: []simulation.Job{{
+	want := &simulation.Trace{LeftOut: 3, Jobs: []simulation.Job{{
 		Run: 3 * time.Second, Limit: 5 * time.Minute, Nodes: 1, Tasks: 2, CPUsPerTask: 1, MemoryMiB: 1024,
 		User: "root", Account: "root",
 	}, element, element, element}}
