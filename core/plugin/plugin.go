@@ -11,6 +11,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/plancheck"
 )
 
 // ErrClosed is what a closed plugin answers.
@@ -107,6 +108,7 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	if p.manifest.Kind != abi.KindPolicy {
 		return nil, fmt.Errorf("%s %s is not a policy: its kind is %s", p.manifest.Name, p.manifest.Version, p.manifest.Kind)
 	}
+	picture, restoreRows := plancheck.HideComponents(picture, p.manifest.Inputs)
 	picture = picture.Select(p.manifest.Inputs)
 	var plan *abi.Plan
 	data := picture.Data.Select(p.manifest.Inputs)
@@ -122,6 +124,7 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	if err != nil {
 		return nil, fmt.Errorf("policy %s %s: %w", p.manifest.Name, p.manifest.Version, err)
 	}
+	restoreRows(plan)
 	plan.State = data.Changes()
 	return plan, nil
 }

@@ -8,6 +8,9 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/sdktest"
 	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
@@ -86,5 +89,27 @@ func TestShadowIsAskedWhenItHasTimeAndNeverInTheWay(t *testing.T) {
 	stop()
 	if err := <-ended; err != nil {
 		t.Error(err)
+	}
+}
+
+func TestShadowWithoutComponentsIsComparedOnTheOtherJobs(t *testing.T) {
+	testenv.Slow(t)
+	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	policy, err := host.Load(t.Context(), "mode.wasm", testguest.Module(t, "test/testdata/policies/mode"), plugin.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer policy.Close(context.Background())
+	picture := sdktest.New().Nodes(2, 4, 0).Queue(sdktest.Job{ID: 1, Leader: 1}, sdktest.Job{ID: 2, Leader: 1}, sdktest.Job{ID: 3}).Picture()
+	s := New(nil)
+	s.begin(policy, core.Activation{Index: 1})
+	s.stand(true)
+	s.Show(picture, sdk.Policy{Inputs: []string{abi.InputComponents}}.Run(picture), time.Millisecond, 1)
+	s.ask(t.Context(), policy, <-s.shown)
+	if r := s.Report(); r.Faults != 0 || r.SameJobs != 1 || r.Same != 1 || r.Later != 0 {
+		t.Errorf("it reports %+v", r)
 	}
 }

@@ -2,6 +2,7 @@ package shadow
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -94,6 +95,9 @@ func (s *Shadow) Show(picture *abi.Picture, plan *abi.Plan, took time.Duration, 
 	if !s.works {
 		return
 	}
+	if !slices.Contains(s.inputs, abi.InputComponents) {
+		plan = withoutComponents(picture, plan)
+	}
 	cycle := shown{at: picture.Now, started: startsOf(picture, plan), took: took, fuel: fuel}
 	if !s.waits {
 		if s.starts += len(cycle.started); s.starts <= maxLate {
@@ -111,6 +115,19 @@ func (s *Shadow) Show(picture *abi.Picture, plan *abi.Plan, took time.Duration, 
 	own.Data = picture.Data.Clone()
 	cycle.picture, cycle.nodes, s.waits = own, placed(plan), false
 	s.shown <- cycle
+}
+
+// withoutComponents leaves heterogeneous jobs out of the comparison with a policy that does not see them.
+func withoutComponents(picture *abi.Picture, plan *abi.Plan) *abi.Plan {
+	if picture.Components.Len() == 0 {
+		return plan
+	}
+	hidden, rest := make(map[uint32]bool, picture.Components.Len()), *plan
+	for _, row := range picture.Components.Job {
+		hidden[row] = true
+	}
+	rest.Proposals = slices.DeleteFunc(slices.Clone(plan.Proposals), func(p abi.Proposal) bool { return hidden[p.Job] })
+	return &rest
 }
 
 // Run asks the policy of the room until ctx is done, and then returns nil.

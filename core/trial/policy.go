@@ -26,6 +26,9 @@ func (t *trial) clusters() []question {
 		t.cluster("no jobs", synthetic.New().Nodes(2, 8, 1000).Picture()),
 		t.cluster("odd jobs", odd()),
 	}
+	if slices.Contains(t.report.Manifest.Inputs, abi.InputComponents) {
+		questions = append(questions, t.cluster("heterogeneous jobs", heterogeneous()))
+	}
 	for _, l := range loads {
 		questions = append(questions, t.cluster(l.name, synthetic.Random(seed, t.config.Nodes, t.config.Jobs, l.load)))
 	}
@@ -96,6 +99,23 @@ func odd() *abi.Picture {
 			synthetic.Job{ID: 15, On: []int{73}, Memory: 100},
 			synthetic.Job{ID: 16, On: []int{3}},
 			synthetic.Job{ID: 5, Memory: 1 << 31},
+		).Picture()
+}
+
+// heterogeneous is a cluster on which a policy that treats components as ordinary jobs breaks a rule: it has room for only
+// a part of two jobs, and the components of another would fit on one node.
+func heterogeneous() *abi.Picture {
+	return synthetic.New().Nodes(6, 8, 1000).
+		Run(synthetic.Job{ID: 1, CPUs: 8, Limit: time.Hour}, 5).
+		Queue(
+			synthetic.Job{ID: 10, Leader: 10, Limit: time.Minute},
+			synthetic.Job{ID: 11, Leader: 10, Limit: time.Minute, On: []int{0}},
+			synthetic.Job{ID: 12, Leader: 10, Limit: time.Minute, Nodes: 2},
+			synthetic.Job{ID: 20, Leader: 20, Limit: time.Hour},
+			synthetic.Job{ID: 21, Leader: 20, Limit: time.Hour, On: []int{5}},
+			synthetic.Job{ID: 30, Leader: 30},
+			synthetic.Job{ID: 31, Leader: 30, CPUs: 9},
+			synthetic.Job{ID: 40, Limit: time.Minute, On: []int{4}},
 		).Picture()
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/recording"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/plancheck"
 )
 
 // Replay is the answers of a policy or an automation beside those in a recording.
@@ -325,7 +326,14 @@ func (r *replayer) compare(picture *abi.Picture, call *wire.RecordedCycle, plan 
 	if fault == nil && d.FaultThen == "" && r.hasSameName(call) {
 		d.StateKeys = recording.DifferentKeys(call, plan.State)
 	}
-	r.count(d, samePlan(answer, call.GetPlan()), func() []JobDifference { return differences(picture, call.GetPlan(), answer) })
+	jobs := func() []JobDifference { return differences(picture, call.GetPlan(), answer) }
+	same := samePlan(answer, call.GetPlan())
+	if shown, _ := plancheck.HideComponents(picture, r.plugin.Manifest().Inputs); shown != picture {
+		unseen := func(job JobDifference) bool { return !slices.Contains(shown.Jobs.ID, job.Job) }
+		seen := slices.DeleteFunc(jobs(), unseen)
+		same, jobs = len(seen) == 0, func() []JobDifference { return seen }
+	}
+	r.count(d, same, jobs)
 }
 
 // count adds a replayed call to the report. jobs, unless nil, is called if the results differ.

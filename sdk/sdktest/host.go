@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/plancheck"
 )
 
 // HostVariable is the environment variable through which `rowel plugin test` passes the URL of a real plugin
@@ -63,7 +64,9 @@ func answerNatively(t testing.TB, p sdk.Plugin, request []byte, data *abi.Data) 
 			t.Fatalf("open the scheduling input: %v", err)
 		}
 		picture.Data = data.Clone()
+		picture, restoreRows := plancheck.HideComponents(picture, plugin.Inputs)
 		plan := plugin.Run(picture)
+		restoreRows(plan)
 		encoded := make([]byte, plan.Size())
 		plan.Encode(encoded)
 		return encoded, plan.State

@@ -1,0 +1,84 @@
+package plancheck
+
+import (
+	"slices"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// HideComponents returns the input that a policy with the given inputs gets in place of another policy's: one without
+// abi.InputComponents sees no heterogeneous jobs. restore makes its plan refer to the rows of p.
+func HideComponents(p *abi.Picture, inputs []string) (shown *abi.Picture, restore func(*abi.Plan)) {
+	if p.Components.Len() == 0 || slices.Contains(inputs, abi.InputComponents) {
+		return p, func(*abi.Plan) {}
+	}
+	hidden := make([]bool, p.Jobs.Len())
+	for _, row := range p.Components.Job {
+		hidden[row] = true
+	}
+	var rows []uint32
+	for row := range hidden {
+		if !hidden[row] {
+			rows = append(rows, uint32(row))
+		}
+	}
+	return withJobs(p, rows), func(plan *abi.Plan) {
+		original := func(row *uint32) {
+			if int(*row) < len(rows) {
+				*row = rows[*row]
+			} else { // it stays out of range
+				*row = max(*row, uint32(len(hidden)))
+			}
+		}
+		for i := range plan.Proposals {
+			original(&plan.Proposals[i].Job)
+		}
+		for i := range plan.VictimOrders {
+			original(&plan.VictimOrders[i].Job)
+		}
+	}
+}
+
+// withJobs returns a picture with only some ordinary pending jobs, given by their rows in ascending order.
+func withJobs(p *abi.Picture, rows []uint32) *abi.Picture {
+	shown := *p
+	j := &shown.Jobs
+	j.ID, j.Submitted = pick(j.ID, rows), pick(j.Submitted, rows)
+	for _, column := range []*[]uint32{
+		&j.Priority, &j.Nodes, &j.CPUs, &j.Memory, &j.Limit, &j.Set, &j.Count, &j.User, &j.Demand, &j.Takes, &j.Level,
+		&j.Account, &j.QOS, &j.Partition, &j.Name, &j.Comment, &j.Hints, &j.Licenses, &j.Peers, &j.Split,
+	} {
+		*column = pick(*column, rows)
+	}
+	shown.Components, shown.Promises, shown.Reclaims.Job = abi.ComponentColumns{}, abi.PromiseColumns{}, nil
+	for _, job := range p.Reclaims.Job {
+		if row, kept := slices.BinarySearch(rows, job); kept {
+			shown.Reclaims.Job = append(shown.Reclaims.Job, uint32(row))
+		}
+	}
+	from, to := &p.Promises, &shown.Promises
+	for i, job := range from.Job {
+		row, kept := slices.BinarySearch(rows, job)
+		if !kept {
+			continue
+		}
+		to.Node = append(to.Node, from.Nodes(i)...)
+		to.Job, to.At, to.End = append(to.Job, uint32(row)), append(to.At, from.At[i]), append(to.End, uint32(len(to.Node)))
+		if end := int(from.End[i]); len(from.Tasks) > 0 {
+			first := end - len(from.Nodes(i))
+			to.Tasks, to.Gres = append(to.Tasks, from.Tasks[first:end]...), append(to.Gres, from.Gres[first:end]...)
+		}
+	}
+	return &shown
+}
+
+// pick returns some rows of a column. An omitted column stays omitted.
+func pick[T any](column []T, rows []uint32) (picked []T) {
+	if len(column) == 0 {
+		return nil
+	}
+	for _, row := range rows {
+		picked = append(picked, column[row])
+	}
+	return picked
+}

@@ -1,0 +1,44 @@
+package plancheck_test
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/plancheck"
+	"github.com/rowelhq/rowel/sdk/sdktest"
+)
+
+// mixedQueue has room for only one component of job 1.
+func mixedQueue() *sdktest.Cluster {
+	return sdktest.New().Nodes(2, 4, 0).Run(sdktest.Job{ID: 9, CPUs: 4, Licenses: "lic:1"}, 1).Queue(
+		sdktest.Job{ID: 1, Leader: 1, CPUs: 4, LacksLicenses: true}, sdktest.Job{ID: 2, Leader: 1, CPUs: 4},
+		sdktest.Job{ID: 3, CPUs: 4, MaxNodes: 2, Peers: 1}, sdktest.Job{ID: 4, LacksLicenses: true},
+	).Promise(2, time.Hour, 0).Promise(4, time.Hour, 1)
+}
+
+func TestHiddenComponentsLeaveAValidInput(t *testing.T) {
+	shown, _ := plancheck.HideComponents(mixedQueue().Picture(), nil)
+	encoded := make([]byte, shown.Size())
+	shown.Encode(encoded)
+	if _, err := abi.OpenPicture(encoded); err != nil {
+		t.Fatal(err)
+	}
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[abi.JobColumns]()) {
+		if column := reflect.ValueOf(shown.Jobs).FieldByIndex(field.Index); !field.Anonymous && column.Len() != 2 {
+			t.Errorf("the column %s has %d rows", field.Name, column.Len())
+		}
+	}
+	if one := []uint32{1}; !slices.Equal(shown.Promises.Job, one) || !slices.Equal(shown.Promises.Nodes(0), one) || !slices.Equal(shown.Reclaims.Job, one) {
+		t.Errorf("reservations %+v, reclaims %+v", shown.Promises, shown.Reclaims)
+	}
+}
+
+func TestPolicyWithoutComponentsIsTestedOnTheOtherJobs(t *testing.T) {
+	if got := sdktest.Propose(t, mixedQueue(), sdk.Policy{}, "").Started(); !slices.Equal(got, []uint64{3}) {
+		t.Errorf("it starts %v", got)
+	}
+}
