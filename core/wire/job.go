@@ -232,16 +232,24 @@ func toPlacements(messages []*Placement) []core.Placement {
 	return placements
 }
 
-// FromJobRef returns the reference's message.
+// FromJobRef returns the reference's message. A component also gets an index that no array has, because a controller
+// that does not know offsets would take it for the whole job.
 func FromJobRef(r core.JobRef) *JobRef {
+	if r.Offset != nil {
+		r.Index = new(uint32(math.MaxUint32))
+	}
 	return &JobRef{Id: uint64(r.ID), Index: r.Index, Offset: r.Offset}
 }
 
 // ToJobRef returns the reference in m; a nil message names job 0, which never exists.
 func ToJobRef(m *JobRef) core.JobRef {
 	ref := core.JobRef{ID: core.JobID(m.GetId())}
-	if m != nil {
-		ref.Index, ref.Offset = m.Index, m.Offset
+	switch {
+	case m == nil:
+	case m.Offset != nil:
+		ref.Offset = m.Offset
+	default:
+		ref.Index = m.Index
 	}
 	return ref
 }
