@@ -19,7 +19,7 @@ func FuzzSDKExpandsHostListsLikeTheCore(f *testing.F) {
 		if invalid == nil && len(want) < 1000 && err == nil && !slices.Equal(sorted(got), sorted(want)) {
 			t.Errorf("%q is %q, want %q", list, got, want)
 		}
-		if invalid == nil && err != nil && len(list) < 12 {
+		if invalid == nil && err != nil && core.CountHosts(list) < 1000 {
 			t.Errorf("%q: %v", list, err)
 		}
 	})

@@ -135,6 +135,10 @@ func TestStalledLeaderStartsNoPowerCommand(t *testing.T) {
 	x, touched := s.executor(), filepath.Join(t.TempDir(), "touched")
 	x.Commands = []program.Command{{Name: "suspend", Argv: []string{"/bin/touch", touched}}}
 	call := slices.Collect(s.store.View().CommandCalls())[0]
+	x.execute(t.Context(), call)
+	if err := os.Remove(touched); err != nil {
+		t.Fatalf("a leader that is not stalled did not run the command: %v", err)
+	}
 	x.Barrier = func(context.Context) error { // another leader has run the command meanwhile
 		s.finishCalls("")
 		return nil
