@@ -206,6 +206,11 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 		c.Association = q.associations.of(c.Spec, q.Priorities)
 	}
 	c.Count = min(c.Count, r.starts, r.cohort.affordable)
+	q.avoidKeptNodes(c)
+}
+
+// avoidKeptNodes removes from a candidate's set the nodes that the cycle keeps for other jobs.
+func (q *Queue) avoidKeptNodes(c *Candidate) {
 	if len(q.claims.list) > 0 {
 		q.claims.avoid(&q.Assessor, c)
 	}

@@ -18,6 +18,23 @@ func (w *Window) addComponents() {
 	}
 }
 
+// separateComponents calls eligible.Queue.Separate for each heterogeneous job that the policy schedules, and reports
+// whether a candidate has changed.
+func (w *Window) separateComponents() (changed bool) {
+	q, byLeader := w.Queue, map[core.JobID][]*eligible.Candidate{}
+	for _, c := range w.Jobs {
+		leader := c.Job.HetLeader()
+		if leader == 0 || q.Schedules == nil || !q.Schedules(leader) {
+			continue
+		}
+		byLeader[leader] = append(byLeader[leader], c)
+		if all := byLeader[leader]; len(all) == int(c.Job.Spec.On().HetSize) && q.Separate(all) {
+			changed = true
+		}
+	}
+	return changed
+}
+
 // DropPartialJobs drops the components of heterogeneous jobs that the policy does not schedule, or that cannot start
 // together. Those of the second kind get their pending reason.
 func (w *Window) DropPartialJobs() {

@@ -132,7 +132,7 @@ func (w *Window) list() {
 		q.Expand(e, c)
 		w.Jobs, reordered = append(w.Jobs, c), reordered || c.Tier != q.Groups.Kinds[e.Kind].Tier
 	}
-	if reordered {
+	if q.HasComponents && w.separateComponents() || reordered {
 		slices.SortFunc(w.Jobs, func(a, b *eligible.Candidate) int {
 			return cmp.Or(cmp.Compare(b.Tier, a.Tier), cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.ID, b.ID))
 		})

@@ -1,0 +1,48 @@
+package scheduler_test
+
+import (
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler"
+)
+
+type beginScheduler = func(*cluster, scheduler.Config) *scheduler.Scheduler
+
+// Each component alone would choose n1, the only large node and the only one of partition "one".
+func TestComponentsWithChoicesLeaveEachOtherNodes(t *testing.T) {
+	wide := func(s *core.JobSpec) { s.Tasks, s.CPUsPerTask, s.MaxNodes = 8, 1, 8 }
+	with := func(nodes uint32, t core.Terms) func(*core.JobSpec) {
+		return func(s *core.JobSpec) { s.Nodes, s.Tasks, s.Terms = nodes, nodes, &t }
+	}
+	for name, parts := range map[string][2]func(*core.JobSpec){
+		"partitions":           {inAny("one,main"), inPartition("one")},
+		"preferences":          {with(1, core.Terms{Prefer: "ib"}), with(1, core.Terms{Prefer: "ib"})},
+		"node counts":          {wide, wide},
+		"alternative features": {with(1, core.Terms{Constraint: "[ib|eth]"}), with(1, core.Terms{Constraint: "ib"})},
+		"contiguous nodes":     {with(2, core.Terms{Contiguous: true}), with(2, core.Terms{Contiguous: true})},
+		"listed nodes":         {with(2, core.Terms{NodeList: "n2"}), with(1, core.Terms{NodeList: "n1"})},
+		"spread":               {func(s *core.JobSpec) { wide(s); s.Terms = &core.Terms{Spread: true} }, onNodes(1)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
+				c := newHetCluster(t, 4, func(s *core.ClusterSpec) {
+					s.Partitions = append(s.Partitions, core.Partition{Name: "one", Nodes: "n1"})
+					s.Nodes = []core.NodeSpec{{Nodes: "n1", Features: []string{"ib"}}, {Nodes: "n[2-4]", Features: []string{"eth"}}}
+				})
+				c.register("n1", size(8, 1000))
+				s, blocker := begin(c, scheduler.Config{}), c.submit(4, onNodes(4), func(s *core.JobSpec) { s.Exclusive = true })
+				c.runCycles(s)
+				leader := c.submitHet(parts[:]...)
+				c.runCycles(s)
+				c.runCycles(s)
+				if got := s.Expected(); len(got) != 2 {
+					t.Errorf("the reservations are %+v", got)
+				}
+				c.end(blocker)
+				c.runCycles(s)
+				c.wantsAll(leader, core.JobRunning)
+			})
+		})
+	}
+}
