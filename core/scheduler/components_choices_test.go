@@ -2,6 +2,7 @@ package scheduler_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler"
@@ -45,4 +46,23 @@ func TestComponentsWithChoicesLeaveEachOtherNodes(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestComponentsClaimTheSumOfTheirLicenses(t *testing.T) {
+	withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
+		c := newHetCluster(t, 4, func(s *core.ClusterSpec) { s.Licenses = "lic:6" })
+		s, holder := begin(c, scheduler.Config{}), c.submit(1, licenses("lic:1"))
+		c.submitHet(licenses("lic:3"), licenses("lic:3"))
+		c.specify(func(s *core.ClusterSpec) { s.Licenses = "lic:4" }) // now it can never start, and claims nothing
+		leader := c.submitHet(licenses("lic:2"), licenses("lic:2"))
+		c.runCycles(s)
+		long, short := c.submit(1, licenses("lic:1"), lasts(2*time.Hour)), c.submit(1, licenses("lic:1"), lasts(time.Minute))
+		c.runCycles(s)
+		c.wants(long, core.JobPending)
+		c.waitsFor(leader+1, core.ReasonLicenses, "")
+		c.end(short)
+		c.end(holder)
+		c.runCycles(s)
+		c.wantsAll(leader, core.JobRunning)
+	})
 }

@@ -49,3 +49,46 @@ func (q *Queue) draw(r *Request, left map[*core.Allowance]*core.Allowance) clust
 	}
 	return reason
 }
+
+// noteComponent notes a component that needs licenses. Records are visited by ID, so those of one job follow each other.
+func (l *licenseClaims) noteComponent(rank Rank) {
+	if len(l.wholes) == 0 || l.wholes[len(l.wholes)-1].ID != rank.ID {
+		l.wholes = append(l.wholes, rank)
+	}
+}
+
+// noteWaitingComponents considers each heterogeneous job as the claimant of the sum of its licenses.
+func (q *Queue) noteWaitingComponents() {
+	for _, rank := range q.licenses.wholes {
+		if q.Schedules == nil || !q.Schedules(rank.ID) {
+			continue
+		}
+		spec := q.withAllLicenses(q.Source.Job(rank.ID))
+		if spec == nil {
+			continue
+		}
+		takes := q.Limits.class(spec).LicenseTakes(spec)
+		tooMany := func(take cluster.Take) bool { return take.Amount > take.Most }
+		if starts, _ := q.Limits.room(takes); starts == 0 && !slices.ContainsFunc(takes, tooMany) {
+			q.licenses.noteWaiting(LicenseWait{rank, spec}, takes, false)
+		}
+	}
+}
+
+// withAllLicenses returns a leader's request with the licenses of all components, or nil if one waits for anything else.
+func (q *Queue) withAllLicenses(leader *core.Job) *core.JobSpec {
+	spec, terms := *leader.Spec, *leader.Spec.On()
+	terms.Licenses, spec.Terms = "", &terms
+	for id := range leader.Components() {
+		record, found := q.Find(id)
+		if !found || q.records.list[record].starts == 0 {
+			return nil
+		}
+		r := &q.records.list[record]
+		if reached := r.cohort.request.reached; !r.cohort.eligible && (reached == nil || reached.Scope != cluster.OfLicense) {
+			return nil
+		}
+		terms.Licenses = terms.Licenses.Plus(r.job.Spec.On().Licenses)
+	}
+	return &spec
+}

@@ -19,6 +19,11 @@ type LicenseWait struct {
 	Spec *core.JobSpec
 }
 
+// includes reports whether a job is the waiting one, or one of its components.
+func (w *LicenseWait) includes(id core.JobID) bool {
+	return id >= w.Rank.ID && id < w.Rank.ID+core.JobID(max(w.Spec.On().HetSize, 1))
+}
+
 // Claimants returns the claimants among the queue's own jobs, for the other policies.
 func (q *Queue) Claimants() (waits []LicenseWait) {
 	for _, claim := range q.licenses.list {
@@ -33,6 +38,7 @@ func (q *Queue) Claimants() (waits []LicenseWait) {
 type licenseClaims struct {
 	list   []licenseClaim
 	takers []uint32 // the eligible records that take licenses
+	wholes []Rank   // the heterogeneous jobs that need licenses, with their leaders' IDs
 }
 
 // licenseClaim is the first job that waits for a license.
@@ -83,11 +89,14 @@ func (l *licenseClaims) claim(a *Assessor, reservations []core.ExpectedStart) (c
 				claim.at = max(claim.at, a.Limits.Usage.licensesFreeAt(take, releases[take.Number]))
 			}
 		}
-		isOwn := func(s core.ExpectedStart) bool { return s.Job == claim.Rank.ID }
-		if at := slices.IndexFunc(reservations, isOwn); at >= 0 {
-			reserved := Claim{reservations[at], claim.Rank}
+		for i, start := range reservations {
+			isSame := func(s core.ExpectedStart) bool { return s.Job == start.Job }
+			if !claim.includes(start.Job) || slices.IndexFunc(reservations, isSame) < i { // of an array only the first
+				continue
+			}
+			reserved := Claim{start, claim.Rank}
 			claim.at = max(claim.at, reserved.at())
-			if !slices.ContainsFunc(carried, func(c Claim) bool { return isOwn(c.ExpectedStart) }) {
+			if !slices.ContainsFunc(carried, func(c Claim) bool { return isSame(c.ExpectedStart) }) {
 				carried = append(carried, reserved)
 			}
 		}
@@ -123,7 +132,7 @@ func (l *licenseClaims) delays(scope *Scope, t *Table, e Entry) bool {
 			continue
 		}
 		claim := &l.list[at]
-		if claim.Rank.compare(Rank{kind.Tier, e.Priority, r.id}) >= 0 || !scope.outlasts(kind.TimeLimit, claim.at) {
+		if claim.includes(r.id) || claim.Rank.compare(Rank{kind.Tier, e.Priority, r.id}) >= 0 || !scope.outlasts(kind.TimeLimit, claim.at) {
 			continue
 		}
 		amount := take.Amount * uint64(min(r.starts, r.cohort.request.Count))

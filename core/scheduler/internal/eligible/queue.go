@@ -49,6 +49,7 @@ func (q *Queue) Update(scope Scope) {
 	}
 	q.freed = newFreed(&q.Assessor)
 	q.freed.keepLicenses(&q.Limits, &q.Table, q.licenses.takers)
+	q.noteWaitingComponents()
 	q.Carried = q.licenses.claim(&q.Assessor, q.Backfill.Starts)
 	q.licenses.removeDelaying(&q.Scope, &q.Table, q.freed.jobs)
 	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
@@ -146,8 +147,12 @@ func (q *Queue) entryOf(record uint32) Entry {
 	}
 	e := c.entry
 	e.Record, e.Priority = record, q.Priorities.At(r.weight, q.associations.all[c.association].priority)
+	component := c.licensed && r.job.HetLeader() != 0
+	if component {
+		q.licenses.noteComponent(Rank{c.request.Tier, e.Priority, r.job.HetLeader()})
+	}
 	if !c.eligible {
-		if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense {
+		if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense && !component {
 			q.licenses.noteWaiting(LicenseWait{Rank{c.request.Tier, e.Priority, r.id}, c.request.Spec}, c.request.Takes, false)
 		}
 		return Entry{}
