@@ -66,3 +66,19 @@ func TestComponentsClaimTheSumOfTheirLicenses(t *testing.T) {
 		c.wantsAll(leader, core.JobRunning)
 	})
 }
+
+func TestComponentUsesANodeThatAlreadyCounts(t *testing.T) {
+	for _, second := range []func(*core.JobSpec){onNodes(1), terms(core.Terms{NodeList: "n3"})} {
+		withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
+			c := newHetCluster(t, 3, func(s *core.ClusterSpec) {
+				s.QOS, s.Partitions[0].QOS = []core.QOS{{Name: "two", Limits: core.Limits{Group: core.Bounds{Nodes: bound(2)}}}}, "two"
+			})
+			s := begin(c, scheduler.Config{})
+			c.submit(1)
+			c.runCycles(s)
+			leader := c.submitHet(cpusPerTask(1), second)
+			c.runCycles(s)
+			c.wantsAll(leader, core.JobRunning)
+		})
+	}
+}

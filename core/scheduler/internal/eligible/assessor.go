@@ -165,7 +165,7 @@ func (a *Assessor) newRequest(spec *core.JobSpec, shape match.Shape) Request {
 	}
 	r.Takes = a.Limits.takesOf(&r, a.Match.ChargedThreads(spec.On().Layout, shape.Region))
 	if r.Count, r.reached = a.Limits.room(r.Takes); a.atNodeLimit(&r) {
-		r = a.onSharedNodes(r)
+		r = a.onSharedNodes(r, nil)
 	}
 	if r.Split != nil {
 		a.limitSplit(&r)

@@ -14,9 +14,10 @@ import (
 // maxSeparations bounds the orders in which the components of one job are tried.
 const maxSeparations = 4
 
-// Separate makes other choices for components that leave each other too few nodes, and reports whether it did. components
-// are all those of one job.
+// Separate makes other choices for components that leave each other too few nodes, and reports whether it did. It also
+// fits them into their limits on nodes. components are all those of one job.
 func (q *Queue) Separate(components []*Candidate) (changed bool) {
+	defer q.shareNodes(components)
 	total := uint32(0)
 	for _, c := range components {
 		total += c.Nodes

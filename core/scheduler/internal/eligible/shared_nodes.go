@@ -9,7 +9,8 @@ import (
 
 // onSharedNodes serves a request that has reached a limit on nodes. It is offered the nodes that already count, and as
 // many others as the limit leaves: those with room first. The result is the same request if these are too few.
-func (a *Assessor) onSharedNodes(r Request) Request {
+// For a component, spent is not nil, and has the new nodes of the job's earlier components.
+func (a *Assessor) onSharedNodes(r Request, spent map[cluster.Count]uint64) Request {
 	a.volatile = true
 	least, need := r.Allocation(), r.Need
 	if r.Split != nil {
@@ -25,8 +26,9 @@ func (a *Assessor) onSharedNodes(r Request) Request {
 	var takes []cluster.Take
 	for _, take := range r.Takes {
 		if inUse := a.Limits.nodesInUse()[take.Count]; take.Measure == cluster.Nodes {
-			left, others := take.Most-min(take.Most, uint64(len(inUse))), uint64(0)
-			if left < take.Amount {
+			left, others := take.Most-min(take.Most, uint64(len(inUse))+spent[take.Count]), uint64(0)
+			if left < take.Amount || spent != nil {
+				left = min(left, take.Amount)
 				rows = slices.DeleteFunc(rows, func(row int) bool {
 					if inUse[a.Nodes.List[row].Name] {
 						return false
@@ -47,6 +49,40 @@ func (a *Assessor) onSharedNodes(r Request) Request {
 	r.Set, r.Size, r.Takes, r.atNodeLimit = a.Match.Sets.AddRows(rows), uint32(len(rows)), takes, true
 	r.Count, r.reached = a.Limits.room(takes)
 	return r
+}
+
+// shareNodes applies onSharedNodes to the components of a job that together exceed a limit on nodes. New nodes go first to
+// those that have least room on the nodes that already count.
+func (q *Queue) shareNodes(components []*Candidate) {
+	var inUse map[string]bool
+	sum := map[cluster.Count]uint64{}
+	for _, c := range components {
+		for _, take := range c.Takes {
+			sum[take.Count] += take.Amount
+			if take.Measure == cluster.Nodes && sum[take.Count] > q.Limits.Usage.Left(take.Limit) {
+				inUse = q.Limits.nodesInUse()[take.Count]
+			}
+		}
+	}
+	if len(inUse) == 0 {
+		return
+	}
+	room, spent := map[*Candidate]int{}, map[cluster.Count]uint64{}
+	for _, c := range components {
+		room[c] = -int(c.Nodes)
+		for row := range q.Match.Sets.Nodes(c.Set).All() {
+			if inUse[q.Nodes.List[row].Name] && q.Nodes.AvailableAt(row, c.Need, c.Whole) == 0 {
+				room[c]++
+			}
+		}
+	}
+	for _, c := range slices.SortedStableFunc(slices.Values(components), func(a, b *Candidate) int { return room[a] - room[b] }) {
+		c.Request = q.onSharedNodes(c.Request, spent)
+		c.Count = 1 // CheckComponents gives the reason if it is still at the limit
+		for _, take := range c.Takes {
+			spent[take.Count] += take.Amount
+		}
+	}
 }
 
 // atNodeLimit reports whether a limit on nodes is the first that leaves a request no room.
