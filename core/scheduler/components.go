@@ -60,6 +60,19 @@ func (a assignment) schedules(leader core.JobID) bool {
 	return a.components && a.substituted[leader] == a.substitute
 }
 
+// hasWhole reports whether an assignment schedules a job in a scope, with all its components.
+func (a assignment) hasWhole(view *state.View, scope *eligible.Scope, job *core.Job) bool {
+	if job.HetLeader() == 0 {
+		return !a.substitute && scope.Has(job.Spec)
+	}
+	for id := range job.Components() {
+		if !scope.Has(view.Job(id).Spec) {
+			return false
+		}
+	}
+	return a.schedules(job.HetLeader())
+}
+
 // sourceOf returns the state with the pending jobs that an assignment may see.
 func (a assignment) sourceOf(view *state.View) eligible.Source {
 	if !a.substitute {

@@ -82,3 +82,28 @@ func TestComponentUsesANodeThatAlreadyCounts(t *testing.T) {
 		})
 	}
 }
+
+func TestComponentsShareCPUs(t *testing.T) {
+	withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
+		c := newHetCluster(t, 2, func(s *core.ClusterSpec) {
+			s.Partitions[0].Jobs.Oversubscribe = core.Oversubscribe{Jobs: 2, Force: true}
+		})
+		s, first := begin(c, scheduler.Config{}), c.submit(4, onNodes(2))
+		c.runCycles(s)
+		sharing := c.submitHet(onNodes(1), onNodes(1))
+		c.runCycles(s)
+		c.wantsAll(sharing, core.JobRunning)
+
+		// With a component that cannot share, the job waits for idle CPUs. Later jobs must not take them.
+		c.end(sharing)
+		c.end(sharing + 1)
+		mixed := c.submitHet(onNodes(1), inPartition("p1"))
+		c.runCycles(s)
+		later := c.submit(4, lasts(5*time.Hour))
+		c.runCycles(s)
+		c.wants(later, core.JobPending)
+		c.end(first)
+		c.runCycles(s)
+		c.wantsAll(mixed, core.JobRunning)
+	})
+}

@@ -18,7 +18,7 @@ func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool,
 	first := s.pipelineOf(a.policy)
 	previous := first.shared
 	first.shared = nil
-	if first.queue.Len() == 0 || a.substitute {
+	if first.queue.Len() == 0 {
 		return nil
 	}
 	for _, name := range first.queue.Limits.Rules.Oversubscribed() {
@@ -50,7 +50,8 @@ func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool,
 
 // sharingScope returns the scope of a partition's sharing jobs. All reservations bind them, except their own.
 func (s *Scheduler) sharingScope(a assignment, view *state.View, partition string) eligible.Scope {
-	scope := s.scopeOf(assignment{splits: a.splits, partitions: []string{partition}}, view, s.clock())
+	a.partitions = []string{partition}
+	scope := s.scopeOf(a, view, s.clock())
 	scope.Hidden, scope.Preemptions = s.absent.hiddenNodes(), s.preemptions.claims()
 	asked := core.JobSpec{Partition: partition, Terms: &core.Terms{Oversubscribe: true}}
 	scope.Sharing = inventory.Sharing{Partition: partition, JobsPerCPU: view.Rules().JobsPerCPU(&asked)}
@@ -60,7 +61,7 @@ func (s *Scheduler) sharingScope(a assignment, view *state.View, partition strin
 	}
 	scope.Claims = slices.DeleteFunc(scope.Claims, func(claim eligible.Claim) bool {
 		job := view.Job(claim.Job)
-		return job == nil || job.State != core.JobPending || scope.Has(job.Spec)
+		return job == nil || job.State != core.JobPending || a.hasWhole(view, &scope, job)
 	})
 	return scope
 }
