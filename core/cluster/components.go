@@ -50,3 +50,37 @@ func (c *Classes) shared(level Level) *Level {
 	}
 	return c.levels[level]
 }
+
+// ComponentSum adds up what the components of one job ask for. The zero value is ready to use.
+type ComponentSum struct {
+	taken    map[Count]uint64
+	licenses core.Gres
+}
+
+// Add adds an admitted component of a class. It returns a Denied error if the sum exceeds a limit even while no other
+// job runs. A component with several partitions counts only its licenses.
+func (s *ComponentSum) Add(c *Class, job *core.JobSpec) error {
+	s.licenses = s.licenses.Plus(job.On().Licenses)
+	if v := c.unlicensed(&Demand{Licenses: s.licenses}); v != (Verdict{}) {
+		return v.Error(core.Denied)
+	}
+	if job.On().Partitions != "" {
+		return nil
+	}
+	if s.taken == nil {
+		s.taken = map[Count]uint64{}
+	}
+	demand := c.Asked(job, job.Nodes)
+	for i := range c.held {
+		limit := &c.held[i]
+		if sum := s.taken[limit.Count] + limit.amount(&demand); sum > limit.Most {
+			return limit.exceeded(sum).Error(core.Denied)
+		}
+	}
+	for i := range c.held { // several limits may share a count
+		if !slices.ContainsFunc(c.held[:i], func(l Limit) bool { return l.Count == c.held[i].Count }) {
+			s.taken[c.held[i].Count] += c.held[i].amount(&demand)
+		}
+	}
+	return nil
+}

@@ -83,6 +83,25 @@ func TestComponentUsesANodeThatAlreadyCounts(t *testing.T) {
 	}
 }
 
+func TestComponentsThatExceedALimitTogetherAreRefused(t *testing.T) {
+	c := newHetCluster(t, 3, func(s *core.ClusterSpec) {
+		s.QOS, s.Partitions[0].QOS = []core.QOS{{Name: "small", Limits: core.Limits{Group: core.Bounds{CPUs: bound(4)}}}}, "small"
+		s.Licenses = "lic:3"
+	})
+	for name, edit := range map[string]func(*core.JobSpec){"CPUs": cpusPerTask(3), "licenses": licenses("lic:2")} {
+		job := core.Submission{Spec: core.JobSpec{Name: "het", User: "ada", Nodes: 1, Tasks: 1, CPUsPerTask: 2}}
+		job.Payload.Argv = []string{"true"}
+		edit(&job.Spec)
+		jobs := []core.Submission{job, job}
+		c.must(core.SubmitJobs{RequestKey: name + " apart", Jobs: jobs})
+		core.JoinComponents(jobs)
+		if _, err := c.apply(core.SubmitJobs{RequestKey: name, Jobs: jobs}); core.KindOf(err) != core.Denied {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+	c.submitHet(cpusPerTask(2), cpusPerTask(2))
+}
+
 func TestComponentsShareCPUs(t *testing.T) {
 	withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
 		c := newHetCluster(t, 2, func(s *core.ClusterSpec) {

@@ -217,9 +217,14 @@ func TestPreemptionWithHeterogeneousJobsSettles(t *testing.T) {
 					contestant(random, 1)(s)
 					s.Array = nil
 				}
+				unlicensed := func(s *core.JobSpec) { // the sum could exceed the cluster's
+					part(s)
+					terms := *s.On()
+					terms.Licenses, s.Terms = "", &terms
+				}
 				for range 6 {
 					if random.IntN(2) == 0 {
-						c.submitHet(part, part)
+						c.submitHet(part, unlicensed)
 					} else {
 						c.submit(1, contestant(random, 3))
 					}

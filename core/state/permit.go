@@ -79,12 +79,19 @@ func (e *entry) suits(job *core.Job, nodes []string) error {
 // limits, or returns why one may not be queued and takes nothing.
 func (e *entry) enroll(submissions []core.Submission) error {
 	var taken []cluster.Take
+	var components cluster.ComponentSum
 	for i := range submissions {
 		spec := &submissions[i].Spec
 		e.rules.Assign(spec)
 		class, err := e.admitted(spec)
 		if v := e.rules.Reserved(spec, e.at); err == nil && v != (cluster.Verdict{}) {
 			err = v.Error(core.Denied)
+		}
+		if spec.On().HetOffset == 0 {
+			components = cluster.ComponentSum{}
+		}
+		if err == nil && spec.On().HetSize > 0 {
+			err = components.Add(class, spec)
 		}
 		jobs := uint32(1)
 		if spec.Array != nil {
