@@ -1,6 +1,7 @@
 package scheduler_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -124,5 +125,26 @@ func TestComponentsShareCPUs(t *testing.T) {
 		c.end(first)
 		c.runCycles(s)
 		c.wantsAll(mixed, core.JobRunning)
+	})
+}
+
+func TestAllComponentsKeepTheirNodesAfterAFault(t *testing.T) {
+	withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
+		c := newHetCluster(t, 3, func(s *core.ClusterSpec) { s.Jobs.RecoveryGrace = new(core.Duration(time.Hour)) })
+		module := core.Plugin{Name: "mender", Version: "1.0.0", Kind: core.PluginAutomation, SHA256: strings.Repeat("a", 64), Size: 1}
+		c.must(core.BeginUpload{Upload: "u", SHA256: module.SHA256, Packed: 1})
+		c.must(core.UploadPiece{Upload: "u", Data: []byte{0}})
+		c.must(core.InstallPlugin{Upload: "u", Plugin: module})
+		c.must(core.ActivatePlugin{Plugin: module.Ref(), Grants: []string{"action:" + core.ActionRequeue}, By: "root"})
+		s, leader := begin(c, scheduler.Config{}), c.submitHet(func(s *core.JobSpec) { s.Requeue = true }, onNodes(1), onNodes(1))
+		c.runCycles(s)
+		later := c.submit(4)
+		c.must(core.MarkNodes{Marks: []core.NodeMark{{Name: c.nodesOf(leader + 1)[0], Down: true, Reason: "lost"}}})
+		for _, id := range []core.JobID{leader, leader + 2} {
+			c.must(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobCancelled}}})
+		}
+		c.runCycles(s)
+		c.wantsAll(leader, core.JobPending)
+		c.wants(later, core.JobPending)
 	})
 }

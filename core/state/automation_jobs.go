@@ -128,6 +128,11 @@ func (e *entry) recoveryOf(job *core.Job, end core.JobState) core.Recovery {
 		grace := *e.rules.JobRules(job.Spec.Partition).RecoveryGrace
 		recovery.Nodes, recovery.Until = hostsOf(job.Placements), e.at.Add(time.Duration(grace))
 	}
+	for _, other := range e.components(job) { // the fault of one has stopped all
+		if owed := other.Paused().Recovery; recovery.Nodes == "" && owed.Nodes != "" {
+			recovery.Nodes, recovery.Until = hostsOf(job.Placements), owed.Until
+		}
+	}
 	return recovery
 }
 
