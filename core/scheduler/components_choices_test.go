@@ -128,6 +128,27 @@ func TestComponentsShareCPUs(t *testing.T) {
 	})
 }
 
+func TestComponentsKeepTheirNodesWhileTheLastJobExits(t *testing.T) {
+	withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
+		c := newHetCluster(t, 2, func(s *core.ClusterSpec) {
+			s.Partitions = []core.Partition{{Name: "main", Default: true, Tier: 1}, {Name: "p1", Tier: 1}, {Name: "low", Preempt: core.PreemptCancel}}
+		})
+		c.register("n3", size(1, 1000))
+		c.submit(1, inPartition("low"), terms(core.Terms{NodeList: "n3"})) // so the job may preempt
+		s, last := begin(c, scheduler.Config{}), c.submit(4)
+		c.runCycles(s)
+		leader := c.submitHet(onNodes(1), inPartition("p1"))
+		c.runCycles(s)
+		c.submit(4, lasts(5*time.Hour))
+		c.must(core.CancelJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: last}}}, By: "root"})
+		c.runCycles(s)
+		c.runCycles(s)
+		c.end(last)
+		c.runCycles(s)
+		c.wantsAll(leader, core.JobRunning)
+	})
+}
+
 func TestAllComponentsKeepTheirNodesAfterAFault(t *testing.T) {
 	withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
 		c := newHetCluster(t, 3, func(s *core.ClusterSpec) { s.Jobs.RecoveryGrace = new(core.Duration(time.Hour)) })

@@ -50,7 +50,7 @@ func (h *hetJob) consider() {
 		h.c.SkipAll(h.jobs, abi.BecauseLimit)
 	case h.searches >= mostSearches, !h.permits(h.booked != nil || slices.ContainsFunc(h.jobs, passes)):
 		h.c.SkipAll(h.jobs, abi.BecausePriority)
-	case h.start(), h.preempt():
+	case h.start(), h.preempt(), h.preemptPeers():
 	default:
 		h.wait()
 		for _, job := range h.jobs {
@@ -127,7 +127,13 @@ func (h *hetJob) rankingBy(free func(n uint32) room) func(int, uint32) pair {
 func (h *hetJob) assign(sets [][]uint64, at int64, rank func(int, uint32) pair) (nodes [][]uint32) {
 	sets = slices.Clone(sets)
 	owned, selected := match(sets, h.counts, rank), make([]uint64, h.c.SetWords())
-	for i, job := range h.jobs {
+	order := make([]uint32, len(h.jobs)) // the largest first, since they have the fewest acceptable sets
+	for i := range order {
+		order[i] = uint32(i)
+	}
+	SortBy(order, func(i uint32) int64 { return int64(h.counts[i]) })
+	for _, position := range order {
+		i, job := int(position), h.jobs[position]
 		if owned == nil || !h.selects(h.requests[i]) {
 			continue
 		}
@@ -162,15 +168,26 @@ func (h *hetJob) preempt() bool {
 	for i := range h.jobs {
 		sets[i], victims[i] = h.preemptible(i)
 	}
-	nodes := h.assign(sets, c.Now, func(i int, n uint32) pair { return pair{uint64(len(victims[i][n])), h.tie(n)} })
+	nodes := h.assignByVictims(sets, victims)
 	if nodes == nil {
 		h.searches++
 		return false
 	}
+	return h.evictAll(nodes, func(i int, n uint32) []uint32 { return victims[i][n] })
+}
+
+// assignByVictims is assign for a start now, on the nodes with the fewest victims.
+func (h *hetJob) assignByVictims(sets [][]uint64, victims []map[uint32][]uint32) [][]uint32 {
+	return h.assign(sets, h.c.Now, func(i int, n uint32) pair { return pair{uint64(len(victims[i][n])), h.tie(n)} })
+}
+
+// evictAll proposes the preemptions of all components, given the victims on each of their nodes.
+func (h *hetJob) evictAll(nodes [][]uint32, victims func(i int, n uint32) []uint32) bool {
+	c, before := h.c, len(h.c.Plan().Victims)
 	for i, job := range h.jobs {
 		var bags []bag
 		for _, n := range nodes[i] { // an earlier component may have preempted the same job
-			bags = append(bags, bag{n, slices.DeleteFunc(slices.Clone(victims[i][n]), c.Leaving)})
+			bags = append(bags, bag{n, slices.DeleteFunc(slices.Clone(victims(i, n)), c.Leaving)})
 		}
 		_, rows := distinctVictims(c, bags)
 		if !h.evict(job, h.requests[i], division{nodes: nodes[i]}, rows) {
@@ -178,13 +195,29 @@ func (h *hetJob) preempt() bool {
 			return false
 		}
 	}
+	if len(c.Plan().Victims) == before { // only a reservation keeps the nodes from other policies
+		h.expectAll(h.lastExit(nodes), nodes)
+	}
 	return true
+}
+
+// lastExit returns when the jobs that are ending on the nodes are gone at the latest.
+func (h *hetJob) lastExit(nodes [][]uint32) int64 {
+	at, running := h.c.Now, &h.c.Running
+	for _, n := range slices.Concat(nodes...) {
+		for _, row := range h.c.On(n) {
+			if running.Ending[row] != 0 {
+				at = max(at, running.End[row])
+			}
+		}
+	}
+	return at
 }
 
 // preemptible returns the nodes that preemption can free for a component, and the victims on each.
 func (h *hetJob) preemptible(i int) ([]uint64, map[uint32][]uint32) {
-	job, r := h.jobs[i], h.requests[i]
-	set, victims, most := without(h.allowed(job, r), h.reserved), map[uint32][]uint32{}, anyNumber
+	job := h.jobs[i]
+	set, most := without(h.allowed(job, h.requests[i]), h.reserved), anyNumber
 	var chosen, rows []uint32
 	if h.o.Victims != nil {
 		most = 0 // besides those that it names
@@ -192,7 +225,17 @@ func (h *hetJob) preemptible(i int) ([]uint64, map[uint32][]uint32) {
 			chosen, rows = h.o.Victims(h.c, job)
 		}
 	}
-	search := hunt{c: h.c, job: job, alone: h.c.Whole(r.more)}
+	victims := h.hunt(i, set, nil, most)
+	for _, n := range chosen {
+		include(set, n)
+		victims[n] = h.rowsOn(n, rows)
+	}
+	return set, victims
+}
+
+// hunt returns a component's victims on each node of a set, and removes the nodes that so many cannot free.
+func (h *hetJob) hunt(i int, set []uint64, peers []bool, most int) map[uint32][]uint32 {
+	search, victims := hunt{c: h.c, job: h.jobs[i], alone: h.c.Whole(h.requests[i].more), peers: peers}, map[uint32][]uint32{}
 	for n := range members(set) {
 		needed, frees := search.on(n, most)
 		victims[n] = slices.Clone(needed)
@@ -200,11 +243,12 @@ func (h *hetJob) preemptible(i int) ([]uint64, map[uint32][]uint32) {
 			exclude(set, n)
 		}
 	}
-	for _, n := range chosen {
-		include(set, n)
-		victims[n] = slices.DeleteFunc(slices.Clone(h.c.On(n)), func(on uint32) bool {
-			return !slices.ContainsFunc(rows, func(row uint32) bool { return h.c.Running.Job[row] == h.c.Running.Job[on] })
-		})
-	}
-	return set, victims
+	return victims
+}
+
+// rowsOn returns the rows on a node of the jobs that have any of the given rows.
+func (h *hetJob) rowsOn(n uint32, rows []uint32) []uint32 {
+	return slices.DeleteFunc(slices.Clone(h.c.On(n)), func(on uint32) bool {
+		return !slices.ContainsFunc(rows, func(row uint32) bool { return h.c.Running.Job[row] == h.c.Running.Job[on] })
+	})
 }

@@ -38,12 +38,7 @@ func (s *scheduler) preemptPeers(job uint32, r request) bool {
 	if len(c.Jobs.Peers) == 0 || c.Jobs.Peers[job] == 0 || s.preempted == mostPreemptions {
 		return false
 	}
-	if s.peers == nil {
-		s.peers = &peerSearch{scheduler: s, budget: peerBudget + 4*c.Running.Len()}
-		s.peers.rooms, s.peers.gres = make([]room, c.Nodes.Len()), make([]uint32, c.Nodes.Len())
-		s.peers.search, s.peers.hunt = s.peers.run, hunt{c: c, peers: make([]bool, c.Running.Len())}
-	}
-	p := s.peers
+	p := s.peerSearch()
 	if p.budget <= 0 {
 		return false
 	}
@@ -51,6 +46,15 @@ func (s *scheduler) preemptPeers(job uint32, r request) bool {
 	nodes, victims := s.o.PeerVictims(c, job, p.search)
 	p.budget -= len(victims) * c.Running.Len() / 4 // Cycle.Preempt scans the rows for each victim
 	return len(nodes) > 0 && s.evict(job, r, division{nodes: nodes}, victims)
+}
+
+func (s *scheduler) peerSearch() *peerSearch {
+	if c := s.c; s.peers == nil {
+		s.peers = &peerSearch{scheduler: s, budget: peerBudget + 4*c.Running.Len()}
+		s.peers.rooms, s.peers.gres = make([]room, c.Nodes.Len()), make([]uint32, c.Nodes.Len())
+		s.peers.search, s.peers.hunt = s.peers.run, hunt{c: c, peers: make([]bool, c.Running.Len())}
+	}
+	return s.peers
 }
 
 func (p *peerSearch) run(rows []uint32) (nodes, victims []uint32) {

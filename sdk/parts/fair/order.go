@@ -61,6 +61,10 @@ func (p *pass) run() {
 // try attempts one start, and reports whether the job is an array that should be tried again.
 func (p *pass) try(user *tenant, position uint32) (again bool) {
 	c, job := p.c, p.queue[position]
+	if jobs := c.ComponentsOf(job); jobs != nil {
+		p.tryComponent(user, position, jobs)
+		return false
+	}
 	need := p.requested(job)
 	if !p.borrowing && !user.quota.admits(&need) {
 		return false

@@ -20,8 +20,7 @@ const maxSearches = 4
 
 // victims implements backfill.Options.PeerVictims.
 func (r *reclaimer) victims(_ *sdk.Cycle, job uint32, search backfill.VictimSearch) (nodes, victims []uint32) {
-	need := r.requested(job)
-	if !r.ownerOf(job).quota.admits(&need) || r.failed[r.shapeOf(job)] {
+	if !r.coversAll(job) || r.failed[r.shapeOf(job)] {
 		return nil, nil
 	}
 	if r.rows == nil {
@@ -36,7 +35,7 @@ func (r *reclaimer) victims(_ *sdk.Cycle, job uint32, search backfill.VictimSear
 			return nodes, victims
 		}
 	}
-	r.failed[r.shapeOf(job)] = true
+	r.failed[r.shapeOf(job)] = r.c.ComponentsOf(job) == nil // another component may be the cause
 	return nil, nil
 }
 
