@@ -141,6 +141,8 @@ func readJobField(d *json.Decoder, j *abi.JobInfo, key string) {
 		j.Reason = d.Text()
 	case "held":
 		j.Held = d.Bool()
+	case "het_leader":
+		j.HetLeader = d.Uint()
 	case "interactive":
 		j.Interactive = d.Bool()
 	case "request":

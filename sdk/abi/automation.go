@@ -152,6 +152,7 @@ type JobInfo struct {
 	Reason      string      `json:"reason,omitempty"` // such as "Dependency"
 	Held        bool        `json:"held,omitempty"`
 	Interactive bool        `json:"interactive,omitempty"` // of salloc or srun
+	HetLeader   uint64      `json:"het_leader,omitempty"`  // of a heterogeneous job's component: the ID of the first
 	Request     *Submission `json:"request,omitempty"`     // without Script, Argv and Environment; requires InputRequests
 
 	// JSON is the text from which the SDK decoded the other fields.

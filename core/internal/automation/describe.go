@@ -40,6 +40,7 @@ func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.Jo
 		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(max(job.Ran(now), 0) / time.Second),
 		Submitted: millis(job.SubmittedAt), Start: millis(job.StartedAt), End: millis(job.EndedAt),
 		Reason: string(job.Reason), Held: job.Held != core.NotHeld, Interactive: job.Interactive && spec.On().HetOffset == 0,
+		HetLeader: uint64(job.HetLeader()),
 	}
 	if r.reads(abi.InputRequests) {
 		info.Request = new(plugin.Submission(&core.Submission{Spec: *spec}))

@@ -70,7 +70,7 @@ func (h *healer) noteEnd(job *abi.JobInfo) {
 	switch {
 	case job.State == "COMPLETED":
 		h.noteSuccess(job)
-	case job.State == "FAILED" && len(job.Nodes) == 1 && h.data.Free() > jobReserve:
+	case job.State == "FAILED" && len(job.Nodes) == 1 && job.HetLeader == 0 && h.data.Free() > jobReserve:
 		h.noteFailure(job, job.Nodes[0])
 	}
 }

@@ -270,6 +270,20 @@ func TestUsersErrorsDrainNoNode(t *testing.T) {
 	c.does("")
 }
 
+// Every component ends with its leader's result, which says nothing about its own node.
+func TestFailedComponentsAreNoEvidence(t *testing.T) {
+	c := newCluster(t, 4, "")
+	for i := range 40 {
+		job := &abi.JobInfo{ID: uint64(1000 + i), UID: uint32(i / 4 % 2), Name: "job.sh", State: "COMPLETED", Start: c.Now}
+		job.Nodes = []string{c.Nodes[i%4].Name}
+		if i%4 == 2 {
+			job.State, job.HetLeader = "FAILED", job.ID-1
+		}
+		c.apply(c.Send(abi.Event{Kind: abi.EventEnded, Job: job}))
+	}
+	c.does("")
+}
+
 func TestNodeThatFailsGoodJobsIsKeptOut(t *testing.T) {
 	for _, array := range []uint64{0, 7} {
 		c := newCluster(t, 4, "")

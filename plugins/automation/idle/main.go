@@ -71,22 +71,40 @@ type watch struct {
 	fresh bool // this call has a new measurement
 }
 
+// wholeJobs has, by leader, since when all components of a heterogeneous job are idle; 0: one is not, or is not judged.
+type wholeJobs map[uint64]int64
+
+func (whole wholeJobs) note(job *abi.JobInfo, since int64) {
+	if others, seen := whole[job.HetLeader]; since == 0 || !seen || others != 0 && since > others {
+		whole[job.HetLeader] = since
+	}
+}
+
+func (whole wholeJobs) idleSince(w *watch) int64 {
+	if w.HetLeader == 0 {
+		return w.since
+	}
+	return whole[w.HetLeader]
+}
+
 func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 	if !r.Timer {
 		return
 	}
 	answer.Wake(r.Now + settings.interval)
 	var jobs []*watch
-	watched := map[string]bool{}
+	watched, whole := map[string]bool{}, wholeJobs{}
 	for i := range r.Running {
 		job := &r.Running[i]
 		if job.State != "RUNNING" || slices.Contains(settings.exempt, job.User) ||
 			len(settings.partitions) > 0 && !slices.Contains(settings.partitions, job.Partition) {
+			whole.note(job, 0)
 			continue
 		}
 		w := &watch{JobInfo: job, key: strconv.FormatUint(job.ID, 10) + "." + strconv.FormatUint(uint64(job.Attempt), 10)}
 		w.sample = parse(r.Data.Get(w.key))
 		w.measure()
+		whole.note(job, w.since)
 		jobs, watched[w.key] = append(jobs, w), true
 	}
 	for _, key := range r.Data.Keys("") {
@@ -95,14 +113,17 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 		}
 	}
 	stalled := stalledTogether(jobs)
+	for w := range stalled {
+		whole.note(w.JobInfo, 0)
+	}
 	for _, w := range jobs {
 		if r.Data.Free() <= 256 && r.Data.Get(w.key) == nil || r.Data.Free() <= 64 {
 			continue
 		}
-		if stalled[w] {
+		if since := whole.idleSince(w); stalled[w] || since == 0 {
 			w.warned = 0 // afterwards it gets a new warning, and the whole grace time
-		} else if w.fresh && w.since != 0 && len(answer.Actions) < abi.MaxActions-1 {
-			w.act(answer)
+		} else if w.fresh && len(answer.Actions) < abi.MaxActions-1 {
+			w.act(answer, since)
 		}
 		if w.at != 0 {
 			r.Data.Set(w.key, w.text())
@@ -147,14 +168,14 @@ func (w *watch) measure() {
 }
 
 // act warns about an idle job or cancels it, if that is due.
-func (w *watch) act(answer *abi.AutomationAnswer) {
+func (w *watch) act(answer *abi.AutomationAnswer, since int64) {
 	what := "CPUs"
 	if w.hasGPUs {
 		what = "GPUs"
 	}
-	action := abi.Action{Job: w.ID, Attempt: w.Attempt, Reason: "its " + what + " have been idle for " + minutes(w.at-w.since)}
+	action := abi.Action{Job: w.ID, Attempt: w.Attempt, Reason: "its " + what + " have been idle for " + minutes(w.at-since)}
 	switch {
-	case w.warned == 0 && w.at-w.since >= settings.warn:
+	case w.warned == 0 && w.at-since >= settings.warn:
 		action.Kind, w.warned = abi.ActionNotify, w.at
 		if settings.cancel {
 			action.Reason += "; it is cancelled in " + minutes(settings.grace) + " unless it uses them"

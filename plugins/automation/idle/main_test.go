@@ -44,6 +44,19 @@ func gpus(job *abi.JobInfo, count uint64, percent float64) {
 	job.GPUs, job.Values = count, map[string]float64{"gpu_utilization": percent}
 }
 
+// The leader only waits for its second component, which works for an hour.
+func TestHeterogeneousJobIsIdleOnlyIfAllComponentsAre(t *testing.T) {
+	got := observe(sdktest.Automate(t, automation, ""), 2, func(minute int, job *abi.JobInfo) {
+		job.HetLeader = 1
+		if job.ID == 2 && minute <= 60 {
+			job.CPUMilliseconds += 60_000
+		}
+	})
+	if got.cancelled[1] != 120 {
+		t.Errorf("cancelled at the minutes %v, want 120", got.cancelled)
+	}
+}
+
 func TestOnlyAnIdleJobIsCancelled(t *testing.T) {
 	gpuWithCPU := func(_ int, job *abi.JobInfo) { gpus(job, 8, 0); job.CPUMilliseconds += 60_000 }
 	for name, test := range map[string]struct {
