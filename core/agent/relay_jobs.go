@@ -38,6 +38,8 @@ func (j *linkedJob) destination(m *wire.StepMessage) string {
 	switch {
 	case m.GetToCaller():
 		return m.GetCallerNode()
+	case m.GetManager() && j.job.HetLeader() != 0 && len(j.news.GetPeers()) > 0:
+		return j.news.GetPeers()[0].GetNode()
 	case m.GetManager():
 		return j.job.Placements[0].Node
 	}
@@ -154,7 +156,7 @@ func (r *relay) forgetJobs() {
 
 // support returns what the agent's hello says about steps.
 func (r *relay) support() *wire.StepSupport {
-	support := &wire.StepSupport{ManagedSteps: true}
+	support := &wire.StepSupport{ManagedSteps: true, Components: true}
 	if r.links == nil {
 		return support
 	}

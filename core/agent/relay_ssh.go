@@ -66,7 +66,8 @@ func (r *relay) trace(request adopt.Request) bool {
 		return false
 	}
 	defer r.leave(name, answers)
-	silent := request.Job.Nodes[:min(len(request.Job.Nodes), maxTracedNodes)]
+	silent := r.nodesOf(request.Job)
+	silent = silent[:min(len(silent), maxTracedNodes)]
 	heard := func(node string) { silent = slices.DeleteFunc(silent, func(n string) bool { return n == node }) }
 	heard(r.node)
 	for late, resend := time.After(traceTimeout), time.After(0); len(silent) > 0; {
@@ -88,6 +89,20 @@ func (r *relay) trace(request adopt.Request) bool {
 		}
 	}
 	return false
+}
+
+// nodesOf returns the nodes of a job, and those of its other components if they are known.
+func (r *relay) nodesOf(job adopt.Job) (nodes []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	j := r.jobs[job.Attempt]
+	if j == nil || j.job.HetLeader() == 0 {
+		return job.Nodes
+	}
+	for _, peer := range j.news.GetPeers() {
+		nodes = append(nodes, peer.GetNode())
+	}
+	return nodes
 }
 
 // takeTrace reports whether a packet is a trace, and then answers it in the background.

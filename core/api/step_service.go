@@ -81,6 +81,7 @@ func (s stepService) signalStep(
 		if core.KindOf(err) == core.Conflict && q.GetSignal() == 0 && s.finished(ref) {
 			err = nil // as with cancelling a finished job
 		}
+		reached := false // a step of a heterogeneous job need not run in all components
 		for _, job := range jobs {
 			failed := s.server.config.Steps.Managers.SignalStep(ctx, job, core.StepID(q.GetStep()), q.GetSignal(), id.User)
 			if failed != nil {
@@ -88,6 +89,10 @@ func (s stepService) signalStep(
 				continue
 			}
 			done.Changed++
+			reached = job.HetLeader() != 0
+		}
+		if reached && core.KindOf(err) == core.Conflict {
+			err = nil
 		}
 		done.Errors = append(done.Errors, err)
 	}

@@ -75,9 +75,13 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 	query.answer <- answer
 }
 
-// querySteps asks the first node of a job. An Unavailable error means that its agent did not answer, a NotFound
+// querySteps asks the step manager of a job. An Unavailable error means that its agent did not answer, a NotFound
 // error that the agent is too old to manage steps.
 func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuery) ([]core.Step, error) {
+	if job.HetLeader() != 0 && m.GetNotice() == "" {
+		m.Component = uint64(job.ID)
+		job = managing(t.view(), job)
+	}
 	node := firstNode(job)
 	s := t.session(node)
 	if s == nil || !s.welcomed.Load() || s.over() {
@@ -118,9 +122,14 @@ func (d *Dispatch) LiveSteps(
 	if t == nil {
 		return nil, nil, errNotLeading()
 	}
-	byNode := map[string][]*core.Job{}
+	view, byNode := t.view(), map[string][]*core.Job{}
+	wanted, asked := map[core.JobID]bool{}, map[core.JobID]bool{}
 	for _, job := range jobs {
-		byNode[firstNode(job)] = append(byNode[firstNode(job)], job)
+		wanted[job.ID] = true
+		if job = managing(view, job); !asked[job.ID] && job.State.Allocated() {
+			asked[job.ID] = true
+			byNode[firstNode(job)] = append(byNode[firstNode(job)], job)
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepListTimeout)
 	defer cancel()
@@ -145,6 +154,7 @@ func (d *Dispatch) LiveSteps(
 		})
 	}
 	_ = group.Wait() // no function fails
+	steps = slices.DeleteFunc(steps, func(step core.Step) bool { return !wanted[step.Job] })
 	slices.Sort(unreachable)
 	return steps, slices.Compact(unreachable), nil
 }

@@ -137,32 +137,38 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	view := s.tenure.view()
 	job := view.Job(core.JobID(m.GetJob()))
 	switch {
-	case job == nil || !job.State.Allocated() || job.Attempt != m.GetAttempt():
+	case !runs(job, m.GetAttempt()):
 		return "job " + core.JobID(m.GetJob()).String() + " is no longer running"
 	case job.Spec.UID != uid:
 		return "permission denied: job " + job.DisplayID() + " belongs to another user; only its owner can start tasks in it"
 	case from != "" && !holdsNode(job, from):
 		return "node " + from + " is not allocated to job " + job.DisplayID()
 	}
-	if blocked, why := blockLost(view, job, m, from); blocked {
+	to := recipient(view, job, m)
+	if job = componentOn(view, job, to); !runs(job, m.GetAttempt()) {
+		return "job " + job.DisplayID() + " is no longer running"
+	}
+	if blocked, why := blockLost(view, job, from, to); blocked {
 		return why
+	}
+	forward := func(record *wire.Job) string {
+		m.Job = uint64(job.ID)
+		s.offer(to, transit(m, uid, record))
+		return ""
 	}
 	switch {
 	case m.GetToCaller() && m.GetCallerNode() == "":
 		return s.tell(m, uid)
 	case m.GetToCaller():
-		s.offer(m.GetCallerNode(), transit(m, uid, nil))
-		return ""
-	case m.GetManager() && !s.nodes.supportsManaged(firstNode(job)):
+		return forward(nil)
+	case m.GetManager() && !s.nodes.supportsManaged(to):
 		return "no step manager"
 	case m.GetManager():
-		s.offer(firstNode(job), transit(m, uid, nil))
-		return ""
+		return forward(nil)
 	case !holdsNode(job, m.GetNode()):
 		return "node " + m.GetNode() + " is not allocated to job " + job.DisplayID()
 	case m.GetBody().GetStart() == nil:
-		s.offer(m.GetNode(), transit(m, uid, nil))
-		return ""
+		return forward(nil)
 	case job.State == core.JobCompleting:
 		return "job " + job.DisplayID() + " is ending"
 	case job.State == core.JobSuspended:
@@ -187,8 +193,7 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		}
 		return s.deliver(m, uid, from)
 	}
-	s.offer(m.GetNode(), transit(m, uid, wire.FromJob(job)))
-	return ""
+	return forward(wire.FromJob(job))
 }
 
 func holdsNode(job *core.Job, node string) bool {

@@ -15,7 +15,8 @@ import (
 )
 
 // stepJobs keeps agents with direct links informed about their jobs, so that they can run steps without the leader.
-// It tracks every job with several nodes, and a job with one node once its owner has asked for access.
+// It tracks every job with several nodes or components, and a job with one node once its owner has asked for access.
+// Each component has its own entry and members, and the peers of all.
 type stepJobs struct {
 	steps *steps
 
@@ -31,6 +32,7 @@ type stepJob struct {
 	unheard map[string]bool  // nodes that are up but have not connected to this leader yet
 	digest  []byte           // of the peers; nil while a node is unheard
 	lost    []*wire.LostNode // replaced instead of changed, like peers
+	dropped []*wire.LostNode // those of lost that the step manager is told of
 	members map[string]*member
 }
 
@@ -59,9 +61,23 @@ func phaseOf(job *core.Job) wire.StepJobPhase {
 func (s *stepJobs) observe(view *state.View, job *core.Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(job.Placements) > 1 || s.jobs[job.ID] != nil {
+	if s.follows(job) {
 		s.track(view, job)
 	}
+}
+
+func (s *stepJobs) follows(job *core.Job) bool {
+	return len(job.Placements) > 1 || job.HetLeader() != 0 || s.jobs[job.ID] != nil
+}
+
+// trackWhole returns the entries of a job and of its other components that have nodes.
+func (s *stepJobs) trackWhole(view *state.View, job *core.Job) (entries []*stepJob) {
+	for _, component := range wholeJob(view, job) {
+		if j := s.track(view, component); j != nil {
+			entries = append(entries, j)
+		}
+	}
+	return entries
 }
 
 // track brings a job's entry and its members up to date. It returns nil if the job has no nodes.
@@ -76,6 +92,11 @@ func (s *stepJobs) track(view *state.View, job *core.Job) *stepJob {
 		}
 		delete(s.jobs, job.ID)
 		j = nil
+		for id := range job.Components() {
+			if other := s.jobs[id]; other != nil && s.updateLosses(view, other) {
+				other.informAll()
+			}
+		}
 	}
 	if !job.State.Allocated() {
 		return nil
@@ -97,12 +118,20 @@ func (j *stepJob) informAll() {
 
 func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
 	j := &stepJob{job: job, unheard: map[string]bool{}, members: map[string]*member{}}
-	j.lost = lostNodes(view, job)
-	for _, on := range job.Placements {
-		if _, known := s.steps.nodes.find(on.Node); !known && view.Node(on.Node) != nil && !j.hasLost(on.Node) {
-			j.unheard[on.Node] = true
+	j.lost, j.dropped = s.steps.nodes.lost(view, job)
+	for _, component := range wholeJob(view, job) {
+		var id uint64
+		if component.HetLeader() != 0 {
+			id = uint64(component.ID)
 		}
-		j.peers = append(j.peers, s.peerOf(j, on.Node))
+		for _, on := range component.Placements {
+			if _, known := s.steps.nodes.find(on.Node); !known && view.Node(on.Node) != nil && !j.hasLost(on.Node) {
+				j.unheard[on.Node] = true
+			}
+			j.peers = append(j.peers, s.peerOf(j, on.Node, id))
+		}
+	}
+	for _, on := range job.Placements {
 		if to := s.steps.tenure.session(on.Node); to != nil && to.joined.Load() {
 			s.enrol(j, &member{session: to})
 		}
@@ -115,7 +144,8 @@ func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
 func (s *stepJobs) enrol(j *stepJob, m *member) {
 	node, _ := s.steps.nodes.find(m.session.node)
 	m.relayed = node.peer.GetAddress() == ""
-	if m.relayed && !(node.managed && m.session.node == firstNode(j.job) && j.job.Spec.On().NoKill) {
+	survives := j.job.Spec.On().NoKill || j.job.HetLeader() != 0
+	if m.relayed && !(node.managed && m.session.node == firstNode(j.job) && survives) {
 		delete(j.members, m.session.node)
 		return
 	}
@@ -143,38 +173,40 @@ func (s *stepJobs) join(view *state.View, to *session, listed []*wire.StepJob) {
 	}
 	for job := range view.JobsOn(to.node) {
 		digest, informed := digests[job.ID]
-		if !informed && len(job.Placements) < 2 && s.jobs[job.ID] == nil {
+		if !informed && !s.follows(job) {
 			continue
 		}
-		if j := s.track(view, job); j != nil {
-			s.rejoin(view, j, &member{session: to, informed: informed, digest: digest})
+		for _, j := range s.trackWhole(view, job) {
+			if j.job.ID == job.ID {
+				s.enrol(j, &member{session: to, informed: informed, digest: digest})
+			}
+			s.rejoin(view, j, to.node)
 		}
 	}
 	to.joined.Store(true)
 }
 
-// rejoin enrols a newly connected agent, and tells the job's other agents if its endpoint has changed.
-func (s *stepJobs) rejoin(view *state.View, j *stepJob, m *member) {
-	name := m.session.node
-	s.enrol(j, m)
-	changed, peer := s.updateLosses(view, j), s.peerOf(j, name)
-	at := slices.IndexFunc(j.peers, func(p *wire.StepPeer) bool { return p.GetNode() == name })
-	if at >= 0 && (j.unheard[name] || !proto.Equal(j.peers[at], peer)) {
-		delete(j.unheard, name)
-		j.peers = slices.Clone(j.peers)
-		j.peers[at] = peer
-		j.updateDigest()
-		changed = changed || j.digest != nil
+// rejoin informs a newly connected agent, and the job's other agents if its endpoint has changed.
+func (s *stepJobs) rejoin(view *state.View, j *stepJob, name string) {
+	changed := s.updateLosses(view, j)
+	if at := slices.IndexFunc(j.peers, func(p *wire.StepPeer) bool { return p.GetNode() == name }); at >= 0 {
+		if peer := s.peerOf(j, name, j.peers[at].GetJob()); j.unheard[name] || !proto.Equal(j.peers[at], peer) {
+			delete(j.unheard, name)
+			j.peers = slices.Clone(j.peers)
+			j.peers[at] = peer
+			j.updateDigest()
+			changed = changed || j.digest != nil
+		}
 	}
 	if changed {
 		j.informAll()
-	} else if j.members[name] == m {
+	} else if m := j.members[name]; m != nil {
 		j.inform(m, nil)
 	}
 }
 
 // grant has the agents of a running attempt admit a caller's key, and returns their endpoints.
-func (s *stepJobs) grant(run attempt, key []byte) []*wire.StepPeer {
+func (s *stepJobs) grant(run attempt, key []byte) (peers []*wire.StepPeer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	view := s.steps.tenure.view() // under the lock, so that the router has yet to see the job's end
@@ -182,14 +214,15 @@ func (s *stepJobs) grant(run attempt, key []byte) []*wire.StepPeer {
 	if job == nil || job.Attempt != run.number {
 		return nil
 	}
-	j := s.track(view, job)
-	if j == nil {
-		return nil
+	for _, j := range s.trackWhole(view, job) {
+		for _, m := range j.members {
+			j.inform(m, key)
+		}
+		if j.job.ID == job.ID {
+			peers = j.peers
+		}
 	}
-	for _, m := range j.members {
-		j.inform(m, key)
-	}
-	return j.peers
+	return peers
 }
 
 func (s *stepJobs) clear() {
@@ -214,10 +247,7 @@ func (j *stepJob) updateDigest() {
 // inform sends an agent what it lacks, and a caller's key unless that is nil. An incomplete list of peers replaces
 // the agent's only to cut off a lost node, so a change of leader resends no list.
 func (j *stepJob) inform(m *member, callerKey []byte) {
-	news := &wire.StepJob{Job: uint64(j.job.ID), Attempt: j.job.Attempt, Phase: phaseOf(j.job)}
-	if j.job.Spec.On().NoKill {
-		news.Lost = j.lost
-	}
+	news := &wire.StepJob{Job: uint64(j.job.ID), Attempt: j.job.Attempt, Phase: phaseOf(j.job), Lost: j.dropped}
 	newLosses := !sameLosses(m.lost, j.lost)
 	if !m.relayed && (!m.informed || newLosses || j.digest != nil && !bytes.Equal(m.digest, j.digest)) {
 		if j.record == nil {

@@ -20,7 +20,7 @@ func (r *room) link(node, port string, jobs ...*wire.StepJob) *agent {
 		a.ended <- r.Serve(context.Background(), "192.0.2.7:40000", a.stream)
 		a.Abort()
 	}()
-	support := &wire.StepSupport{ManagedSteps: true, Address: ":" + port, Key: bytes.Repeat([]byte(node), 16), Jobs: jobs}
+	support := &wire.StepSupport{ManagedSteps: true, Components: true, Address: ":" + port, Key: bytes.Repeat([]byte(node), 16), Jobs: jobs}
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{
 		Node: wire.FromRegisterNode(registration(node, node)), Steps: support,
 	}}})

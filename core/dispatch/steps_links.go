@@ -34,7 +34,8 @@ func (d *Dispatch) OpenStepLinks(
 	if _, known := t.steps.nodes.find(firstNode(job)); !known {
 		return nil, core.Refuse(core.Unavailable, "job_agent_disconnected", firstNode(job), job.DisplayID())
 	}
-	response := &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job), Lost: lostNodes(view, job)}
+	response := &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job)}
+	response.Lost, _ = t.steps.nodes.lost(view, job)
 	if len(q.GetKey()) > 0 {
 		response.Peers = t.steps.jobs.grant(attempt{job.ID, job.Attempt}, q.GetKey())
 	}

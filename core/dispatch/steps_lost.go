@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -29,13 +30,23 @@ func whyLost(view *state.View, name string) string {
 	return ""
 }
 
-func lostNodes(view *state.View, job *core.Job) (lost []*wire.LostNode) {
-	for _, on := range job.Placements {
-		if why := whyLost(view, on.Node); why != "" {
-			lost = append(lost, &wire.LostNode{Node: on.Node, Reason: why})
+// lost returns the nodes of a whole job that steps cannot reach, and those of them that the job goes on without.
+func (n *stepNodes) lost(view *state.View, job *core.Job) (lost, dropped []*wire.LostNode) {
+	for _, component := range wholeJob(view, job) {
+		unusable := n.whyUnusable(component, job.Attempt)
+		for _, on := range component.Placements {
+			why := cmp.Or(unusable, whyLost(view, on.Node))
+			if why == "" {
+				continue
+			}
+			node := &wire.LostNode{Node: on.Node, Reason: why, Healthy: unusable != ""}
+			lost = append(lost, node)
+			if node.GetHealthy() || component.Spec.On().NoKill {
+				dropped = append(dropped, node)
+			}
 		}
 	}
-	return lost
+	return lost, dropped
 }
 
 func sameLosses(a, b []*wire.LostNode) bool {
@@ -76,14 +87,14 @@ func (s *stepJobs) followLosses(view *state.View) {
 
 // updateLosses brings a job's lost nodes and its peers up to date, and reports whether they changed.
 func (s *stepJobs) updateLosses(view *state.View, j *stepJob) bool {
-	lost := lostNodes(view, j.job)
+	lost, dropped := s.steps.nodes.lost(view, j.job)
 	if sameLosses(lost, j.lost) {
 		return false
 	}
-	j.lost, j.peers = lost, slices.Clone(j.peers)
-	for i, on := range j.job.Placements {
-		if j.peers[i] = s.peerOf(j, on.Node); j.hasLost(on.Node) {
-			delete(j.unheard, on.Node)
+	j.lost, j.dropped, j.peers = lost, dropped, slices.Clone(j.peers)
+	for i, peer := range j.peers {
+		if j.peers[i] = s.peerOf(j, peer.GetNode(), peer.GetJob()); j.hasLost(peer.GetNode()) {
+			delete(j.unheard, peer.GetNode())
 		}
 	}
 	j.updateDigest()
@@ -94,12 +105,17 @@ func (j *stepJob) hasLost(node string) bool {
 	return slices.ContainsFunc(j.lost, func(l *wire.LostNode) bool { return l.GetNode() == node })
 }
 
-// peerOf returns the endpoint of a job's node. That of an unknown or lost node is empty.
-func (s *stepJobs) peerOf(j *stepJob, name string) *wire.StepPeer {
-	if node, known := s.steps.nodes.find(name); known && !j.hasLost(name) {
+// peerOf returns the endpoint of a job's node. That of an unknown or lost node is empty. component is 0 unless the job
+// is heterogeneous.
+func (s *stepJobs) peerOf(j *stepJob, name string, component uint64) *wire.StepPeer {
+	switch node, known := s.steps.nodes.find(name); {
+	case !known || j.hasLost(name):
+		return &wire.StepPeer{Node: name, Job: component}
+	case component == 0:
 		return node.peer
+	default:
+		return &wire.StepPeer{Node: name, Job: component, Address: node.peer.GetAddress(), Key: node.peer.GetKey()}
 	}
-	return &wire.StepPeer{Node: name}
 }
 
 // launched repeats a job's losses to its first node, whose agent keeps them only in the job's step manager.
@@ -115,22 +131,21 @@ func (s *stepJobs) launched(job *core.Job) {
 }
 
 // recipient returns the node that a message is for, or "" for a caller outside the job's nodes.
-func recipient(job *core.Job, m *wire.StepMessage) string {
+func recipient(view *state.View, job *core.Job, m *wire.StepMessage) string {
 	switch {
 	case m.GetToCaller():
 		return m.GetCallerNode()
 	case m.GetManager():
-		return firstNode(job)
+		return firstNode(managing(view, job))
 	}
 	return m.GetNode()
 }
 
 // blockLost reports whether a message is from or for a lost node, and why its sender must give up, if it must.
-func blockLost(view *state.View, job *core.Job, m *wire.StepMessage, from string) (blocked bool, why string) {
+func blockLost(view *state.View, job *core.Job, from, to string) (blocked bool, why string) {
 	if whyLost(view, from) != "" {
 		return true, ""
 	}
-	to := recipient(job, m)
 	if why = whyLost(view, to); why == "" || !holdsNode(job, to) {
 		return false, ""
 	}

@@ -20,9 +20,10 @@ type stepNodes struct {
 }
 
 type stepNode struct {
-	managed bool
-	relayed bool           // a client has used the relay although the node has direct links
-	peer    *wire.StepPeer // without an address if the node has no direct links
+	managed    bool
+	components bool
+	relayed    bool           // a client has used the relay although the node has direct links
+	peer       *wire.StepPeer // without an address if the node has no direct links
 }
 
 func (n *stepNodes) announce(node core.RegisterNode, support *wire.StepSupport) {
@@ -39,7 +40,7 @@ func (n *stepNodes) announce(node core.RegisterNode, support *wire.StepSupport) 
 	if n.known == nil {
 		n.known = map[string]stepNode{}
 	}
-	n.known[node.Name] = stepNode{managed: support.GetManagedSteps(), peer: peer}
+	n.known[node.Name] = stepNode{managed: support.GetManagedSteps(), components: support.GetComponents(), peer: peer}
 }
 
 func (n *stepNodes) find(name string) (node stepNode, known bool) {
@@ -69,10 +70,10 @@ func (n *stepNodes) supportsManaged(name string) bool {
 }
 
 // managed reports whether all agents of a job support managed steps. One that has not connected to this leader yet
-// does if it is registered with the same version as the job's first node.
+// does if it is registered with the same version as the job's first node. A later component has no step manager.
 func (n *stepNodes) managed(view *state.View, job *core.Job) bool {
 	first := view.Node(firstNode(job))
-	if first == nil {
+	if first == nil || job.Spec.On().HetOffset > 0 {
 		return false
 	}
 	for _, on := range job.Placements {

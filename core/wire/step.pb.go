@@ -82,7 +82,7 @@ func (ExchangeKind) EnumDescriptor() ([]byte, []int) {
 
 type StepMessage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"` // of a heterogeneous job: the component that has the node where the message is; transports rewrite it
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`                               // of the host
 	Caller        string                 `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`                           // a random name for one `rowel run`; empty with final: the client that submitted the job
@@ -637,6 +637,8 @@ type StepLaunch struct {
 	Options       *TaskOptions           `protobuf:"bytes,5,opt,name=options,proto3" json:"options,omitempty"`
 	Variables     []string               `protobuf:"bytes,6,rep,name=variables,proto3" json:"variables,omitempty"`                         // NAME=value for all tasks; they override the node's
 	WindowBytes   uint32                 `protobuf:"varint,7,opt,name=window_bytes,json=windowBytes,proto3" json:"window_bytes,omitempty"` // of output that the host may have in flight
+	Job           uint64                 `protobuf:"varint,8,opt,name=job,proto3" json:"job,omitempty"`                                    // as in StepNode
+	Parts         []uint32               `protobuf:"varint,9,rep,packed,name=parts,proto3" json:"parts,omitempty"`                         // of each node of the step; none: it has one part
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -718,6 +720,20 @@ func (x *StepLaunch) GetWindowBytes() uint32 {
 		return x.WindowBytes
 	}
 	return 0
+}
+
+func (x *StepLaunch) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *StepLaunch) GetParts() []uint32 {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
 }
 
 // The options of srun that apply where the tasks run.
@@ -1280,6 +1296,7 @@ type TaskEnd struct {
 	Usage         *StepUsage             `protobuf:"bytes,6,opt,name=usage,proto3" json:"usage,omitempty"`                                   // of all tasks of the node; set when the last has exited
 	Errno         int32                  `protobuf:"varint,7,opt,name=errno,proto3" json:"errno,omitempty"`                                  // with problem: of exec, if that failed
 	OutOfMemory   bool                   `protobuf:"varint,8,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"` // the kernel killed it, or a child whose failure it passed on, at the job's memory limit
+	Terminated    bool                   `protobuf:"varint,9,opt,name=terminated,proto3" json:"terminated,omitempty"`                        // of a heterogeneous step: it was told to end, by the caller or because its job ends
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1366,6 +1383,13 @@ func (x *TaskEnd) GetErrno() int32 {
 func (x *TaskEnd) GetOutOfMemory() bool {
 	if x != nil {
 		return x.OutOfMemory
+	}
+	return false
+}
+
+func (x *TaskEnd) GetTerminated() bool {
+	if x != nil {
+		return x.Terminated
 	}
 	return false
 }
@@ -1529,7 +1553,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	" \x01(\bR\vinputForAll\x12\x1d\n" +
 	"\n" +
 	"input_rank\x18\v \x01(\rR\tinputRank\x12(\n" +
-	"\x04step\x18\f \x01(\v2\x14.rowel.v1.StepLaunchR\x04step\"\x91\x02\n" +
+	"\x04step\x18\f \x01(\v2\x14.rowel.v1.StepLaunchR\x04step\"\xb9\x02\n" +
 	"\n" +
 	"StepLaunch\x12/\n" +
 	"\acontext\x18\x01 \x01(\v2\x15.rowel.v1.StepContextR\acontext\x12\x1f\n" +
@@ -1539,7 +1563,9 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\x05share\x18\x04 \x01(\v2\x13.rowel.v1.StepShareR\x05share\x12/\n" +
 	"\aoptions\x18\x05 \x01(\v2\x15.rowel.v1.TaskOptionsR\aoptions\x12\x1c\n" +
 	"\tvariables\x18\x06 \x03(\tR\tvariables\x12!\n" +
-	"\fwindow_bytes\x18\a \x01(\rR\vwindowBytes\"\xc5\x02\n" +
+	"\fwindow_bytes\x18\a \x01(\rR\vwindowBytes\x12\x10\n" +
+	"\x03job\x18\b \x01(\x04R\x03job\x12\x14\n" +
+	"\x05parts\x18\t \x03(\rR\x05parts\"\xc5\x02\n" +
 	"\vTaskOptions\x12/\n" +
 	"\abinding\x18\x01 \x01(\v2\x15.rowel.v1.TaskBindingR\abinding\x12\x10\n" +
 	"\x03mpi\x18\x02 \x01(\tR\x03mpi\x121\n" +
@@ -1591,7 +1617,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\bR\x05error\x12\x12\n" +
 	"\x04data\x18\x03 \x01(\fR\x04data\x12\x16\n" +
 	"\x06viewer\x18\x04 \x01(\tR\x06viewer\x12\x10\n" +
-	"\x03gap\x18\x05 \x01(\bR\x03gap\"\xe8\x01\n" +
+	"\x03gap\x18\x05 \x01(\bR\x03gap\"\x88\x02\n" +
 	"\aTaskEnd\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\rR\bexitCode\x12\x18\n" +
@@ -1600,7 +1626,10 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\x06in_mpi\x18\x05 \x01(\bR\x05inMpi\x12)\n" +
 	"\x05usage\x18\x06 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x14\n" +
 	"\x05errno\x18\a \x01(\x05R\x05errno\x12\"\n" +
-	"\rout_of_memory\x18\b \x01(\bR\voutOfMemory\"&\n" +
+	"\rout_of_memory\x18\b \x01(\bR\voutOfMemory\x12\x1e\n" +
+	"\n" +
+	"terminated\x18\t \x01(\bR\n" +
+	"terminated\"&\n" +
 	"\aEndHold\x12\x1b\n" +
 	"\texit_code\x18\x01 \x01(\rR\bexitCode\"q\n" +
 	"\vStepTransit\x12/\n" +

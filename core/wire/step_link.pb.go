@@ -230,7 +230,7 @@ func (x *OpenStepLinksRequest) GetKey() []byte {
 type OpenStepLinksResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ManagedSteps  bool                   `protobuf:"varint,1,opt,name=managed_steps,json=managedSteps,proto3" json:"managed_steps,omitempty"` // the agents of all the job's nodes support steps with a manager
-	Peers         []*StepPeer            `protobuf:"bytes,2,rep,name=peers,proto3" json:"peers,omitempty"`                                    // the job's nodes, in their order
+	Peers         []*StepPeer            `protobuf:"bytes,2,rep,name=peers,proto3" json:"peers,omitempty"`                                    // the job's nodes in their order, of all components
 	Lost          []*LostNode            `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`                                      // only the relay may be used for these
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -291,7 +291,8 @@ func (x *OpenStepLinksResponse) GetLost() []*LostNode {
 type LostNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // such as "node n2 is down: no heartbeat for 60s"
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`    // such as "node n2 is down: no heartbeat for 60s"
+	Healthy       bool                   `protobuf:"varint,3,opt,name=healthy,proto3" json:"healthy,omitempty"` // the node has not failed: its component of a heterogeneous job has ended, or cannot run steps
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -340,12 +341,20 @@ func (x *LostNode) GetReason() string {
 	return ""
 }
 
+func (x *LostNode) GetHealthy() bool {
+	if x != nil {
+		return x.Healthy
+	}
+	return false
+}
+
 // The direct link endpoint of one node.
 type StepPeer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"` // host:port; empty: the node is reached through the relay
 	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`         // Ed25519 public key of its agent
+	Job           uint64                 `protobuf:"varint,4,opt,name=job,proto3" json:"job,omitempty"`        // of a heterogeneous job: the component that has the node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -401,13 +410,21 @@ func (x *StepPeer) GetKey() []byte {
 	return nil
 }
 
+func (x *StepPeer) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
 // An agent's support for job steps, in its hello.
 type StepSupport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ManagedSteps  bool                   `protobuf:"varint,1,opt,name=managed_steps,json=managedSteps,proto3" json:"managed_steps,omitempty"`
-	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"` // host:port of its listener; without a host: the node's address; empty: no direct links
-	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`         // Ed25519 public key
-	Jobs          []*StepJob             `protobuf:"bytes,4,rep,name=jobs,proto3" json:"jobs,omitempty"`       // those that it knows, with job, attempt and digest only
+	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`        // host:port of its listener; without a host: the node's address; empty: no direct links
+	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                // Ed25519 public key
+	Jobs          []*StepJob             `protobuf:"bytes,4,rep,name=jobs,proto3" json:"jobs,omitempty"`              // those that it knows, with job, attempt and digest only
+	Components    bool                   `protobuf:"varint,5,opt,name=components,proto3" json:"components,omitempty"` // steps of heterogeneous jobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,17 +487,24 @@ func (x *StepSupport) GetJobs() []*StepJob {
 	return nil
 }
 
-// Describes a job on the node to an agent that has direct links, or that manages the steps of a job with no_kill.
+func (x *StepSupport) GetComponents() bool {
+	if x != nil {
+		return x.Components
+	}
+	return false
+}
+
+// Describes a job on the node to an agent that has direct links, or that manages the steps of a job with no_kill or components.
 type StepJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Phase         StepJobPhase           `protobuf:"varint,3,opt,name=phase,proto3,enum=rowel.v1.StepJobPhase" json:"phase,omitempty"`
 	Record        *Job                   `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`                           // set together with peers and digest; not set: they are unchanged
-	Peers         []*StepPeer            `protobuf:"bytes,5,rep,name=peers,proto3" json:"peers,omitempty"`                             // the job's nodes, in their order
+	Peers         []*StepPeer            `protobuf:"bytes,5,rep,name=peers,proto3" json:"peers,omitempty"`                             // the job's nodes in their order, of all components
 	Digest        []byte                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`                           // identifies record and peers
 	CallerKeys    [][]byte               `protobuf:"bytes,7,rep,name=caller_keys,json=callerKeys,proto3" json:"caller_keys,omitempty"` // additional keys of the job's owner to admit
-	Lost          []*LostNode            `protobuf:"bytes,8,rep,name=lost,proto3" json:"lost,omitempty"`                               // all nodes that a job with no_kill has to do without at present
+	Lost          []*LostNode            `protobuf:"bytes,8,rep,name=lost,proto3" json:"lost,omitempty"`                               // all nodes that a job with no_kill or components has to do without at present
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -587,19 +611,24 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x15OpenStepLinksResponse\x12#\n" +
 	"\rmanaged_steps\x18\x01 \x01(\bR\fmanagedSteps\x12(\n" +
 	"\x05peers\x18\x02 \x03(\v2\x12.rowel.v1.StepPeerR\x05peers\x12&\n" +
-	"\x04lost\x18\x03 \x03(\v2\x12.rowel.v1.LostNodeR\x04lost\"6\n" +
+	"\x04lost\x18\x03 \x03(\v2\x12.rowel.v1.LostNodeR\x04lost\"P\n" +
 	"\bLostNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"J\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
+	"\ahealthy\x18\x03 \x01(\bR\ahealthy\"\\\n" +
 	"\bStepPeer\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
-	"\x03key\x18\x03 \x01(\fR\x03key\"\x85\x01\n" +
+	"\x03key\x18\x03 \x01(\fR\x03key\x12\x10\n" +
+	"\x03job\x18\x04 \x01(\x04R\x03job\"\xa5\x01\n" +
 	"\vStepSupport\x12#\n" +
 	"\rmanaged_steps\x18\x01 \x01(\bR\fmanagedSteps\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\fR\x03key\x12%\n" +
-	"\x04jobs\x18\x04 \x03(\v2\x11.rowel.v1.StepJobR\x04jobs\"\x95\x02\n" +
+	"\x04jobs\x18\x04 \x03(\v2\x11.rowel.v1.StepJobR\x04jobs\x12\x1e\n" +
+	"\n" +
+	"components\x18\x05 \x01(\bR\n" +
+	"components\"\x95\x02\n" +
 	"\aStepJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12,\n" +

@@ -99,6 +99,8 @@ type StepRequest struct {
 	TasksPerCore     uint32                 `protobuf:"varint,14,opt,name=tasks_per_core,json=tasksPerCore,proto3" json:"tasks_per_core,omitempty"`
 	TimeLimitSeconds uint32                 `protobuf:"varint,15,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: none
 	Outside          bool                   `protobuf:"varint,16,opt,name=outside,proto3" json:"outside,omitempty"`                                             // the caller is not in the job, so that inherited is not from its environment
+	Component        uint32                 `protobuf:"varint,17,opt,name=component,proto3" json:"component,omitempty"`                                         // of a heterogeneous job: the offset of the component to run in
+	Others           []*StepRequest         `protobuf:"bytes,18,rep,name=others,proto3" json:"others,omitempty"`                                                // the later parts of a heterogeneous step; each gets nodes of its own
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -243,6 +245,20 @@ func (x *StepRequest) GetOutside() bool {
 		return x.Outside
 	}
 	return false
+}
+
+func (x *StepRequest) GetComponent() uint32 {
+	if x != nil {
+		return x.Component
+	}
+	return 0
+}
+
+func (x *StepRequest) GetOthers() []*StepRequest {
+	if x != nil {
+		return x.Others
+	}
+	return nil
 }
 
 // The size of a step. A zero or empty field is not given.
@@ -586,6 +602,8 @@ type StepNode struct {
 	Ranks         []uint32               `protobuf:"varint,2,rep,packed,name=ranks,proto3" json:"ranks,omitempty"`
 	Share         *StepShare             `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
 	GpusPerTask   uint32                 `protobuf:"varint,4,opt,name=gpus_per_task,json=gpusPerTask,proto3" json:"gpus_per_task,omitempty"` // as asked or inherited; 0: neither
+	Part          uint32                 `protobuf:"varint,5,opt,name=part,proto3" json:"part,omitempty"`                                    // 0: of the request itself; from 1: of its others
+	Job           uint64                 `protobuf:"varint,6,opt,name=job,proto3" json:"job,omitempty"`                                      // the job or component that has the node; 0: neither the job nor the step is heterogeneous
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -648,6 +666,20 @@ func (x *StepNode) GetGpusPerTask() uint32 {
 	return 0
 }
 
+func (x *StepNode) GetPart() uint32 {
+	if x != nil {
+		return x.Part
+	}
+	return 0
+}
+
+func (x *StepNode) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
 // An instruction from the manager for the tasks of a step.
 type StepOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -657,6 +689,7 @@ type StepOrder struct {
 	Attach        string                 `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`                     // instead of the above: copy the output for this viewer from now on
 	Detach        string                 `protobuf:"bytes,5,opt,name=detach,proto3" json:"detach,omitempty"`                     // stop copying the output for this viewer
 	LostNode      string                 `protobuf:"bytes,6,opt,name=lost_node,json=lostNode,proto3" json:"lost_node,omitempty"` // instead of the above: the step fails, for the reason in cause, if it still has tasks there
+	Job           uint64                 `protobuf:"varint,7,opt,name=job,proto3" json:"job,omitempty"`                          // the signal is only for the tasks in this component; a component sends such an order to the manager
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -733,6 +766,13 @@ func (x *StepOrder) GetLostNode() string {
 	return ""
 }
 
+func (x *StepOrder) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
 // A request to follow a running step. The manager answers with its grant, and later with its result.
 type StepAttach struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -783,6 +823,7 @@ type StepProgress struct {
 	Usage         *StepUsage             `protobuf:"bytes,1,opt,name=usage,proto3" json:"usage,omitempty"`
 	Sessions      []int32                `protobuf:"varint,2,rep,packed,name=sessions,proto3" json:"sessions,omitempty"`                    // of the tasks that the caller runs itself, on the manager's node
 	OutOfMemory   string                 `protobuf:"bytes,3,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"` // from a host: why it has killed its tasks
+	Job           uint64                 `protobuf:"varint,4,opt,name=job,proto3" json:"job,omitempty"`                                     // of a step across components: the one that the usage is of
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -838,6 +879,13 @@ func (x *StepProgress) GetOutOfMemory() string {
 	return ""
 }
 
+func (x *StepProgress) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
 // How a step ended, or that its caller no longer waits for resources.
 type StepResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -846,6 +894,8 @@ type StepResult struct {
 	Signal        int32                  `protobuf:"varint,3,opt,name=signal,proto3" json:"signal,omitempty"`
 	Usage         *StepUsage             `protobuf:"bytes,4,opt,name=usage,proto3" json:"usage,omitempty"`
 	Message       string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Job           uint64                 `protobuf:"varint,6,opt,name=job,proto3" json:"job,omitempty"`              // set in components
+	Components    []*StepResult          `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"` // of a step across components: how it ended in each
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -915,11 +965,25 @@ func (x *StepResult) GetMessage() string {
 	return ""
 }
 
+func (x *StepResult) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *StepResult) GetComponents() []*StepResult {
+	if x != nil {
+		return x.Components
+	}
+	return nil
+}
+
 var File_core_wire_step_manager_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\n" +
-	"\x1ccore/wire/step_manager.proto\x12\browel.v1\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\xb6\x04\n" +
+	"\x1ccore/wire/step_manager.proto\x12\browel.v1\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\x83\x05\n" +
 	"\vStepRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x05asked\x18\x02 \x01(\v2\x13.rowel.v1.StepShapeR\x05asked\x121\n" +
@@ -940,7 +1004,9 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x10threads_per_core\x18\r \x01(\rR\x0ethreadsPerCore\x12$\n" +
 	"\x0etasks_per_core\x18\x0e \x01(\rR\ftasksPerCore\x12,\n" +
 	"\x12time_limit_seconds\x18\x0f \x01(\rR\x10timeLimitSeconds\x12\x18\n" +
-	"\aoutside\x18\x10 \x01(\bR\aoutsideB\v\n" +
+	"\aoutside\x18\x10 \x01(\bR\aoutside\x12\x1c\n" +
+	"\tcomponent\x18\x11 \x01(\rR\tcomponent\x12-\n" +
+	"\x06others\x18\x12 \x03(\v2\x15.rowel.v1.StepRequestR\x06othersB\v\n" +
 	"\t_relative\"\xe2\x03\n" +
 	"\tStepShape\x12\x1b\n" +
 	"\tmin_nodes\x18\x01 \x01(\rR\bminNodes\x12\x1b\n" +
@@ -981,33 +1047,41 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x03job\x18\t \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\n" +
 	" \x01(\rR\aattemptB\a\n" +
-	"\x05_step\"\x83\x01\n" +
+	"\x05_step\"\xa9\x01\n" +
 	"\bStepNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05ranks\x18\x02 \x03(\rR\x05ranks\x12)\n" +
 	"\x05share\x18\x03 \x01(\v2\x13.rowel.v1.StepShareR\x05share\x12\"\n" +
-	"\rgpus_per_task\x18\x04 \x01(\rR\vgpusPerTask\"\xa4\x01\n" +
+	"\rgpus_per_task\x18\x04 \x01(\rR\vgpusPerTask\x12\x12\n" +
+	"\x04part\x18\x05 \x01(\rR\x04part\x12\x10\n" +
+	"\x03job\x18\x06 \x01(\x04R\x03job\"\xb6\x01\n" +
 	"\tStepOrder\x12\x16\n" +
 	"\x06signal\x18\x01 \x01(\x05R\x06signal\x12\x1c\n" +
 	"\tterminate\x18\x02 \x01(\bR\tterminate\x12\x14\n" +
 	"\x05cause\x18\x03 \x01(\tR\x05cause\x12\x16\n" +
 	"\x06attach\x18\x04 \x01(\tR\x06attach\x12\x16\n" +
 	"\x06detach\x18\x05 \x01(\tR\x06detach\x12\x1b\n" +
-	"\tlost_node\x18\x06 \x01(\tR\blostNode\" \n" +
+	"\tlost_node\x18\x06 \x01(\tR\blostNode\x12\x10\n" +
+	"\x03job\x18\a \x01(\x04R\x03job\" \n" +
 	"\n" +
 	"StepAttach\x12\x12\n" +
-	"\x04step\x18\x01 \x01(\rR\x04step\"y\n" +
+	"\x04step\x18\x01 \x01(\rR\x04step\"\x8b\x01\n" +
 	"\fStepProgress\x12)\n" +
 	"\x05usage\x18\x01 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\x05R\bsessions\x12\"\n" +
-	"\rout_of_memory\x18\x03 \x01(\tR\voutOfMemory\"\xb0\x01\n" +
+	"\rout_of_memory\x18\x03 \x01(\tR\voutOfMemory\x12\x10\n" +
+	"\x03job\x18\x04 \x01(\x04R\x03job\"\xf8\x01\n" +
 	"\n" +
 	"StepResult\x12(\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x12.rowel.v1.JobStateR\x05state\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\x05R\bexitCode\x12\x16\n" +
 	"\x06signal\x18\x03 \x01(\x05R\x06signal\x12)\n" +
 	"\x05usage\x18\x04 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x18\n" +
-	"\amessage\x18\x05 \x01(\tR\amessage*\x90\x01\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x12\x10\n" +
+	"\x03job\x18\x06 \x01(\x04R\x03job\x124\n" +
+	"\n" +
+	"components\x18\a \x03(\v2\x14.rowel.v1.StepResultR\n" +
+	"components*\x90\x01\n" +
 	"\fDistribution\x12\x1c\n" +
 	"\x18DISTRIBUTION_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13DISTRIBUTION_CYCLIC\x10\x01\x12\x16\n" +
@@ -1051,17 +1125,19 @@ var file_core_wire_step_manager_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.StepRequest.asked:type_name -> rowel.v1.StepShape
 	2,  // 1: rowel.v1.StepRequest.inherited:type_name -> rowel.v1.StepShape
 	0,  // 2: rowel.v1.StepRequest.distribution:type_name -> rowel.v1.Distribution
-	4,  // 3: rowel.v1.StepGrant.context:type_name -> rowel.v1.StepContext
-	5,  // 4: rowel.v1.StepGrant.nodes:type_name -> rowel.v1.StepNode
-	10, // 5: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
-	11, // 6: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
-	12, // 7: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
-	11, // 8: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	1,  // 3: rowel.v1.StepRequest.others:type_name -> rowel.v1.StepRequest
+	4,  // 4: rowel.v1.StepGrant.context:type_name -> rowel.v1.StepContext
+	5,  // 5: rowel.v1.StepGrant.nodes:type_name -> rowel.v1.StepNode
+	10, // 6: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
+	11, // 7: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
+	12, // 8: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
+	11, // 9: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
+	9,  // 10: rowel.v1.StepResult.components:type_name -> rowel.v1.StepResult
+	11, // [11:11] is the sub-list for method output_type
+	11, // [11:11] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_manager_proto_init() }

@@ -409,6 +409,7 @@ type StepQuery struct {
 	Signal        *StepSignal            `protobuf:"bytes,4,opt,name=signal,proto3" json:"signal,omitempty"`
 	Finished      bool                   `protobuf:"varint,20,opt,name=finished,proto3" json:"finished,omitempty"`                    // the agent adds the finished steps that are not acknowledged
 	Batch         bool                   `protobuf:"varint,21,opt,name=batch,proto3" json:"batch,omitempty"`                          // the agent adds the usage of the batch script, as step 4294967291
+	Component     uint64                 `protobuf:"varint,22,opt,name=component,proto3" json:"component,omitempty"`                  // of a heterogeneous job: the one whose step the signal or time limit is for
 	Notice        string                 `protobuf:"bytes,200,opt,name=notice,proto3" json:"notice,omitempty"`                        // instead of the above: a line for the error file of the batch script
 	TimeLimit     *StepTimeLimit         `protobuf:"bytes,201,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"` // instead of the above
 	unknownFields protoimpl.UnknownFields
@@ -485,6 +486,13 @@ func (x *StepQuery) GetBatch() bool {
 		return x.Batch
 	}
 	return false
+}
+
+func (x *StepQuery) GetComponent() uint64 {
+	if x != nil {
+		return x.Component
+	}
+	return 0
 }
 
 func (x *StepQuery) GetNotice() string {
@@ -904,14 +912,15 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x03max\x18\x01 \x01(\rR\x03max\x12\x19\n" +
 	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +
 	"\bmax_node\x18\x03 \x01(\tR\amaxNode\x12\x14\n" +
-	"\x05total\x18\x04 \x01(\x04R\x05total\"\x83\x02\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\"\xa1\x02\n" +
 	"\tStepQuery\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x03 \x01(\rR\aattempt\x12,\n" +
 	"\x06signal\x18\x04 \x01(\v2\x14.rowel.v1.StepSignalR\x06signal\x12\x1a\n" +
 	"\bfinished\x18\x14 \x01(\bR\bfinished\x12\x14\n" +
-	"\x05batch\x18\x15 \x01(\bR\x05batch\x12\x17\n" +
+	"\x05batch\x18\x15 \x01(\bR\x05batch\x12\x1c\n" +
+	"\tcomponent\x18\x16 \x01(\x04R\tcomponent\x12\x17\n" +
 	"\x06notice\x18\xc8\x01 \x01(\tR\x06notice\x127\n" +
 	"\n" +
 	"time_limit\x18\xc9\x01 \x01(\v2\x17.rowel.v1.StepTimeLimitR\ttimeLimit\"=\n" +

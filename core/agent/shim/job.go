@@ -42,6 +42,7 @@ type job struct {
 	logger   hclog.Logger
 	clock    *limitClock
 	steps    *steps // nil: the job has no step manager here
+	agent    newsTransport
 
 	exited func(core.JobReport) // tells the result before the epilog; may be nil
 

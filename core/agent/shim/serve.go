@@ -199,7 +199,8 @@ func (s *server) obey(request *wire.ShimRequest) error {
 		j.backlog = &backlog{spool: s.spool, attempt: j.attempt, wake: s.unwritten}
 		j.exited, j.syncer = s.tellExit, s.syncer
 		s.noteBusy()
-		j.steps, s.job = newSteps(j, s.news), j
+		j.agent = s.news
+		j.steps, s.job = newSteps(j), j
 		go func() { s.finish(j.run()) }()
 	case *wire.ShimRequest_End:
 		report, err := wire.ToReport(kind.End.GetReport())
@@ -227,7 +228,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 		}
 	case *wire.ShimRequest_Step:
 		if j := s.job; j != nil && j.steps != nil && j.is(kind.Step.GetJob(), kind.Step.GetAttempt()) {
-			j.steps.Take(kind.Step, j.steps.agent)
+			j.steps.Take(kind.Step, j.agent)
 		}
 	case *wire.ShimRequest_StepQuery:
 		answer := &wire.StepAnswer{Request: kind.StepQuery.GetRequest()}

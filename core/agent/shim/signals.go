@@ -1,8 +1,10 @@
 package shim
 
 import (
+	"crypto/rand"
 	"os"
 	"strconv"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/notice"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -65,6 +68,12 @@ func (j *job) signal(sig unix.Signal, scope wire.SignalScope) {
 	if j.process == nil {
 		return
 	}
+	if j.info.Spec.On().HetOffset > 0 { // it has no script, and no processes but those of steps
+		if scope != wire.SignalScope_SIGNAL_SCOPE_SCRIPT {
+			go j.signalThroughLeader(sig)
+		}
+		return
+	}
 	isScript, all := len(j.payload.Script) > 0, scope == wire.SignalScope_SIGNAL_SCOPE_ALL
 	if isScript && scope == wire.SignalScope_SIGNAL_SCOPE_SCRIPT {
 		procfs.Signal(j.script(), sig)
@@ -110,4 +119,17 @@ func (s spared) withKeepers() spared {
 		}
 	}
 	return s
+}
+
+// signalThroughLeader has the step manager of a heterogeneous job signal the tasks in this component. No answer can reach
+// a shim, so it repeats the message for as long as the manager recognizes a repetition.
+func (j *job) signalThroughLeader(sig unix.Signal) {
+	message := &wire.StepMessage{
+		Job: uint64(j.attempt.Job), Attempt: j.attempt.Number, Manager: true, Caller: rand.Text(), Number: 1,
+		Body: &wire.StepBody{Kind: &wire.StepBody_Order{Order: &wire.StepOrder{Signal: int32(sig), Job: uint64(j.attempt.Job)}}},
+	}
+	for delay := steplink.Beat; delay < steplink.CallerTimeout/2; delay *= 2 {
+		j.agent.Post(message)
+		time.Sleep(delay)
+	}
 }

@@ -23,8 +23,7 @@ const bufferedNews = 4096
 // steps is the step manager of a job with its two transports: the agent, and a socket for srun on this node.
 type steps struct {
 	*stepmgr.Manager
-	job   *job
-	agent newsTransport
+	job *job
 
 	mu          sync.Mutex // guards all below
 	listener    *net.UnixListener
@@ -44,15 +43,21 @@ func (t newsTransport) Post(m *wire.StepMessage) {
 }
 
 // newSteps returns the step manager of a job, or nil if the job has none on this node.
-func newSteps(j *job, news chan<- *wire.ShimNews) *steps {
+func newSteps(j *job) *steps {
 	launch := j.order.GetLaunch()
 	if !launch.GetManagedSteps() || nodeIndex(j.info, j.node) != 0 {
 		return nil
 	}
-	s := &steps{job: j, agent: news, callers: map[*net.UnixConn]int{}}
+	var later []stepmgr.Component
+	for _, component := range launch.GetComponents() {
+		if record, err := wire.ToJob(component.GetJob()); err == nil && record.ID != j.info.ID { // it is as valid as j.info
+			later = append(later, stepmgr.Component{Job: record, ThreadsPerCore: component.GetThreadsPerCore()})
+		}
+	}
+	s := &steps{job: j, callers: map[*net.UnixConn]int{}}
 	s.Manager = stepmgr.New(stepmgr.Config{
-		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Slurm: launch.GetSlurm(), KillWait: j.killWait,
-		LimitMemory: j.order.GetControlGroups(), Hosts: s.agent, Kill: killSessions, Record: j.backlog.addStep,
+		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Later: later, Slurm: launch.GetSlurm(), KillWait: j.killWait,
+		LimitMemory: j.order.GetControlGroups(), Hosts: j.agent, Kill: killSessions, Record: j.backlog.addStep,
 	})
 	return s
 }

@@ -11,10 +11,15 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// componentGrace delays the time limit of a heterogeneous job's later components. Their clocks start apart from the
+// leader's, which must be the first to reach an equal limit: the script would otherwise see its steps fail, and go on.
+const componentGrace = 5 * time.Second
+
 // limitClock measures a job's run time against a limit that may change. It does not count suspensions.
 type limitClock struct {
 	notice time.Duration // how long before the limit warn is called
 	warn   func()        // nil: the job wants no warning
+	grace  time.Duration // how long after the limit expire is called
 	expire func(limit time.Duration)
 
 	mu        sync.Mutex // guards all below
@@ -30,6 +35,9 @@ type limitClock struct {
 func (j *job) newLimitClock() *limitClock {
 	terms := j.info.Spec.On()
 	c := &limitClock{limit: j.info.Spec.TimeLimit, notice: terms.Notice}
+	if terms.HetOffset > 0 {
+		c.grace = componentGrace
+	}
 	c.expire = func(limit time.Duration) {
 		j.stop(core.JobReport{
 			State: core.JobTimeout, Reason: core.ReasonTimeLimit,
@@ -72,9 +80,9 @@ func (c *limitClock) update(change func()) {
 		c.timer.Stop()
 	}
 	if c.counting() && c.limit != core.Unlimited {
-		next := c.limit
+		next := c.limit + c.grace
 		if c.warn != nil && !c.warned {
-			next -= c.notice
+			next = c.limit - c.notice
 		}
 		c.timer = time.AfterFunc(next-c.elapsed, c.tick)
 	}
@@ -88,7 +96,7 @@ func (c *limitClock) tick() {
 	c.update(func() {
 		switch limit := c.limit; {
 		case !c.counting() || limit == core.Unlimited:
-		case c.elapsed >= limit && (c.warn == nil || c.warned || c.notice > 0):
+		case c.elapsed >= limit+c.grace && (c.warn == nil || c.warned || c.notice > 0):
 			c.running, act = false, func() { c.expire(limit) }
 		case c.warn != nil && !c.warned && c.elapsed >= limit-c.notice:
 			c.warned, act = true, c.warn

@@ -29,6 +29,7 @@ func TestLimitClock(t *testing.T) {
 			time.Sleep(15 * m)
 			c.setLimit(20 * m)
 		}, "warn@18m0s 20m0s@20m0s"},
+		"of a later component": {func(c *limitClock) { c.update(func() { c.grace = componentGrace }) }, "warn@8m0s 10m0s@10m5s"},
 		"changed while suspended": {func(c *limitClock) {
 			time.Sleep(m)
 			c.setSuspended(true)

@@ -37,6 +37,10 @@ type Call struct {
 
 	Options *Options // nil: the tasks run on Nodes, without the step manager
 
+	// Others are the later parts of a heterogeneous step, each with Options. A part has its own command, environment,
+	// directory, streams and options. The job, the ways, the terminal, the signals and the MPI type are this call's.
+	Others []*Call
+
 	mu      sync.Mutex // guards the two below; Run sets each once
 	manager *managerLink
 	running *run
@@ -111,7 +115,10 @@ func (c *Call) options() *Options {
 	return c.Options
 }
 
-func (c *Call) parts() (*managerLink, *run) {
+// parts returns the parts of the step: the call itself, and its others.
+func (c *Call) parts() []*Call { return append([]*Call{c}, c.Others...) }
+
+func (c *Call) state() (*managerLink, *run) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.manager, c.running
@@ -138,7 +145,7 @@ func (c *Call) tend(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-ticker.C:
-			manager, r := c.parts()
+			manager, r := c.state()
 			if manager != nil {
 				manager.link.Tend(now)
 			}
@@ -151,9 +158,8 @@ func (c *Call) tend(ctx context.Context) {
 
 // Take handles a message that came over a way.
 func (c *Call) Take(m *wire.StepMessage) {
-	manager, r := c.parts()
+	manager, r := c.state()
 	switch {
-	case m.GetJob() != uint64(c.Job):
 	case m.GetManager() && manager != nil:
 		manager.take(m)
 	case !m.GetManager() && r != nil:

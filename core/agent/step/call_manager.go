@@ -18,6 +18,9 @@ var ErrBusy = errors.New("Requested nodes are busy") //lint:ignore ST1005 Slurm'
 
 var errNoManager = errors.New("no step manager")
 
+var errOldManager = errors.New("the job runs in pods or on older agents, which have no heterogeneous steps: " +
+	"upgrade all agents and submit the job again")
+
 // reportPatience is how long a finished step waits for the manager to record it.
 const reportPatience = 30 * time.Second
 
@@ -94,8 +97,16 @@ func (c *Call) acquire(ctx context.Context) (grant *wire.StepGrant, manager *man
 			return grant, manager, err
 		}
 	}
+	if c.heterogeneous() {
+		return nil, nil, c.refusal(errOldManager)
+	}
 	grant, err = c.placeAlone()
 	return grant, nil, err
+}
+
+// heterogeneous reports whether the step has several parts, or runs in a later component.
+func (c *Call) heterogeneous() bool {
+	return len(c.Others) > 0 || c.Options.Request.GetComponent() > 0
 }
 
 func (c *Call) refusal(why error) error {
@@ -130,8 +141,14 @@ func (c *Call) request(ctx context.Context) (*wire.StepGrant, *managerLink, erro
 	if err != nil {
 		return nil, nil, err
 	}
+	for _, other := range c.Others {
+		c.Options.Request.Others = append(c.Options.Request.Others, other.Options.Request)
+	}
 	manager.link.Send(&wire.StepBody{Kind: &wire.StepBody_Request{Request: c.Options.Request}})
 	grant, err := c.awaitGrant(ctx, manager)
+	if err == nil && c.heterogeneous() && grant.GetNodes()[0].GetJob() == 0 { // it has ignored the parts
+		err = c.refusal(errOldManager)
+	}
 	if err != nil {
 		brief, cancel := context.WithTimeout(ctx, 2*time.Second)
 		defer cancel()
@@ -207,7 +224,7 @@ func (c *Call) placeAlone() (*wire.StepGrant, error) {
 		return nil, c.refusal(err)
 	}
 	grant := &wire.StepGrant{
-		Nodes: layout.Nodes(pool.Place(demand), false), Warnings: demand.Warnings,
+		Nodes: layout.Nodes(layout.Step{demand}.Place(), false), Warnings: demand.Warnings,
 		Context: &wire.StepContext{Job: uint64(c.Job), Attempt: c.Attempt},
 	}
 	remote := false

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -169,6 +170,12 @@ func (c *crew) mpiStep(environment []string) pmi.Step {
 			step.Apps = append(step.Apps, uint32(max(0, app)))
 		}
 	}
+	if parts := launch.GetParts(); len(parts) == len(c.ranks) {
+		step.Apps = nil
+		for node, part := range parts { // the ranks of a part follow those of the one before
+			step.Apps = append(step.Apps, slices.Repeat([]uint32{part}, len(c.ranks[node]))...)
+		}
+	}
 	return step
 }
 
@@ -213,6 +220,7 @@ func (c *crew) await(t *task) {
 	if c.order.GetStep().GetShare() != nil && end.GetExitCode() == 128+uint32(unix.SIGKILL) && !closed(c.killed) {
 		end.OutOfMemory = cgroup.OwnOOMKills() > c.oomKills
 	}
+	end.Terminated = c.order.GetStep().GetJob() != 0 && closed(c.terminated)
 	if c.mpi != nil {
 		end.InMpi = c.mpi.Exited(t.rank)
 	}

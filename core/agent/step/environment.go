@@ -46,7 +46,39 @@ func stepVariables(order *wire.StartTasks) []string {
 	if id := launch.GetContext().GetStep(); launch.GetShare() != nil {
 		set = append(set, twins("STEP_ID", id, "STEPID", id)...)
 	}
+	if launch.GetJob() != 0 {
+		set = append(set, heterogeneousVariables(order)...)
+	}
 	return append(set, launch.GetVariables()...)
+}
+
+// PartNodesVariable lists the nodes of a task's own part in a heterogeneous step.
+const PartNodesVariable = "ROWEL_STEP_PART_NODELIST"
+
+// heterogeneousVariables present a heterogeneous step as Slurm does: as one job with the leader's ID and the step's nodes.
+// The ROWEL_ twins go on describing the component that has the node.
+func heterogeneousVariables(order *wire.StartTasks) []string {
+	launch, nodes := order.GetStep(), order.GetNodes()
+	list := strings.Join(nodes, ",")
+	if launch.GetContext().GetStrict() {
+		folded := core.FoldHosts(nodes)
+		if again, _ := core.ExpandHosts(folded); slices.Equal(again, nodes) { // the first must stay the node of rank 0
+			list = folded
+		}
+	}
+	own := nodes
+	if parts := launch.GetParts(); len(parts) == len(nodes) {
+		part := parts[order.GetNodeIndex()]
+		first, _ := slices.BinarySearch(parts, part)
+		end, _ := slices.BinarySearch(parts, part+1)
+		own = nodes[first:max(first, end)]
+	}
+	leader := fmt.Sprint(launch.GetContext().GetJob())
+	return []string{
+		"SLURM_JOB_ID=" + leader, "SLURM_JOBID=" + leader, fmt.Sprint("SLURM_JOB_NUM_NODES=", len(nodes)),
+		"SLURM_JOB_NODELIST=" + list, "SLURM_NODELIST=" + list, "SLURM_STEP_NODELIST=" + list,
+		PartNodesVariable + "=" + strings.Join(own, ","),
+	}
 }
 
 // environment returns what all tasks of the step on this node get.
@@ -137,9 +169,15 @@ func placedHere(callers, ours []string) []string {
 		here, known[name] = append(here, variable), true
 	}
 	for _, variable := range callers {
-		if name, _, _ := strings.Cut(variable, "="); !known[name] && !hook.OfNode(variable) {
+		if name, _, _ := strings.Cut(variable, "="); !known[name] && !hook.OfNode(variable) && !ofShare(name) {
 			here = append(here, variable)
 		}
 	}
 	return here
+}
+
+// ofShare reports whether a variable describes the job's GPUs on one node. Another node may have none.
+func ofShare(name string) bool {
+	prefix, rest, _ := strings.Cut(name, "_")
+	return (prefix == "SLURM" || prefix == "ROWEL") && (rest == "JOB_GPUS" || rest == "GPUS_ON_NODE" || rest == "SHARDS_ON_NODE")
 }

@@ -29,7 +29,7 @@ func newTaskFiles(order *wire.StartTasks) *taskFiles {
 	f := &taskFiles{
 		directory: order.GetDirectory(), append: order.GetStep().GetOptions().GetAppend(), open: map[string]*os.File{},
 		values: pattern.Values{
-			Job: context.GetJob(), ArrayJob: context.GetArrayJob(), ArrayIndex: context.GetArrayIndex(),
+			Job: cmp.Or(order.GetStep().GetJob(), context.GetJob()), ArrayJob: context.GetArrayJob(), ArrayIndex: context.GetArrayIndex(),
 			InArray: context.GetArrayJob() != 0, Name: context.GetJobName(), User: context.GetUser(),
 			Node: order.GetNodes()[order.GetNodeIndex()], NodeIndex: order.GetNodeIndex(), Step: fmt.Sprint(context.GetStep()),
 		},

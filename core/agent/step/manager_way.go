@@ -54,7 +54,7 @@ func DialManager(ctx context.Context, call *Call) Way {
 			call.Take(m)
 		}
 		// Also for a call that has not sent its request yet.
-		for lost := (&wire.StepMessage{Job: uint64(call.Job), Manager: true, Undelivered: "the job's step manager has closed the connection"}); ; {
+		for lost := (&wire.StepMessage{Manager: true, Undelivered: "the job's step manager has closed the connection"}); ; {
 			if call.Take(lost); !retry.Sleep(ctx, steplink.Beat) {
 				return
 			}

@@ -29,7 +29,7 @@ type run struct {
 	members []*member
 	byNode  map[string]*member
 	hub     *hub
-	output  *output
+	outputs []*output // of each part
 	inbox   *inbox
 
 	done chan error // why the step is over; the first value counts
@@ -42,17 +42,20 @@ type run struct {
 
 // member is the step's tasks on one node.
 type member struct {
-	index uint32
-	node  string
-	link  *steplink.Link // nil: they run here
-	crew  *crew          // nil: they run elsewhere
-	reads bool           // standard input
-	room  chan struct{}  // a token for each piece of input that may be in flight
-	over  chan struct{}  // closed when all have exited
+	index  uint32
+	node   string
+	job    uint64         // as in wire.StepNode
+	output *output        // of its part
+	link   *steplink.Link // nil: they run here
+	crew   *crew          // nil: they run elsewhere
+	reads  bool           // standard input
+	room   chan struct{}  // a token for each piece of input that may be in flight
+	over   chan struct{}  // closed when all have exited
 
 	silent bool // and the user has been told; only tend uses it
 
-	left  uint32 // tasks that run; guarded by the run's mu, like usage
+	left  uint32        // tasks that run; guarded by the run's mu, like worst and usage
+	worst *wire.TaskEnd // the one with the highest exit code
 	usage *wire.StepUsage
 }
 
@@ -108,7 +111,7 @@ func (r *run) attend(ctx context.Context) error {
 			case order.GetTerminate():
 				r.cancel(syscall.Signal(order.GetSignal()), order.GetCause())
 			default:
-				r.signal(syscall.Signal(order.GetSignal()))
+				r.signal(syscall.Signal(order.GetSignal()), order.GetJob())
 			}
 		case in := <-inputs:
 			go r.passViewerInput(in)
@@ -119,10 +122,27 @@ func (r *run) attend(ctx context.Context) error {
 	}
 }
 
-func (r *run) signal(number syscall.Signal) {
+// signal signals the tasks in a component. Component 0 stands for all.
+func (r *run) signal(number syscall.Signal, component uint64) {
 	for _, m := range r.members {
-		m.sendInput(&wire.TaskInput{Signal: int32(number)})
+		if component == 0 || m.job == component {
+			m.sendInput(&wire.TaskInput{Signal: int32(number)})
+		}
 	}
+}
+
+// components returns the members in each component of a step that runs in several, or else nil.
+func (r *run) components() (groups [][]*member) {
+	if len(r.members) == 0 || r.members[0].job == r.members[len(r.members)-1].job {
+		return nil
+	}
+	for i, m := range r.members {
+		if i == 0 || m.job != r.members[i-1].job {
+			groups = append(groups, nil)
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], m)
+	}
+	return groups
 }
 
 // take handles a message from a host. A managed step confirms it only once it is processed, which slows down tasks
@@ -162,7 +182,7 @@ func (r *run) hear(from *member, body *wire.StepBody) {
 		if r.mirror != nil {
 			r.mirror.write(kind.Output)
 		}
-		if err := r.output.write(kind.Output); err != nil {
+		if err := from.output.write(kind.Output); err != nil {
 			r.outputFailed(err)
 		}
 	case *wire.StepBody_Taken:
@@ -202,13 +222,19 @@ func (r *run) tend(now time.Time) {
 	r.reportFailures()
 	if r.sampled && r.manager != nil && r.manager.link.Flushed() {
 		r.sampled = false
-		r.manager.progress(&wire.StepProgress{Usage: r.usage()})
+		components := r.components()
+		for _, members := range components {
+			r.manager.progress(&wire.StepProgress{Usage: usageOf(members), Job: members[0].job})
+		}
+		if components == nil {
+			r.manager.progress(&wire.StepProgress{Usage: usageOf(r.members)})
+		}
 	}
 }
 
 // print writes a line to standard error, after the output that has arrived. It does not block.
 func (r *run) print(format string, values ...any) {
-	r.inbox.add(func() { r.output.print(format, values...) })
+	r.inbox.add(func() { r.outputs[0].print(format, values...) })
 }
 
 // part waits a moment for the hosts of a failed step to confirm what they were told.

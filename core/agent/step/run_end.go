@@ -15,11 +15,10 @@ import (
 
 // ending is what a run knows of how its tasks end.
 type ending struct {
-	left      uint32        // tasks that run
-	worst     *wire.TaskEnd // the one with the highest exit code
-	failures  []failure     // not printed yet
-	sampled   bool          // there is usage that the manager has not seen
-	firstExit *time.Timer   // of --wait
+	left      uint32      // tasks that run
+	failures  []failure   // not printed yet
+	sampled   bool        // there is usage that the manager has not seen
+	firstExit *time.Timer // of --wait
 
 	cancelled bool
 	killAt    time.Time     // when the cancelled tasks get SIGKILL; zero: never
@@ -47,11 +46,9 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	}
 	from.left, r.left = from.left-1, r.left-1
 	from.usage = cmp.Or(end.GetUsage(), from.usage)
-	if r.worst == nil || end.GetExitCode() > r.worst.GetExitCode() {
-		r.worst = end
-	}
-	r.noteFailure(from.node, end)
-	stepOver, nodeOver, options := r.left == 0, from.left == 0, r.call.options()
+	from.worst = worse(from.worst, end)
+	r.noteFailure(from, end)
+	stepOver, nodeOver, options := r.left == 0, from.left == 0, from.output.call.options()
 	if options.Wait > 0 && r.firstExit == nil {
 		r.firstExit = time.AfterFunc(options.Wait, func() {
 			r.stop(syscall.SIGKILL, fmt.Sprintf("the first task exited %v ago (--wait)", options.Wait), nil)
@@ -61,6 +58,9 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	switch {
 	case options.KillOnOOM && end.GetOutOfMemory() && !stepOver:
 		r.stop(syscall.SIGKILL, fmt.Sprintf("task %d ran out of memory (--oom-kill-step)", end.GetRank()), nil)
+	case end.GetTerminated() && !stepOver && r.members[0].job != r.members[len(r.members)-1].job:
+		leader := r.grant.GetContext().GetJob()
+		r.stop(0, fmt.Sprintf("job %d+%d is ending", leader, from.job-leader), nil)
 	case end.GetInMpi():
 		r.stop(0, fmt.Sprintf("task %d exited without finalizing MPI", end.GetRank()), new(max(core.ExitFailure, int(end.GetExitCode()))))
 	case options.KillOnBadExit && end.GetExitCode() != 0 && !stepOver:
@@ -73,6 +73,14 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	if stepOver {
 		offer(r.done, nil)
 	}
+}
+
+// worse returns the end with the higher exit code. Either may be nil.
+func worse(a, b *wire.TaskEnd) *wire.TaskEnd {
+	if a == nil || b.GetExitCode() > a.GetExitCode() {
+		return b
+	}
+	return a
 }
 
 // launchFailed ends the step because a node could not start its tasks. In strict mode the errno of a failed exec is the
@@ -95,7 +103,7 @@ func (r *run) launchFailed(end *wire.TaskEnd) {
 var errReported = errors.New("the step has failed")
 
 // noteFailure queues the message about a killed task or, in strict mode, about any that failed; the caller holds mu.
-func (r *run) noteFailure(node string, end *wire.TaskEnd) {
+func (r *run) noteFailure(from *member, end *wire.TaskEnd) {
 	var how string
 	switch {
 	case end.GetExitCode() == 0 || r.call.Options == nil:
@@ -105,14 +113,14 @@ func (r *run) noteFailure(node string, end *wire.TaskEnd) {
 	case end.GetSignal() != 0:
 		name := syscall.Signal(end.GetSignal()).String()
 		how = strings.ToUpper(name[:1]) + name[1:]
-	case r.grant.GetContext().GetStrict() || r.call.Options.KillOnBadExit || end.GetInMpi():
+	case r.grant.GetContext().GetStrict() || from.output.call.options().KillOnBadExit || end.GetInMpi():
 		how = fmt.Sprint("Exited with exit code ", end.GetExitCode())
 	default:
 		return
 	}
-	i := slices.IndexFunc(r.failures, func(f failure) bool { return f.node == node && f.how == how })
+	i := slices.IndexFunc(r.failures, func(f failure) bool { return f.node == from.node && f.how == how })
 	if i < 0 {
-		i, r.failures = len(r.failures), append(r.failures, failure{node: node, how: how})
+		i, r.failures = len(r.failures), append(r.failures, failure{node: from.node, how: how})
 	}
 	r.failures[i].ranks = append(r.failures[i].ranks, end.GetRank())
 }
@@ -210,13 +218,36 @@ func (r *run) progress(from *member, p *wire.StepProgress) {
 	}
 }
 
-// usage returns the sum of all nodes; the caller holds mu.
-func (r *run) usage() *wire.StepUsage {
+// usageOf returns the sum of some nodes; the caller holds the run's mu.
+func usageOf(members []*member) *wire.StepUsage {
 	sum := &wire.StepUsage{}
-	for _, m := range r.members {
+	for _, m := range members {
 		addUsage(sum, m.usage)
 	}
 	return sum
+}
+
+// resultOf returns how the tasks on some nodes ended, and their highest exit code; the caller holds mu.
+func (r *run) resultOf(members []*member, err error) (result *wire.StepResult, exitCode int) {
+	var worst *wire.TaskEnd
+	for _, m := range members {
+		worst = worse(worst, m.worst)
+	}
+	result = &wire.StepResult{State: r.state, Usage: usageOf(members), Message: r.message, Signal: worst.GetSignal()}
+	exitCode = int(worst.GetExitCode())
+	switch {
+	case err != nil && err != errReported:
+		result.ExitCode, result.Signal, result.Message = core.ExitFailure, 0, wire.ValidText(err.Error())
+	case r.exitCode != nil:
+		exitCode = *r.exitCode
+		result.ExitCode, result.Signal = int32(exitCode), 0
+	case result.Signal == 0:
+		result.ExitCode = int32(exitCode)
+	}
+	if exitCode == core.ExitOK && len(members) < len(r.members) { // another component has run out of memory
+		result.State = wire.JobState_JOB_STATE_UNSPECIFIED
+	}
+	return result, exitCode
 }
 
 // finish closes the step's output, and returns how it ended. With an error, it first ends the tasks that are left.
@@ -235,23 +266,31 @@ func (r *run) finish(err error) (result *wire.StepResult, exitCode int, _ error)
 	if err == nil {
 		r.reportFailures()
 	}
-	result = &wire.StepResult{State: r.state, Usage: r.usage(), Message: r.message, Signal: r.worst.GetSignal()}
-	exitCode = int(r.worst.GetExitCode())
-	switch {
-	case err != nil && err != errReported:
-		result.ExitCode, result.Signal, result.Message = core.ExitFailure, 0, wire.ValidText(err.Error())
-	case r.exitCode != nil:
-		exitCode, err = *r.exitCode, nil
-		result.ExitCode, result.Signal = int32(exitCode), 0
-	case result.Signal == 0:
-		result.ExitCode = int32(exitCode)
+	result, exitCode = r.resultOf(r.members, err)
+	for _, members := range r.components() {
+		component, _ := r.resultOf(members, err)
+		component.Job = members[0].job
+		result.Components = append(result.Components, component)
+	}
+	if err == errReported {
+		err = nil
 	}
 	r.mu.Unlock()
 	r.inbox.wait()
-	if complete := r.output.close(); !complete && exitCode == core.ExitOK && err == nil {
-		exitCode, result.ExitCode, result.Message = core.ExitFailure, core.ExitFailure, "its output could not be written"
+	complete := true
+	for _, o := range slices.Backward(r.outputs) {
+		complete = o.close() && complete
 	}
-	result.State = cmp.Or(result.State, stateOf(result))
+	lostOutput := !complete && exitCode == core.ExitOK && err == nil
+	if lostOutput {
+		exitCode = core.ExitFailure
+	}
+	for _, each := range append([]*wire.StepResult{result}, result.GetComponents()...) {
+		if lostOutput {
+			each.ExitCode, each.Message = core.ExitFailure, "its output could not be written"
+		}
+		each.State = cmp.Or(each.State, stateOf(each))
+	}
 	return result, exitCode, err
 }
 

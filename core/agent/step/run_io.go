@@ -17,15 +17,15 @@ import (
 // onNodes reports whether a filename pattern is opened where the tasks run.
 func onNodes(target string) bool { return pattern.PerTask(target) }
 
-// output is srun's end of the tasks' standard streams.
+// output is srun's end of the standard streams of the tasks in one part of a step.
 type output struct {
 	call       *Call
 	tasks      uint32
 	labelWidth int
 	stdin      io.Reader
 
-	mu       sync.Mutex // guards all below, and writing
-	streams  [2]stream  // standard output and error
+	mu       *sync.Mutex // guards all below, and writing; the parts of a step share it
+	streams  [2]stream   // standard output and error
 	labelers map[[2]uint32]*labeler
 	files    *taskFiles // nil: none were opened
 	closed   bool
@@ -39,7 +39,7 @@ type stream struct {
 
 func newOutput(c *Call, tasks uint32, strict bool) *output {
 	return &output{
-		call: c, tasks: tasks, labelWidth: labelWidth(tasks, strict), stdin: c.Stdin,
+		call: c, tasks: tasks, labelWidth: labelWidth(tasks, strict), stdin: c.Stdin, mu: &sync.Mutex{},
 		streams: [2]stream{{to: c.Stdout}, {to: c.Stderr}}, labelers: map[[2]uint32]*labeler{},
 	}
 }
@@ -131,18 +131,29 @@ func (o *output) close() (complete bool) {
 	return o.lost == nil
 }
 
-// passInput reads standard input to its end for the tasks that are to have it. The slowest sets the pace.
-func (r *run) passInput() {
-	var readers []*member
+// passInputs starts to feed the tasks that read standard input. Parts without an input of their own share srun's.
+func (r *run) passInputs() {
+	readers := map[*output][]*member{}
 	for _, m := range r.members {
+		source := m.output
+		if source.stdin != nil && source.call.options().Input == "" {
+			source = nil
+		}
 		if m.reads {
-			readers = append(readers, m)
+			readers[source] = append(readers[source], m)
 		}
 	}
+	for _, members := range readers {
+		go passInput(members[0].output.stdin, members)
+	}
+}
+
+// passInput reads an input, which may be nil, to its end. The slowest reader sets the pace.
+func passInput(stdin io.Reader, readers []*member) {
 	for buffer := make([]byte, 32<<10); len(readers) > 0; {
 		n, err := 0, io.EOF
-		if r.output.stdin != nil {
-			n, err = r.output.stdin.Read(buffer)
+		if stdin != nil {
+			n, err = stdin.Read(buffer)
 		}
 		data, running := bytes.Clone(buffer[:n]), readers[:0]
 		for _, m := range readers {

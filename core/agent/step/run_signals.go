@@ -25,7 +25,7 @@ func (r *run) forward(signal os.Signal, now time.Time) {
 	case number == syscall.SIGINT && r.call.Options != nil:
 		r.interrupt(now)
 	default:
-		r.signal(number)
+		r.signal(number, 0)
 	}
 }
 
@@ -44,6 +44,6 @@ func (r *run) interrupt(now time.Time) {
 		if !options.Quiet && !options.QuietInterrupt {
 			r.print("srun: interrupt (one more within 1 sec to abort)")
 		}
-		r.signal(syscall.SIGINT)
+		r.signal(syscall.SIGINT, 0)
 	}
 }

@@ -25,7 +25,10 @@ const (
 // start opens the step's files and has its tasks started on all nodes.
 func (r *run) start(ctx context.Context) (err error) {
 	c, options := r.call, r.call.options()
-	r.output = newOutput(c, r.total, r.grant.GetContext().GetStrict())
+	for _, part := range c.parts() {
+		r.outputs = append(r.outputs, newOutput(part, r.total, r.grant.GetContext().GetStrict()))
+		r.outputs[len(r.outputs)-1].mu = r.outputs[0].mu
+	}
 	if r.total == 0 {
 		return core.Errorf(core.Invalid, "the step has no tasks")
 	}
@@ -42,26 +45,45 @@ func (r *run) start(ctx context.Context) (err error) {
 				len(node.GetShare().GetCpus()), len(node.GetShare().GetGpus()))
 		}
 	}
-	if err := r.output.redirect(newTaskFiles(orders[0])); err != nil {
-		return err
-	}
-	if options.Granted != nil {
-		if err := options.Granted(stepVariables(orders[0])); err != nil {
+	for i, o := range r.outputs {
+		var own []*wire.StartTasks
+		for at, node := range r.grant.GetNodes() {
+			if int(node.GetPart()) == i {
+				own = append(own, orders[at])
+			}
+		}
+		if err := prepare(o, own); err != nil {
 			return err
 		}
+	}
+	if options.Granted != nil {
 		orders[0].Terminal = c.Terminal
-		for _, order := range orders {
-			order.Argv, order.Environment = c.Argv, c.Environment
-		}
 	}
 	return r.launch(orders)
+}
+
+// prepare opens the files of one part, and lets its owner change the command in its orders.
+func prepare(o *output, orders []*wire.StartTasks) error {
+	part := o.call
+	if err := o.redirect(newTaskFiles(orders[0])); err != nil || part.options().Granted == nil {
+		return err
+	}
+	if err := part.Options.Granted(stepVariables(orders[0])); err != nil {
+		return err
+	}
+	for _, order := range orders {
+		order.Argv, order.Environment = part.Argv, part.Environment
+	}
+	return nil
 }
 
 // check refuses what cannot start, and connects to other nodes if there are any.
 func (r *run) check(ctx context.Context, orders []*wire.StartTasks) error {
 	c := r.call
-	if c.Reader != nil && *c.Reader >= r.total && c.Options != nil {
-		return core.Errorf(core.Invalid, "--input: there is no task %d, they are numbered from 0 to %d", *c.Reader, r.total-1)
+	for _, part := range c.parts() {
+		if part.Reader != nil && *part.Reader >= r.total && c.Options != nil {
+			return core.Errorf(core.Invalid, "--input: there is no task %d, they are numbered from 0 to %d", *part.Reader, r.total-1)
+		}
 	}
 	if programs := c.options().Tasks.GetPrograms(); len(programs) > 0 {
 		for rank := range r.total {
@@ -75,9 +97,11 @@ func (r *run) check(ctx context.Context, orders []*wire.StartTasks) error {
 	if remote < 0 {
 		return nil
 	}
-	for _, text := range slices.Concat(c.Argv, c.Environment, []string{c.Directory}) {
-		if !utf8.ValidString(text) {
-			return core.Errorf(core.Invalid, "invalid UTF-8 in %.80q: it cannot be sent to node %s", text, nodes[remote])
+	for _, part := range c.parts() {
+		for _, text := range slices.Concat(part.Argv, part.Environment, []string{part.Directory}) {
+			if !utf8.ValidString(text) {
+				return core.Errorf(core.Invalid, "invalid UTF-8 in %.80q: it cannot be sent to node %s", text, nodes[remote])
+			}
 		}
 	}
 	return c.connect(ctx)
@@ -85,18 +109,25 @@ func (r *run) check(ctx context.Context, orders []*wire.StartTasks) error {
 
 // orders says what each node starts.
 func (r *run) orders() (orders []*wire.StartTasks) {
-	c, nodes := r.call, r.grant.GetNodes()
+	nodes := r.grant.GetNodes()
 	var names []string
-	var counts, ranks []uint32
+	var counts, ranks, parts []uint32
 	for _, node := range nodes {
 		names, counts = append(names, node.GetName()), append(counts, uint32(len(node.GetRanks())))
 		ranks = append(ranks, node.GetRanks()...)
+		if len(r.outputs) > 1 {
+			parts = append(parts, node.GetPart())
+		}
 	}
 	if consecutive(nodes) {
 		ranks = nil
 	}
-	options := r.taskOptions()
+	var options *wire.TaskOptions
 	for i, node := range nodes {
+		c := r.outputs[node.GetPart()].call
+		if i == 0 || node.GetPart() != nodes[i-1].GetPart() {
+			options = r.taskOptions(c, node)
+		}
 		order := &wire.StartTasks{
 			Argv: c.Argv, Environment: c.Environment, Directory: c.Directory, Terminal: c.Terminal, InputForAll: c.Reader == nil,
 			First: node.GetRanks()[0], Count: counts[i], Total: r.total, NodeIndex: uint32(i), Nodes: names,
@@ -108,6 +139,7 @@ func (r *run) orders() (orders []*wire.StartTasks) {
 			order.Step = &wire.StepLaunch{
 				Context: r.grant.GetContext(), TaskCounts: counts, Ranks: ranks, Share: node.GetShare(), Options: options,
 				Variables: c.Options.Variables, WindowBytes: uint32(min(hostWindowBytes, max(1, stepWindowBytes/len(nodes)))),
+				Job: node.GetJob(), Parts: parts,
 			}
 		}
 		orders = append(orders, order)
@@ -115,8 +147,9 @@ func (r *run) orders() (orders []*wire.StartTasks) {
 	return orders
 }
 
-func (r *run) taskOptions() *wire.TaskOptions {
-	o := r.call.options()
+// taskOptions returns the options of a part, whose first node is given.
+func (r *run) taskOptions(part *Call, first *wire.StepNode) *wire.TaskOptions {
+	o := part.options()
 	options := proto.CloneOf(cmp.Or(o.Tasks, &wire.TaskOptions{}))
 	onNode := func(target string) string {
 		if target == "none" && r.manager != nil {
@@ -127,9 +160,9 @@ func (r *run) taskOptions() *wire.TaskOptions {
 		return target
 	}
 	options.Input, options.Output, options.Error = onNode(o.Input), onNode(o.Output), onNode(cmp.Or(o.Error, o.Output))
-	options.Label = r.call.Label
+	options.Label, options.Mpi = part.Label, r.call.options().Tasks.GetMpi()
 	if options.Binding != nil { // a value that the job only suggests may not have been granted
-		options.Binding.GpusPerTask = r.grant.GetNodes()[0].GetGpusPerTask()
+		options.Binding.GpusPerTask = first.GetGpusPerTask()
 	}
 	return options
 }
@@ -142,7 +175,7 @@ func (r *run) launch(orders []*wire.StartTasks) error {
 		node := r.grant.GetNodes()[i]
 		m := &member{
 			index: uint32(i), node: node.GetName(), left: order.GetCount(), over: make(chan struct{}),
-			room: make(chan struct{}, steplink.Window),
+			job: node.GetJob(), output: r.outputs[node.GetPart()], room: make(chan struct{}, steplink.Window),
 			reads: order.GetStep().GetOptions().GetInput() == "" &&
 				(order.GetInputForAll() || slices.Contains(node.GetRanks(), order.GetInputRank())),
 		}
@@ -179,14 +212,14 @@ func (r *run) launch(orders []*wire.StartTasks) error {
 		}
 		r.manager.progress(&wire.StepProgress{Sessions: sessions})
 	}
-	go r.passInput()
+	r.passInputs()
 	return nil
 }
 
 // name returns JOB.STEP, or the job's ID if the step has none.
 func (r *run) name() string {
 	if context := r.grant.GetContext(); context != nil && context.Step != nil {
-		return fmt.Sprintf("%d.%d", r.call.Job, context.GetStep())
+		return fmt.Sprintf("%d.%d", context.GetJob(), context.GetStep())
 	}
 	return r.call.Job.String()
 }

@@ -33,6 +33,9 @@ type Conn struct {
 // Dial opens a link to an agent for a job attempt. It calls slow, from another goroutine, if that takes unusually
 // long, and keeps trying.
 func Dial(ctx context.Context, id *Identity, peer *wire.StepPeer, job *wire.RunningJob, slow func()) (*Conn, error) {
+	if peer.GetJob() != 0 { // the agent knows a heterogeneous job by its own component
+		job = &wire.RunningJob{Job: peer.GetJob(), Attempt: job.GetAttempt()}
+	}
 	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
 	defer cancel()
 	late := time.AfterFunc(connectPatience, slow)

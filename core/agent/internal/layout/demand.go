@@ -16,6 +16,7 @@ type Demand struct {
 	// Warnings say where the step differs from the request.
 	Warnings []string
 
+	pool    *Pool
 	request *wire.StepRequest
 	shape   *wire.StepShape
 	selection
@@ -26,6 +27,7 @@ type Demand struct {
 	exact      bool   // only the CPUs that the tasks need
 	holds      bool   // it waits for its resources and keeps other such steps off them
 	wholeCores bool
+	competes   bool // with another demand of its step for the pool's nodes
 }
 
 // gres is what a step needs of generic resources. At most one kind of GPU request is set.
@@ -109,7 +111,7 @@ func (p *Pool) newDemand(request *wire.StepRequest, shape *wire.StepShape) (*Dem
 	if max(shape.GetMemoryMib(), shape.GetMemoryPerCpuMib(), shape.GetMemoryPerGpuMib()) > core.MaxMemoryMiB {
 		return nil, fmt.Errorf("%s: no node has that much", noMemory)
 	}
-	d := &Demand{request: request, shape: shape, tasks: shape.GetTasks()}
+	d := &Demand{pool: p, request: request, shape: shape, tasks: shape.GetTasks()}
 	d.holds = !request.GetOverlap() && (p.strict || request.GetExact())
 	d.exact = !request.GetWhole() && (request.GetExact() || shape.GetCpusPerTask() > 0)
 	if err := d.readGres(); err != nil {

@@ -31,7 +31,7 @@ func place(p *Pool, r *request) (string, []Part) {
 	if err != nil {
 		return err.Error(), nil
 	}
-	parts := p.Place(d)
+	parts := Step{d}.Place()
 	if parts == nil {
 		return "waits", nil
 	}
@@ -158,7 +158,7 @@ func TestStepsSideBySide(t *testing.T) {
 				first = parts
 			}
 		}
-		p.Release(first)
+		Release(first)
 		if got, _ := place(p, test.request); got == "waits" {
 			t.Errorf("%s: a step waits for released resources", test.name)
 		}
@@ -186,7 +186,7 @@ func TestRandomStepsShareNothing(t *testing.T) {
 		for range 40 {
 			if len(running) > 0 && random.IntN(3) == 0 {
 				i := random.IntN(len(running))
-				p.Release(running[i])
+				Release(running[i])
 				running = slices.Delete(running, i, i+1)
 			}
 			asked := &shape{
@@ -198,7 +198,7 @@ func TestRandomStepsShareNothing(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			parts := p.Place(d)
+			parts := Step{d}.Place()
 			if parts == nil && len(running) == 0 {
 				t.Fatalf("seed %d: %v waits in an idle job", seed, asked)
 			} else if parts != nil {

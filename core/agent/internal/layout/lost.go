@@ -12,12 +12,6 @@ func (p *Pool) SetLost(reasons map[string]string) {
 	}
 }
 
-// Check returns why an admitted step can no longer run, or nil.
-func (p *Pool) Check(d *Demand) error {
-	_, err := p.plan(d, false)
-	return p.explain(err)
-}
-
 // lostError refuses a step that needs a lost node.
 type lostError struct{ reason string }
 
@@ -26,6 +20,9 @@ func (e lostError) Error() string { return noNodes + ": " + e.reason }
 // explain adds a lost node to a refusal, since the step may have fitted the whole job.
 func (p *Pool) explain(refusal error) error {
 	i := slices.IndexFunc(p.nodes, func(n *node) bool { return n.lost != "" })
+	if refusal != nil && i == 0 && !slices.ContainsFunc(p.nodes, func(n *node) bool { return n.lost == "" }) {
+		return lostError{p.nodes[0].lost}
+	}
 	if _, named := refusal.(lostError); named || refusal == nil || i < 0 {
 		return refusal
 	}

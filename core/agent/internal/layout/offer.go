@@ -33,6 +33,10 @@ func (p *Pool) offer(position int, d *Demand, respect bool) *offer {
 		o.limit = lostError{n.lost}
 		return o
 	}
+	if n.taken {
+		o.limit = errNodesTaken
+		return o
+	}
 	o.freeCPUs = n.usableCPUs(d.cpuUnit(n), respect)
 	most := uint32(len(o.freeCPUs))
 	if d.request.GetOvercommit() && !d.fill {

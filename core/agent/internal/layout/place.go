@@ -9,18 +9,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Place gives a step its resources, in the order of the job's nodes. It returns nil if the step has to wait.
-func (p *Pool) Place(d *Demand) []Part {
-	parts, err := p.plan(d, d.holds)
-	if err != nil {
-		return nil
-	}
-	for i := range parts {
-		parts[i].book(+1)
-	}
-	return parts
-}
-
 // plan tries the least loaded nodes, then the largest. With respect, it leaves out what other steps hold.
 func (p *Pool) plan(d *Demand, respect bool) ([]Part, error) {
 	var required, optional []*offer
@@ -46,7 +34,11 @@ func (p *Pool) plan(d *Demand, respect bool) ([]Part, error) {
 		return nil, cmp.Or(lack, fmt.Errorf("%s: too few nodes have room", noNodes))
 	}
 	var err error
-	for _, order := range []func(a, b *offer) int{byLoad, byPosition, bySize} {
+	orders := []func(a, b *offer) int{byLoad, byPosition, bySize}
+	if d.competes { // what is left for the others must not depend on the load, or an admitted step might never start
+		orders = orders[1:]
+	}
+	for _, order := range orders {
 		slices.SortStableFunc(optional, order)
 		var parts []Part
 		if parts, err = d.assign(d.choose(required, optional)); err == nil {
@@ -219,7 +211,7 @@ func Nodes(parts []Part, limitMemory bool) []*wire.StepNode {
 		if limitMemory && part.MemoryMiB != part.node.MemoryMiB {
 			share.MemoryMib = part.MemoryMiB
 		}
-		nodes[i] = &wire.StepNode{Name: part.Node, Ranks: part.Ranks, Share: share, GpusPerTask: part.GPUsPerTask}
+		nodes[i] = &wire.StepNode{Name: part.Node, Ranks: part.Ranks, Share: share, GpusPerTask: part.GPUsPerTask, Part: part.Demand}
 	}
 	return nodes
 }

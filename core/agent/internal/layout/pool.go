@@ -41,6 +41,7 @@ type node struct {
 	heldOther  core.Gres
 	load       uint64 // CPUs that the tasks of its steps asked for
 	lost       string // why no step can use it; empty: it is usable
+	taken      bool   // by another part of the step that is being planned
 }
 
 // NewPool returns the idle resources of a job. strict selects Slurm's defaults for steps.
@@ -120,6 +121,7 @@ func (n *node) usableCPUs(unit int, respect bool) (positions []uint32) {
 // Part is what a step has of one node.
 type Part struct {
 	Node        string
+	Demand      uint32 // the position of its demand among those of the step
 	Ranks       []uint32
 	CPUs, GPUs  []uint32 // ascending positions in the job's share
 	GPUsPerTask uint32
@@ -135,7 +137,7 @@ type Part struct {
 }
 
 // Release returns the resources of a step that Place has placed.
-func (p *Pool) Release(parts []Part) {
+func Release(parts []Part) {
 	for i := range parts {
 		parts[i].book(-1)
 	}

@@ -21,48 +21,76 @@ func (m *Manager) Query(query *wire.StepQuery) *wire.StepAnswer {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	answer := &wire.StepAnswer{Request: query.GetRequest()}
+	component := core.JobID(query.GetComponent())
 	if limit := query.GetTimeLimit(); limit != nil {
-		answer.Error = m.setTimeLimit(limit)
+		answer.Error = m.setTimeLimit(component, limit)
 		answer.Applied = answer.GetError() == ""
 		return answer
 	}
 	if signal := query.GetSignal(); signal != nil {
-		i := slices.IndexFunc(m.running, func(s *step) bool { return s.record.GetStep() == signal.GetStep() })
+		s := m.find(component, signal.GetStep())
 		cancelled := core.JobReport{State: core.JobCancelled, Message: "cancelled by " + signal.GetUser()}
 		switch {
-		case i < 0:
-			answer.Error = fmt.Sprintf("step %s.%d is not running", m.config.Job.DisplayID(), signal.GetStep())
+		case s == nil:
+			answer.Error = m.notRunning(component, signal.GetStep())
 		case signal.GetSignal() == 0 || signal.GetSignal() == int32(unix.SIGKILL):
-			m.running[i].stop(cancelled, &wire.StepOrder{Terminate: true, Signal: int32(unix.SIGKILL)})
+			s.stop(cancelled, &wire.StepOrder{Terminate: true, Signal: int32(unix.SIGKILL)})
 		default:
-			m.running[i].order(&wire.StepOrder{Signal: signal.GetSignal()})
+			s.order(&wire.StepOrder{Signal: signal.GetSignal(), Job: uint64(component)})
 		}
 	}
 	for _, s := range m.running {
-		answer.Steps = append(answer.Steps, proto.CloneOf(s.record))
+		for _, record := range s.records {
+			answer.Steps = append(answer.Steps, proto.CloneOf(record))
+		}
 	}
 	return answer
 }
 
-// setTimeLimit returns why it cannot change a step's time limit, or "". tend ends a step that has run for longer.
-func (m *Manager) setTimeLimit(limit *wire.StepTimeLimit) string {
+// find returns a step that runs in a component, or nil. Component 0 stands for any.
+func (m *Manager) find(component core.JobID, id uint32) *step {
 	for _, s := range m.running {
-		if s.record.GetStep() == limit.GetStep() && s.stopped == nil {
-			s.limit, s.record.TimeLimitSeconds = time.Duration(limit.GetSeconds())*time.Second, limit.GetSeconds()
-			return ""
+		if s.id == id && s.recordIn(component) != nil {
+			return s
 		}
 	}
-	return fmt.Sprintf("step %s.%d is not running", m.config.Job.DisplayID(), limit.GetStep())
+	return nil
 }
 
-// Signal sends a signal to the tasks of all running steps, and reports whether any step runs or waits.
+func (m *Manager) notRunning(component core.JobID, id uint32) string {
+	i := slices.IndexFunc(m.components, func(c Component) bool { return c.Job.ID == component })
+	return fmt.Sprintf("step %s.%d is not running", m.components[max(0, i)].Job.DisplayID(), id)
+}
+
+// setTimeLimit returns why it cannot change a step's time limit, or "". tend ends a step that has run for longer.
+func (m *Manager) setTimeLimit(component core.JobID, limit *wire.StepTimeLimit) string {
+	s := m.find(component, limit.GetStep())
+	if s == nil || s.stopped != nil {
+		return m.notRunning(component, limit.GetStep())
+	}
+	s.limit = time.Duration(limit.GetSeconds()) * time.Second
+	for _, record := range s.records {
+		record.TimeLimitSeconds = limit.GetSeconds()
+	}
+	return ""
+}
+
+// Signal sends a signal to the tasks of all running steps, and reports whether any step runs or waits. It leaves out the
+// later components of a heterogeneous job, which get their own signals.
 func (m *Manager) Signal(signal unix.Signal) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, s := range m.running {
-		s.order(&wire.StepOrder{Signal: int32(signal)})
-	}
+	m.signal(m.config.Job.HetLeader(), int32(signal))
 	return len(m.running)+len(m.waiting) > 0
+}
+
+// signal signals all tasks in a component. Component 0 stands for the whole job.
+func (m *Manager) signal(component core.JobID, signal int32) {
+	for _, s := range m.running {
+		if s.recordIn(component) != nil {
+			s.order(&wire.StepOrder{Signal: signal, Job: uint64(component)})
+		}
+	}
 }
 
 // Suspend stops the clocks of the steps, or restarts them.

@@ -15,14 +15,16 @@ func (m *Manager) SetLostNodes(lost []*wire.LostNode) {
 	if len(lost)+len(m.lost) == 0 {
 		return
 	}
-	m.lost = map[string]string{}
+	m.lost, m.failures = map[string]string{}, nil
 	for _, l := range lost {
 		m.lost[l.GetNode()] = l.GetReason()
+		if !l.GetHealthy() {
+			m.failures = append(m.failures, l.GetReason())
+		}
 	}
-	if m.pool == nil {
-		return
+	for _, pool := range m.pools {
+		pool.SetLost(m.lost)
 	}
-	m.pool.SetLost(m.lost)
 	m.waiting = slices.DeleteFunc(m.waiting, m.refuseStranded)
 	for _, s := range slices.Clone(m.running) {
 		m.failOnLostNodes(s)
@@ -32,7 +34,7 @@ func (m *Manager) SetLostNodes(lost []*wire.LostNode) {
 
 // refuseStranded refuses a waiting step that can no longer run, and reports whether it did.
 func (m *Manager) refuseStranded(s *step) bool {
-	err := m.pool.Check(s.demand)
+	err := s.demand.Check()
 	if why := m.lost[s.callerNode]; why != "" {
 		err = errors.New(why)
 	}
@@ -57,9 +59,10 @@ func (m *Manager) failOnLostNodes(s *step) {
 
 // noteNodeFailure makes a step NODE_FAIL if it was given up for a lost node.
 func (m *Manager) noteNodeFailure(result *wire.StepResult) {
-	for _, why := range m.lost {
-		if result.GetMessage() == why {
-			result.State = wire.JobState_JOB_STATE_NODE_FAIL
+	if slices.Contains(m.failures, result.GetMessage()) {
+		result.State = wire.JobState_JOB_STATE_NODE_FAIL
+		for _, component := range result.GetComponents() {
+			component.State = result.GetState()
 		}
 	}
 }

@@ -1,9 +1,11 @@
 // Package stepmgr manages the steps of one job. It numbers them, gives them parts of the allocation, queues those
 // that have to wait, enforces their time limits and passes signals to them. It runs in the shim of the job's first
-// node, so it outlives the agent and needs no controller. srun starts the tasks.
+// node, so it outlives the agent and needs no controller. srun starts the tasks. The manager of a
+// heterogeneous job's leader serves all components.
 package stepmgr
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,27 +24,36 @@ const maxSteps = 40_000
 // Config describes the job. The manager calls its functions under its own lock, so they must not call back or block.
 type Config struct {
 	Job            *core.Job
-	ThreadsPerCore []uint32 // of each of the job's nodes; none: 1
+	ThreadsPerCore []uint32    // of each of the job's nodes; none: 1
+	Later          []Component // of a heterogeneous job: the components after Job
 	Slurm          *wire.SlurmSettings
 	KillWait       time.Duration
 	LimitMemory    bool // steps are killed when they exceed their memory
 
 	Hosts  steplink.Transport     // to the hosts of a step whose caller is gone
 	Kill   func(sessions []int32) // ends the tasks that such a caller had started on this node
-	Record func(*wire.StepRecord) // gets each finished step once
+	Record func(*wire.StepRecord) // gets each finished step once for each of its components
+}
+
+// Component is a component of a heterogeneous job, or all of another job.
+type Component struct {
+	Job            *core.Job
+	ThreadsPerCore []uint32
 }
 
 // Manager is the step manager of a job. Its methods may be called from any goroutine.
 type Manager struct {
-	config Config
+	config     Config
+	components []Component
 
-	mu        sync.Mutex // guards all below
-	pool      *layout.Pool
+	mu        sync.Mutex         // guards all below
+	pools     []*layout.Pool     // of each component; nil until the first request
 	callers   map[string]*step   // by name; finished steps stay for a while, to confirm repeated messages
 	viewers   map[string]*viewer // by name
 	waiting   []*step            // in order of arrival
 	running   []*step            // in order of ID
 	lost      map[string]string  // why the job has to do without a node, by node
+	failures  []string           // those of the reasons that are node failures
 	nextID    uint32
 	timer     *time.Timer // nil: there are no callers
 	tendedAt  time.Time
@@ -51,7 +62,9 @@ type Manager struct {
 }
 
 // New returns the manager of a job. It costs nothing until the first request.
-func New(config Config) *Manager { return &Manager{config: config} }
+func New(config Config) *Manager {
+	return &Manager{config: config, components: append([]Component{{config.Job, config.ThreadsPerCore}}, config.Later...)}
+}
 
 // Take handles a message from a caller. Answers go to reply, which must not block.
 func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
@@ -67,7 +80,7 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 			m.miss(s, message.GetFinal())
 		}
 		return
-	case s == nil && (message.GetNumber() != 1 || message.GetBody().GetRequest() == nil):
+	case s == nil && (message.GetNumber() != 1 || message.GetBody().GetRequest() == nil && message.GetBody().GetOrder() == nil):
 		answer := steplink.Reply(message)
 		answer.Undelivered = "the step manager has ended the step"
 		reply.Post(answer)
@@ -88,6 +101,11 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 		if message.GetNumber() == 1 {
 			m.admit(s, kind.Request)
 		}
+	case *wire.StepBody_Order: // from the shim of a later component, which has nothing more to say
+		if message.GetNumber() == 1 {
+			m.signal(core.JobID(kind.Order.GetJob()), kind.Order.GetSignal())
+			s.finishedAt = time.Now()
+		}
 	case *wire.StepBody_Progress:
 		s.progress(kind.Progress)
 	case *wire.StepBody_Result:
@@ -100,9 +118,11 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 }
 
 func (m *Manager) welcome(message *wire.StepMessage, reply steplink.Transport) *step {
-	if m.pool == nil {
-		m.pool, m.callers = m.newPool(), map[string]*step{}
-		m.pool.SetLost(m.lost)
+	if m.pools == nil {
+		m.callers = map[string]*step{}
+		for _, component := range m.components {
+			m.pools = append(m.pools, m.newPool(component))
+		}
 	}
 	s := &step{
 		caller: message.GetCaller(), callerNode: message.GetCallerNode(), link: steplink.New(reply, steplink.Reply(message)),
@@ -114,15 +134,17 @@ func (m *Manager) welcome(message *wire.StepMessage, reply steplink.Transport) *
 	return s
 }
 
-func (m *Manager) newPool() *layout.Pool {
-	nodes := make([]layout.Node, len(m.config.Job.Placements))
-	for i, placement := range m.config.Job.Placements {
+func (m *Manager) newPool(c Component) *layout.Pool {
+	nodes := make([]layout.Node, len(c.Job.Placements))
+	for i, placement := range c.Job.Placements {
 		nodes[i] = layout.Node{Name: placement.Node, Resources: placement.Resources}
-		if i < len(m.config.ThreadsPerCore) {
-			nodes[i].ThreadsPerCore = m.config.ThreadsPerCore[i]
+		if i < len(c.ThreadsPerCore) {
+			nodes[i].ThreadsPerCore = c.ThreadsPerCore[i]
 		}
 	}
-	return layout.NewPool(nodes, m.config.Slurm.GetStrict())
+	pool := layout.NewPool(nodes, m.config.Slurm.GetStrict())
+	pool.SetLost(m.lost)
+	return pool
 }
 
 // admit starts, queues or refuses a step.
@@ -134,36 +156,65 @@ func (m *Manager) admit(s *step, request *wire.StepRequest) {
 	case len(m.waiting)+len(m.running) >= maxSteps:
 		err = fmt.Errorf("step limit reached: a job can have %d running and waiting steps", maxSteps)
 	default:
-		s.demand, err = m.pool.Admit(request)
+		err = m.read(s, append([]*wire.StepRequest{request}, request.GetOthers()...))
 	}
 	if err != nil {
 		s.refuse(err)
 		return
 	}
-	s.name = clip(request.GetName())
-	s.limit = time.Duration(request.GetTimeLimitSeconds()) * time.Second
 	if !m.start(s) {
 		m.waiting = append(m.waiting, s)
 		s.grant(&wire.StepGrant{Waiting: true})
 	}
 }
 
+// read takes over the requests for the parts of a step. The shortest of their time limits applies.
+func (m *Manager) read(s *step, requests []*wire.StepRequest) (err error) {
+	if len(requests) > core.MaxComponents {
+		return fmt.Errorf("too many parts: a heterogeneous step can have %d", core.MaxComponents)
+	}
+	var pools []*layout.Pool
+	for _, request := range requests {
+		offset := int(request.GetComponent())
+		if offset >= len(m.components) {
+			return fmt.Errorf("the job has no component %d: the last is %d", offset, len(m.components)-1)
+		}
+		pools = append(pools, m.pools[offset])
+		s.asked = append(s.asked, asked{m.components[offset].Job.ID, clip(request.GetName())})
+		if limit := time.Duration(request.GetTimeLimitSeconds()) * time.Second; limit > 0 {
+			s.limit = min(limit, cmp.Or(s.limit, limit))
+		}
+	}
+	s.demand, err = layout.Admit(pools, requests)
+	return err
+}
+
 var errJobEnding = errors.New("the job is already completing")
 
 // start gives a step its resources and its ID, unless it has to wait.
 func (m *Manager) start(s *step) bool {
-	if s.parts = m.pool.Place(s.demand); s.parts == nil {
+	if s.parts = s.demand.Place(); s.parts == nil {
 		return false
 	}
 	job := m.config.Job
-	s.begin(job, m.nextID)
+	s.begin(job.Attempt, m.nextID)
 	m.nextID++
 	m.running = append(m.running, s)
+	nodes := layout.Nodes(s.parts, m.config.LimitMemory)
+	if len(m.components) > 1 || len(s.asked) > 1 {
+		for _, node := range nodes {
+			node.Job = uint64(s.asked[node.GetPart()].job)
+		}
+	}
+	var warnings []string
+	for _, demand := range s.demand {
+		warnings = append(warnings, demand.Warnings...)
+	}
 	s.grant(&wire.StepGrant{
-		Nodes: layout.Nodes(s.parts, m.config.LimitMemory), Warnings: s.demand.Warnings,
+		Nodes: nodes, Warnings: warnings,
 		Context: &wire.StepContext{
 			Job: uint64(job.ID), Attempt: job.Attempt,
-			Step: new(s.record.GetStep()), Strict: m.config.Slurm.GetStrict(), MpiDefault: m.config.Slurm.GetMpiDefault(),
+			Step: new(s.id), Strict: m.config.Slurm.GetStrict(), MpiDefault: m.config.Slurm.GetMpiDefault(),
 			KillWaitMilliseconds: uint32(m.config.KillWait.Milliseconds()),
 			JobName:              job.Spec.Name, User: job.Spec.User, ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex,
 		},
@@ -184,11 +235,12 @@ func (m *Manager) finish(s *step, result *wire.StepResult) {
 		return
 	}
 	m.running = slices.DeleteFunc(m.running, is)
-	m.pool.Release(s.parts)
+	layout.Release(s.parts)
 	m.noteNodeFailure(result)
-	record := s.end(result)
-	m.config.Record(record)
-	m.endViewers(s, record)
+	for _, record := range s.end(result) {
+		m.config.Record(record)
+	}
+	m.endViewers(s, s.checked(result))
 	m.waiting = slices.DeleteFunc(m.waiting, m.start)
 }
 

@@ -19,17 +19,24 @@ type step struct {
 	link       *steplink.Link
 	lostAt     time.Time // since when the caller seems absent; zero: it is not
 
-	name     string
-	limit    time.Duration  // 0: none
-	demand   *layout.Demand // until it starts
-	parts    []layout.Part  // while it runs
-	record   *wire.StepRecord
+	id       uint32
+	asked    []asked            // for each demand
+	limit    time.Duration      // 0: none
+	demand   layout.Step        // until it starts
+	parts    []layout.Part      // while it runs
+	records  []*wire.StepRecord // likewise; one for each component that it runs in
 	sessions []int32
 
 	ran        time.Duration   // without suspensions
 	stopped    *core.JobReport // why it was told to end; nil: it was not
 	stoppedAt  time.Duration   // the value of ran then
 	finishedAt time.Time
+}
+
+// asked is where a part of a step runs, and what it is called.
+type asked struct {
+	job  core.JobID
+	name string
 }
 
 func (s *step) grant(grant *wire.StepGrant) {
@@ -53,15 +60,31 @@ func (s *step) stop(why core.JobReport, order *wire.StepOrder) {
 	s.order(order)
 }
 
-// begin makes the record of a step that has its parts.
-func (s *step) begin(job *core.Job, id uint32) {
-	r := &wire.StepRecord{
-		Job: uint64(job.ID), Attempt: job.Attempt, Step: id, Name: s.name, State: wire.JobState_JOB_STATE_RUNNING,
-		NodeCount: uint32(len(s.parts)), TimeLimitSeconds: uint32(s.limit / time.Second), StartedAt: wire.FromTime(time.Now()),
+// recordIn returns the record of a running step in a component, or nil. Job 0 stands for its first component.
+func (s *step) recordIn(job core.JobID) *wire.StepRecord {
+	for _, r := range s.records {
+		if job == 0 || r.GetJob() == uint64(job) {
+			return r
+		}
 	}
-	names := make([]string, len(s.parts))
-	for i, part := range s.parts {
-		names[i] = part.Node
+	return nil
+}
+
+// begin makes the records of a step that has its parts.
+func (s *step) begin(attempt, id uint32) {
+	s.id = id
+	names := map[*wire.StepRecord][]string{}
+	for _, part := range s.parts {
+		of := s.asked[part.Demand]
+		r := s.recordIn(of.job)
+		if r == nil {
+			r = &wire.StepRecord{
+				Job: uint64(of.job), Attempt: attempt, Step: id, Name: of.name, State: wire.JobState_JOB_STATE_RUNNING,
+				TimeLimitSeconds: uint32(s.limit / time.Second), StartedAt: wire.FromTime(time.Now()),
+			}
+			s.records = append(s.records, r)
+		}
+		names[r] = append(names[r], part.Node)
 		r.Tasks += uint32(len(part.Ranks))
 		r.Cpus += uint32(len(part.CPUs))
 		if r.Shards += part.Shards; part.Shards == 0 {
@@ -69,29 +92,49 @@ func (s *step) begin(job *core.Job, id uint32) {
 		}
 		r.MemoryMib += part.MemoryMiB
 	}
-	r.Nodes = core.FoldHosts(names)
-	s.record = r
+	for r, nodes := range names {
+		r.Nodes, r.NodeCount = core.FoldHosts(nodes), uint32(len(nodes))
+	}
 }
 
 func (s *step) progress(p *wire.StepProgress) {
-	if s.parts == nil {
+	r := s.recordIn(core.JobID(p.GetJob()))
+	if r == nil {
 		return
 	}
 	if p.GetUsage() != nil {
-		s.record.Usage = checkedUsage(p.GetUsage())
+		r.Usage = checkedUsage(p.GetUsage())
 	}
 	if len(p.GetSessions()) > 0 {
 		s.sessions = p.GetSessions()
 	}
 }
 
-// end completes the record. The result is the word of a user's process, so only known values are taken over.
-func (s *step) end(result *wire.StepResult) *wire.StepRecord {
-	r := s.record
-	r.EndedAt, r.Usage = wire.FromTime(time.Now()), cmp.Or(checkedUsage(result.GetUsage()), r.GetUsage())
-	r.ExitCode, r.Signal = result.GetExitCode()&0xff, result.GetSignal()&0x7f
-	r.Message = clip(result.GetMessage())
-	switch r.State = result.GetState(); r.State {
+// end completes the records and returns them.
+func (s *step) end(result *wire.StepResult) []*wire.StepRecord {
+	records := s.records
+	for _, r := range records {
+		own := result
+		for _, component := range result.GetComponents() {
+			if component.GetJob() == r.GetJob() {
+				own = component
+			}
+		}
+		r.EndedAt, r.Usage = wire.FromTime(time.Now()), cmp.Or(checkedUsage(own.GetUsage()), r.GetUsage())
+		own = s.checked(own)
+		r.State, r.ExitCode, r.Signal, r.Message = own.GetState(), own.GetExitCode(), own.GetSignal(), own.GetMessage()
+	}
+	s.parts, s.records, s.sessions = nil, nil, nil
+	return records
+}
+
+// checked returns how the step ended. The result is the word of a user's process, so only known values are taken over.
+func (s *step) checked(result *wire.StepResult) *wire.StepResult {
+	r := &wire.StepResult{
+		State: result.GetState(), ExitCode: result.GetExitCode() & 0xff, Signal: result.GetSignal() & 0x7f,
+		Message: clip(result.GetMessage()),
+	}
+	switch r.State {
 	case wire.JobState_JOB_STATE_COMPLETED, wire.JobState_JOB_STATE_CANCELLED, wire.JobState_JOB_STATE_OUT_OF_MEMORY,
 		wire.JobState_JOB_STATE_NODE_FAIL:
 	default:
@@ -103,7 +146,6 @@ func (s *step) end(result *wire.StepResult) *wire.StepRecord {
 			r.State = wire.JobState_JOB_STATE_TIMEOUT
 		}
 	}
-	s.parts, s.record, s.sessions = nil, nil, nil
 	return r
 }
 

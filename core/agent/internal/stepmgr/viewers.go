@@ -47,7 +47,7 @@ func (m *Manager) takeFromViewer(message *wire.StepMessage, reply steplink.Trans
 // attach admits a viewer. A refusal needs no state: the viewer repeats its request if that is lost.
 func (m *Manager) attach(message *wire.StepMessage, reply steplink.Transport) {
 	id, refusal := message.GetBody().GetAttach().GetStep(), steplink.Reply(message)
-	i := slices.IndexFunc(m.running, func(s *step) bool { return s.record.GetStep() == id })
+	i := slices.IndexFunc(m.running, func(s *step) bool { return s.id == id })
 	switch {
 	case i < 0:
 		refusal.Undelivered = fmt.Sprintf("Invalid job id specified: step %s.%d is not running", m.config.Job.DisplayID(), id)
@@ -92,7 +92,7 @@ func (m *Manager) passToViewer(from *step, name string, body *wire.StepBody) {
 }
 
 // endViewers tells the viewers of a step how it ended.
-func (m *Manager) endViewers(s *step, record *wire.StepRecord) {
+func (m *Manager) endViewers(s *step, result *wire.StepResult) {
 	for _, v := range m.viewers {
 		if v.of != s {
 			continue
@@ -100,9 +100,7 @@ func (m *Manager) endViewers(s *step, record *wire.StepRecord) {
 		if v.of = nil; v.gap {
 			v.link.Send(&wire.StepBody{Kind: &wire.StepBody_Output{Output: &wire.TaskOutput{Gap: true}}})
 		}
-		v.link.Send(&wire.StepBody{Kind: &wire.StepBody_Result{Result: &wire.StepResult{
-			State: record.GetState(), ExitCode: record.GetExitCode(), Signal: record.GetSignal(), Message: record.GetMessage(),
-		}}})
+		v.link.Send(&wire.StepBody{Kind: &wire.StepBody_Result{Result: result}})
 	}
 }
 

@@ -1,0 +1,71 @@
+package dispatch_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// startOnBoth starts a heterogeneous job with a component on n1 and one on n2.
+func (r *room) startOnBoth() (leader core.JobID) {
+	r.t.Helper()
+	component := core.Submission{
+		Spec:    core.JobSpec{Name: "j", User: "ada", Partition: core.DefaultPartition, WorkDir: "/", Nodes: 1, Tasks: 1, CPUsPerTask: 1},
+		Payload: core.Payload{Argv: []string{"/bin/true"}},
+	}
+	jobs := []core.Submission{component, component}
+	core.JoinComponents(jobs)
+	leader = r.apply(core.SubmitJobs{RequestKey: "both", Jobs: jobs}).(core.Submitted).Jobs[0]
+	r.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{
+		{Job: leader, Nodes: []string{"n1"}}, {Job: leader + 1, Nodes: []string{"n2"}},
+	}}})
+	return leader
+}
+
+func TestStepMessagesTakeTheIDOfTheirRecipientsComponent(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		n1, n2 := r.link("n1", "1"), r.link("n2", "2")
+		leader := r.startOnBoth()
+		for _, a := range []*agent{n1, n2} {
+			if peers := a.stepJob(phaseRunning).GetPeers(); len(peers) != 2 || peers[1].GetJob() != uint64(leader+1) {
+				t.Errorf("node %s got the peers %v", a.node, peers)
+			}
+			if managed := a.next().GetLaunch().GetManagedSteps(); managed != (a == n1) {
+				t.Errorf("node %s manages steps: %v", a.node, managed)
+			}
+		}
+		n1.post(begin(leader, "n2"), 0)
+		if passed := n2.passed(); passed.GetMessage().GetJob() != uint64(leader+1) || passed.GetJob().GetId() != uint64(leader+1) {
+			t.Errorf("the start arrives as %v", passed)
+		}
+		n2.post(&wire.StepMessage{Job: uint64(leader + 1), Attempt: 1, Caller: "d", Manager: true}, 0)
+		if m := n1.passed().GetMessage(); m.GetJob() != uint64(leader) || m.GetCallerNode() != "n2" {
+			t.Errorf("the message for the manager arrives as %v", m)
+		}
+
+		r.cancel(leader + 1)
+		n2.report(core.JobCancelled, leader+1)
+		if lost := n1.stepJob(phaseRunning).GetLost(); len(lost) != 1 || lost[0].GetNode() != "n2" || !lost[0].GetHealthy() {
+			t.Errorf("after the component's end the manager lacks %v", lost)
+		}
+		n1.post(begin(leader, "n2"), 0)
+		if m := n1.passed().GetMessage(); m.GetJob() != uint64(leader) || !strings.Contains(m.GetUndelivered(), "+1 is no longer running") {
+			t.Errorf("a start in the ended component is answered with %v", m)
+		}
+	})
+}
+
+func TestStepManagerIsToldOfAComponentWithAnOlderAgent(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		n1 := r.link("n1", "1")
+		r.connect("n2", "b")
+		r.startOnBoth()
+		n1.stepJob(phaseRunning)
+		n1.launched()
+		if lost := n1.stepJob(phaseRunning).GetLost(); len(lost) != 1 || !strings.Contains(lost[0].GetReason(), "agent of node n2") {
+			t.Errorf("the manager lacks %v", lost)
+		}
+	})
+}
