@@ -100,6 +100,14 @@ var stepCases = []stepCase{
 		"4000 0027 own 222",
 	},
 	{"multi-prog", `printf '0 echo first\n1-3 echo %%o\n' >f; srun -l --multi-prog f | sort; srun -n5 --multi-prog f || echo refused`, "0: first 1: 0 2: 1 3: 2 refused"},
+	{
+		"het-group", // in an ordinary job
+		`show SLURMD_NODENAME -n5 : -n1 -wn1; show SLURM_GTIDS --het-group=0,1 -n2; srun -N2 true : -N2 true || echo refused
+		srun -n1 --export=ALL,A=a printenv A : -n1 -l -o b%t --export=ALL,A=b printenv A; cat b1; srun --het-group=1 true || echo refused
+		for words in ': b' ': -f1' : ': -n1 echo part'; do srun -n1 echo a $words | sort; done; echo x:y | srun -n1 cut -d : -f2
+		echo x:z >f; srun -n1 cut -d : -s f -f2; srun -n1 true : -wn2 -n1 ./missing || echo failed`,
+		"n2 n2 n2 n3 n3 n1 0,1 0,1 2,3 2,3 refused a 1: b refused a : b a : -f1 a : a part y z failed",
+	},
 	{"mpi", `show PMI_SIZE -n2 --mpi=pmi2; SLURM_MPI_TYPE=none show PMI_SIZE -n2; srun --mpi=list | grep -c pmi2`, "2 2 unset unset 1"},
 	{
 		"kill-on-bad-exit wait",

@@ -54,6 +54,12 @@ var mpiCases = []mpiCase{
 		inJob(`printf "0 $WORLD\n1-3 $WORLD\n" >programs; srun --multi-prog programs | sort | cut -d, -f1,3`),
 		"rank 0 of 4, app 0\nrank 1 of 4, app 1\nrank 2 of 4, app 1\nrank 3 of 4, app 1\n",
 	},
+	{
+		"heterogeneous", `job -n1 : -n2 <<'END'
+srun $WORLD : $WORLD | sort | cut -d, -f1-3
+srun --het-group=1 $WORLD | sort
+END`, "rank 0 of 3, sum 6, app 0\nrank 1 of 3, sum 6, app 1\nrank 2 of 3, sum 6, app 1\n" + world("00"),
+	},
 	{"abort", inJob(`srun $WORLD abort; echo $?` + ranksEnd), "42\n" + allEnded},
 	{"crash", inJob(`srun $WORLD crash; echo $?` + ranksEnd), "137\n" + allEnded},
 	{"no finalize", inJob(`srun $WORLD exit; echo $?` + ranksEnd), "1\n" + allEnded},

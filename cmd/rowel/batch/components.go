@@ -38,8 +38,12 @@ func (c *Components) Add(r *Request) error {
 			}
 		}
 	}
+	err := r.Apply(carried)
+	if len(*c) > 0 {
+		r.readExportFile = c.Last().readExportFile
+	}
 	*c = append(*c, r)
-	return r.Apply(carried)
+	return err
 }
 
 func overrides(later, earlier *Option) bool {
@@ -60,11 +64,7 @@ func (c Components) Submissions(payload core.Payload, name string, by Submitter)
 		if len(c) > 1 && r.spec.Array != nil {
 			return nil, nil, core.Refuse(core.Invalid, "components_in_array")
 		}
-		own := *r
-		if i > 0 {
-			own.exportFile = "" // a descriptor can be read only once, and only the leader has an environment
-		}
-		job, more, err := own.Submission(payload, name, by)
+		job, more, err := r.Submission(payload, name, by)
 		if err != nil {
 			return nil, nil, Blame(err, i, len(c))
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/core"
@@ -52,7 +53,8 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	}
 	var chosen map[string]string
 	if r.exportFile != "" {
-		chosen, err = readExportFile(r.exportFile)
+		chosen, err = r.readExportFile()
+		chosen = maps.Clone(chosen)
 	} else {
 		chosen, err = exported(r.export, current, r.loginTimeout == "")
 	}
@@ -148,6 +150,12 @@ func variableMap(environment []string) map[string]string {
 		}
 	}
 	return variables
+}
+
+// setExportFile arranges for the file to be read once: it may be a descriptor, and all components need it.
+func (r *Request) setExportFile(name string) error {
+	r.readExportFile = sync.OnceValues(func() (map[string]string, error) { return readExportFile(name) })
+	return setText(&r.exportFile, name)
 }
 
 // readExportFile reads NAME=value entries that each end in a NUL, from a file or from a

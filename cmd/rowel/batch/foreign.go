@@ -6,8 +6,6 @@ import (
 	"strings"
 )
 
-const heterogeneous = "Rowel has no heterogeneous jobs; use one job or step for each component, or srun --multi-prog"
-
 // foreignOptions are Slurm's options that Rowel does not implement. Tuning hints are accepted with a warning. The others
 // would change what a job does, and are refused with an alternative. All take part in resolving abbreviations.
 func foreignOptions() []Option {
@@ -109,5 +107,5 @@ func (r *Request) ForeignDirectives(script []byte) (warning string) {
 
 // RefuseComponent returns the error for a word that begins another component of a heterogeneous job, such as hetjob.
 func RefuseComponent(separator string) error {
-	return fmt.Errorf("%q is not supported: %s", separator, heterogeneous)
+	return fmt.Errorf("%q is not supported here: submit a heterogeneous job with Components", separator)
 }

@@ -43,6 +43,7 @@ type Request struct {
 	gpus, gpusPerNode, gpusPerTask                     core.Gres
 
 	chdir, export, exportFile string
+	readExportFile            func() (map[string]string, error)
 	owner, group              string // instead of who submits it
 	loginTimeout              string // of --get-user-env; empty: not given
 	ignorePBS                 bool

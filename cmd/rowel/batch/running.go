@@ -44,7 +44,7 @@ func runOptions() []Option {
 		{
 			Name: "export-file", Value: "FILE",
 			Usage: "file or descriptor with NUL-terminated NAME=value variables, instead of --export",
-			set:   func(r *Request, v string) error { return setText(&r.exportFile, v) },
+			set:   (*Request).setExportFile,
 		},
 		{
 			Name: "get-user-env", Value: "SECONDS", Bare: "0", Where: OnSubmit | InScript, Variable: "SBATCH_GET_USER_ENV",

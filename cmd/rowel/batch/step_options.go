@@ -148,7 +148,11 @@ func stepOptions() []Option {
 			Name: "epilog", Value: "PROGRAM", Where: OnRun, set: program(func(s *stepSettings) *string { return &s.epilog }),
 			Usage: "program to run on this machine after the step, with the step's command as arguments",
 		},
-		{Name: "het-group", Alias: "pack-group", Where: OnRun, Lacks: heterogeneous},
+		{
+			Name: "het-group", Alias: "pack-group", Value: "LIST", Where: OnRun,
+			Usage: "components of a heterogeneous job to run in, such as 1 or 0,2-4 (default: 0, and the next after each colon)",
+			set:   func(_ *Request, v string) error { _, err := ParseHetGroups(v); return err }, // the command looks at it
+		},
 		{Name: "resv-ports", Lacks: "ports are not reserved; MPI needs none with --mpi=pmix or pmi2"},
 		{Name: "accel-bind", Where: OnRun, Lacks: "use --gpu-bind=closest"},
 	}

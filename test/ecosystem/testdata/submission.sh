@@ -11,6 +11,6 @@ submit pbs.sh
 submit --ignore-pbs pbs.sh
 printf '#!/bin/sh\n#SBATCH -N1\n#SBATCH hetjob\n' >het.sh
 submit het.sh
-srun -n1 true : -n1 true 2>&1
+srun -Q -n1 true : -n1 echo second part 2>&1
 srun echo : stays
 scancel --me

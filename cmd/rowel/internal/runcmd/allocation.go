@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -20,57 +21,84 @@ import (
 
 // allocation describes the nodes and CPUs of a running job.
 type allocation struct {
-	job       core.JobID
+	job       core.JobID // of a heterogeneous job: the component that has localNode, or else the leader
 	attempt   uint32
-	nodes     []core.Placement
-	localNode string // node of this process; empty outside the job's nodes
-	spool     string // spool directory of the local agent
-	foreign   bool   // this process's own environment does not describe the job
+	nodes     []core.Placement // of a heterogeneous job: the leader's
+	localNode string           // node of this process; empty outside the job's nodes
+	spool     string           // spool directory of the local agent
+	foreign   bool             // this process's own environment does not describe the job
+
+	components [][]string // of a heterogeneous job: the nodes of each
+	named      *uint32    // the component that the user has named instead of the whole job
+}
+
+// firstComponent returns where a step runs by default.
+func (a *allocation) firstComponent() uint32 {
+	if a.named == nil {
+		return 0
+	}
+	return *a.named
 }
 
 // insideJob reports whether this process belongs to a job.
 func insideJob() bool { return os.Getenv("ROWEL_JOB_ID") != "" }
 
-// attemptFromEnv returns the attempt of this process's job. Older agents set only the restart count, which
+// attemptFrom returns the attempt that a job's variables describe. Older agents set only the restart count, which
 // does not identify the attempt after a restore.
-func attemptFromEnv() uint32 {
-	if attempt, err := strconv.ParseUint(os.Getenv("ROWEL_ATTEMPT"), 10, 32); err == nil {
+func attemptFrom(getenv func(string) string) uint32 {
+	if attempt, err := strconv.ParseUint(getenv("ROWEL_ATTEMPT"), 10, 32); err == nil {
 		return uint32(attempt)
 	}
-	restarts, _ := strconv.ParseUint(os.Getenv("ROWEL_RESTART_COUNT"), 10, 32) // unset means 0
+	restarts, _ := strconv.ParseUint(getenv("ROWEL_RESTART_COUNT"), 10, 32) // unset means 0
 	return uint32(restarts) + 1
 }
 
-func allocationFromEnv() (*allocation, error) {
-	id, err := strconv.ParseUint(os.Getenv("ROWEL_JOB_ID"), 10, 64)
+// allocationFrom returns the allocation that a job's variables describe.
+func allocationFrom(getenv func(string) string) (*allocation, error) {
+	id, err := strconv.ParseUint(getenv("ROWEL_JOB_ID"), 10, 64)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "invalid ROWEL_JOB_ID %.80q: expected a job ID", os.Getenv("ROWEL_JOB_ID"))
+		return nil, core.Errorf(core.Invalid, "invalid ROWEL_JOB_ID %.80q: expected a job ID", getenv("ROWEL_JOB_ID"))
 	}
-	a := &allocation{job: core.JobID(id), attempt: attemptFromEnv(), localNode: os.Getenv("ROWEL_NODENAME")}
-	names, err := core.ExpandHosts(os.Getenv("ROWEL_JOB_NODELIST"))
+	a := &allocation{job: core.JobID(id), attempt: attemptFrom(getenv), localNode: getenv("ROWEL_NODENAME")}
+	var leader string
+	size, _ := strconv.Atoi(getenv("ROWEL_HET_SIZE")) // unset means 0
+	for offset := range min(size, core.MaxComponents) {
+		names, err := core.ExpandHosts(getenv("ROWEL_JOB_NODELIST_HET_GROUP_" + strconv.Itoa(offset)))
+		if err != nil {
+			return nil, err
+		}
+		a.components, leader = append(a.components, names), "_HET_GROUP_0"
+	}
+	list, counts := getenv("ROWEL_JOB_NODELIST"+leader), getenv("ROWEL_JOB_CPUS_PER_NODE"+leader)
+	names, err := core.ExpandHosts(list)
 	if err != nil {
 		return nil, err
 	}
-	cpus, err := expandCounts(os.Getenv("ROWEL_JOB_CPUS_PER_NODE"))
+	cpus, err := expandCounts(counts)
 	if err != nil || len(cpus) != len(names) || len(names) == 0 {
-		return nil,
-			core.Errorf(core.Invalid, "invalid environment of job %d: ROWEL_JOB_NODELIST is %.80q, ROWEL_JOB_CPUS_PER_NODE %.80q",
-				id, os.Getenv("ROWEL_JOB_NODELIST"), os.Getenv("ROWEL_JOB_CPUS_PER_NODE"))
+		return nil, core.Errorf(core.Invalid,
+			"invalid environment of job %d: ROWEL_JOB_NODELIST is %.80q, ROWEL_JOB_CPUS_PER_NODE %.80q", id, list, counts)
 	}
 	for i, name := range names {
 		a.nodes = append(a.nodes, core.Placement{Node: name, Resources: core.Resources{CPUs: cpus[i]}})
 	}
-	if os.Getenv(containerenv.Inside) != "" && containerenv.Read(os.Environ()).Asked() {
+	if getenv(containerenv.Inside) != "" && containerenv.Read(os.Environ()).Asked() {
 		a.localNode = "" // a container cannot start containers, so hosts start all tasks
-	} else if record := os.Getenv("ROWEL_JOB_RECORD"); record != "" {
+	} else if record := getenv("ROWEL_JOB_RECORD"); record != "" {
 		a.spool = filepath.Dir(filepath.Dir(record))
+	}
+	if id, err := strconv.ParseUint(getenv("ROWEL_JOB_ID"+leader), 10, 64); err == nil && a.localNode == "" {
+		a.job = core.JobID(id)
 	}
 	return a, nil
 }
 
-// allocationOf returns a job's allocation for a process outside the job.
-func allocationOf(job *core.Job) *allocation {
-	return &allocation{job: job.ID, attempt: job.Attempt, nodes: job.Placements}
+// allocationOf returns a job's allocation for a process outside the job. variables are those of jobVariables.
+func allocationOf(job *core.Job, variables []string) (*allocation, error) {
+	if job.HetLeader() == 0 {
+		return &allocation{job: job.ID, attempt: job.Attempt, nodes: job.Placements}, nil
+	}
+	return allocationFrom(func(name string) string { return lastValue(variables, name) })
 }
 
 // expandCounts parses Slurm's per-node counts, such as "4(x2),3".
@@ -122,12 +150,8 @@ func (a *allocation) connect(ctx context.Context, cancel context.CancelCauseFunc
 
 // launchAddress returns the IP address by which the job's nodes reach this machine.
 func (a *allocation) launchAddress(environment []string) string {
-	var addresses []string
-	for _, variable := range environment {
-		if list, found := strings.CutPrefix(variable, "ROWEL_NODE_ADDRESSES="); found {
-			addresses = strings.Split(list, ",")
-		}
-	}
+	list := cmp.Or(lastValue(environment, "ROWEL_NODE_ADDRESSES_HET_GROUP_0"), lastValue(environment, "ROWEL_NODE_ADDRESSES"))
+	addresses := strings.Split(list, ",")
 	local := slices.IndexFunc(a.nodes, func(p core.Placement) bool { return p.Node == a.localNode })
 	if max(0, local) >= len(addresses) {
 		return loopback

@@ -198,10 +198,14 @@ func broadcastNodes(c *cli.Context) (nodes []string, err error) {
 		})
 		if err != nil {
 			return nil, err
-		} else if len(steps) != 1 {
+		} else if len(steps) == 0 || len(steps) > 1 && steps[0].Job.HetLeader() == 0 {
 			return nil, core.Errorf(core.NotFound, "sbcast: Invalid job id specified: %s is not one running step; squeue -s lists them", id)
 		}
-		list = cmp.Or(list, steps[0].Step.Nodes)
+		var own []string // in each component
+		for _, s := range steps {
+			own = append(own, s.Step.Nodes)
+		}
+		list = cmp.Or(list, strings.Join(own, ","))
 	}
 	if list == "" {
 		return nil, nil

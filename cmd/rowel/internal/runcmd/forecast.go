@@ -1,7 +1,6 @@
 package runcmd
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -22,17 +21,21 @@ import (
 )
 
 // forecastRun answers srun --test-only, which needs no command. Inside a job it also describes a new job.
-func forecastRun(c *cli.Context, now time.Time) error {
-	r := batch.New(now)
-	if err := applyRunOptions(c, r, batch.WithoutOuterJob(os.Environ())); err != nil {
+func forecastRun(c *cli.Context, now time.Time, parts []*part) error {
+	requests, err := newJobRequests(c, now, parts, batch.WithoutOuterJob(os.Environ()))
+	if err != nil {
 		return err
 	}
-	job, err := holdSubmission(c, batch.Components{r}, filepath.Base(cmp.Or(c.Args().First(), "srun")))
+	name := "srun"
+	if argv := parts[len(parts)-1].argv; len(argv) > 0 {
+		name = filepath.Base(argv[0])
+	}
+	job, err := holdSubmission(c, requests, name)
 	if err != nil {
 		return err
 	}
 	return remote.Do(c, func(client *api.Client) error {
-		if err := checkClusters(c, client, r); err != nil {
+		if err := checkClusters(c, client, requests.Last()); err != nil {
 			return err
 		}
 		return forecast(c, client, job)

@@ -58,7 +58,11 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		}
 		unwatch()
 		p.report(stageRelinquished, job.ID)
-		if !hold.End(code, 5*time.Second) {
+		jobCode := code
+		if err != nil { // such as a step that could not start
+			jobCode = max(code, core.ExitFailure)
+		}
+		if !hold.End(jobCode, 5*time.Second) {
 			err = errors.Join(err, cancelJob(client, job.ID))
 		}
 		return errors.Join(command.ExitWith(code), err)

@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"os"
 	"os/signal"
 	"runtime/debug"
 
@@ -22,7 +23,7 @@ func Host() *cli.Command {
 		Usage:  "run a job's tasks for srun on other nodes (internal, started by agents)",
 		Action: func(c *cli.Context) error {
 			collectLess()
-			a, err := allocationFromEnv()
+			a, err := allocationFrom(os.Getenv)
 			if err != nil {
 				return err
 			}

@@ -1,11 +1,13 @@
 package runcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,13 +33,15 @@ func Run(now command.Clock) *cli.Command {
 		Aliases:   []string{"srun"},
 		Category:  command.CategoryJobs,
 		Usage:     "run a command as a job or job step and show its output",
-		ArgsUsage: "[--] COMMAND [arguments]",
+		ArgsUsage: "[--] COMMAND [arguments] [: [options] COMMAND [arguments] ...]",
 		Description: command.Manual(`Inside a job, or with --jobid, starts a job step: tasks on the job's nodes, with their own ID and
 share of its CPUs, memory and GPUs. Elsewhere it first submits a job of the requested size and waits for it.
 Each task finds its rank in SLURM_PROCID, and the tasks of an MPI program form one world. Their output appears here,
 they read standard input unless --input says otherwise, and signals reach them all. The exit code is the highest of theirs.
 A second Ctrl-C within a second kills the tasks of a step. For a new job of one task that runs without a step, Ctrl-C
-cancels the job, and a second Ctrl-C detaches from it.`,
+cancels the job, and a second Ctrl-C detaches from it.
+A ":" begins the next part of a heterogeneous step, which runs on other nodes: in the next component of a heterogeneous
+job. The parts share one range of ranks, and one without a command gets the next one's.`,
 			`rowel run -c4 --mem=2G -- make -j4 test
 			rowel run --pty bash`,
 			"N the command's exit code; 128+signal if a signal killed it",
@@ -55,28 +59,36 @@ func runJob(c *cli.Context, now time.Time) error {
 		fmt.Fprintf(c.App.Writer, "MPI plugin types are...\n\t%s\n", strings.Join(step.MPITypes(os.Environ()), "\n\t"))
 		return nil
 	}
-	if c.Bool("test-only") {
-		return forecastRun(c, now)
+	parts, err := splitParts(c)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(parts, func(p *part) bool { return p.line.Bool("test-only") }) {
+		return forecastRun(c, now, parts)
 	}
 	job := requestedJob(c)
+	for _, p := range parts {
+		job = cmp.Or(p.line.String("jobid"), job)
+	}
 	isNew := job == "" && !insideJob()
 	if isNew {
 		preloadJob()
 	} else {
 		preloadStep()
 	}
-	payload, err := CommandPayload(c, c.Args().Slice())
-	if err != nil {
-		return err
+	for _, p := range parts {
+		if _, err := CommandPayload(c, p.argv); err != nil {
+			return err
+		}
 	}
 	sender, err := Submitter()
 	if err != nil {
 		return err
 	}
 	if isNew {
-		return runNewJob(c, now, payload, sender)
+		return runNewJob(c, now, parts, sender)
 	}
-	return runInJob(c, now, job, payload.Argv, sender)
+	return runInJob(c, now, job, parts, sender)
 }
 
 // requestedJob returns the job that --jobid or SLURM_JOB_ID names, if any. That variable does not count within a job of
@@ -94,10 +106,7 @@ func applyRunOptions(c *cli.Context, r *batch.Request, environment []string) err
 	if err == nil {
 		err = r.Apply(command.OptionSettings(c, batch.OnRun))
 	}
-	if err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	return nil
+	return err
 }
 
 // withExitVariables gives a command's own errors the exit code that SLURM_EXIT_ERROR or SLURM_EXIT_IMMEDIATE asks for.
@@ -116,11 +125,14 @@ func withExitVariables(err error) error {
 
 // runNewJob submits a job for the command. One task that needs nothing of a step is the job's own process, so that it
 // can be detached, except in strict mode.
-func runNewJob(c *cli.Context, now time.Time, payload core.Payload, sender batch.Submitter) error {
-	r := batch.New(now)
-	if err := applyRunOptions(c, r, sender.Environment); err != nil {
+func runNewJob(c *cli.Context, now time.Time, parts []*part, sender batch.Submitter) error {
+	requests, err := newJobRequests(c, now, parts, sender.Environment)
+	if err != nil {
 		return err
+	} else if len(parts) > 1 {
+		return runInNewJob(c, requests, parts, sender)
 	}
+	r, payload := requests[0], core.Payload{Argv: parts[0].argv}
 	alone := *r
 	input := alone.TakeInput()
 	job, notes, err := alone.Submission(payload, filepath.Base(payload.Argv[0]), sender)
@@ -128,7 +140,7 @@ func runNewJob(c *cli.Context, now time.Time, payload core.Payload, sender batch
 		return command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
 	if job.Spec.Tasks > 1 || r.NeedsStep() || os.Getenv("SLURM_HOSTFILE") != "" || forwardsStdin(c, input, &job.Spec) {
-		return runInNewJob(c, r, payload.Argv, sender)
+		return runInNewJob(c, requests, parts, sender)
 	}
 	if err := checkInputTask(c, input, job.Spec.Tasks); err != nil {
 		return err
@@ -143,7 +155,7 @@ func runNewJob(c *cli.Context, now time.Time, payload core.Payload, sender batch
 			return err
 		}
 		if settings, err := client.SlurmSettings(c.Context); err == nil && settings.Strict {
-			return runInNewJob(c, r, payload.Argv, sender)
+			return runInNewJob(c, requests, parts, sender)
 		} else if core.KindOf(err) == core.Unavailable {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -23,24 +24,24 @@ import (
 )
 
 // runInJob runs a step in a running job: the named one, or else the one that this process belongs to.
-func runInJob(c *cli.Context, now time.Time, job string, argv []string, sender batch.Submitter) error {
+func runInJob(c *cli.Context, now time.Time, job string, lines []*part, sender batch.Submitter) error {
 	a, err := findAllocation(c, job, &sender)
 	if err != nil {
 		return err
 	}
-	r := batch.NewStep(now, sender.Environment)
-	if err := applyRunOptions(c, r, sender.Environment); err != nil {
+	parts, err := a.stepParts(c, now, lines, sender)
+	if err != nil {
 		return err
 	}
-	s, err := r.Step(argv, sender)
-	if err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
+	var notes []string
+	for _, p := range parts {
+		p.step.Options.Request.Outside = a.foreign
+		if !p.request.Quiet {
+			notes = append(notes, slices.DeleteFunc(p.step.Notes, func(note string) bool { return slices.Contains(notes, note) })...)
+		}
 	}
-	if !r.Quiet {
-		command.WarnAll(c.App.ErrWriter, s.Notes)
-	}
-	s.Options.Request.Outside = a.foreign
-	code, err := a.runStep(c.Context, c, r, s, argv)
+	command.WarnAll(c.App.ErrWriter, notes)
+	code, err := a.runStep(c.Context, c, parts)
 	if err != nil {
 		return err
 	}
@@ -48,34 +49,43 @@ func runInJob(c *cli.Context, now time.Time, job string, argv []string, sender b
 }
 
 // runStep runs srun's step and returns its exit code.
-func (a *allocation) runStep(ctx context.Context, c *cli.Context, r *batch.Request, s *batch.Step, argv []string) (int, error) {
-	call := &step.Call{
-		Argv: argv, Environment: s.Environment, Directory: s.Directory, Label: r.Label, Options: s.Options,
-		Stdin: inForeground(c.App.Reader), Reader: s.Input.Reader, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
-	}
-	if s.Input.None {
-		call.Stdin = nil
-	}
-	address := a.launchAddress(s.Environment)
-	s.Options.Variables = append(s.Options.Variables, "SLURM_LAUNCH_NODE_IPADDR="+address, "SLURM_SRUN_COMM_HOST="+address)
-	s.Options.Variables = append(s.Options.Variables, pullProgress(call)...)
-	var hookEnvironment []string // nil: the step never got its resources
+func (a *allocation) runStep(ctx context.Context, c *cli.Context, parts []*part) (int, error) {
+	calls, address := make([]*step.Call, len(parts)), a.launchAddress(parts[0].step.Environment)
+	hookEnvironments := make([][]string, len(parts)) // nil: the part never got its resources
 	restore := func() {}
-	s.Options.Granted = func(variables []string) error {
-		hookEnvironment = slices.Concat(s.Environment, variables)
-		err := runStepHook(c, "--prolog", s.Prolog, argv, hookEnvironment)
-		if err == nil && s.Broadcast.Destination != "" {
-			err = a.broadcastProgram(ctx, c, s.Broadcast, call, variables)
+	for i, p := range parts {
+		s := p.step
+		calls[i] = &step.Call{
+			Argv: p.argv, Environment: s.Environment, Directory: s.Directory, Label: p.request.Label, Options: s.Options,
+			Stdin: inForeground(c.App.Reader), Reader: s.Input.Reader, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
 		}
-		if err == nil && r.Terminal {
-			restore = attachTerminal(call)
+		if s.Input.None {
+			calls[i].Stdin = nil
 		}
-		return err
+		if a.components != nil {
+			s.Options.Request.Component = p.component
+		}
+		s.Options.Variables = append(s.Options.Variables, "SLURM_LAUNCH_NODE_IPADDR="+address, "SLURM_SRUN_COMM_HOST="+address)
+		s.Options.Variables = append(s.Options.Variables, pullProgress(calls[i])...)
+		s.Options.Granted = func(variables []string) error {
+			hookEnvironments[i] = slices.Concat(s.Environment, variables)
+			err := runStepHook(c, "--prolog", s.Prolog, p.argv, hookEnvironments[i])
+			if err == nil && s.Broadcast.Destination != "" {
+				err = a.broadcastProgram(ctx, c, s.Broadcast, calls[i], i, variables)
+			}
+			if err == nil && i == len(parts)-1 && parts[0].request.Terminal {
+				restore = attachTerminal(calls[0])
+			}
+			return err
+		}
 	}
-	code, err := a.run(ctx, c, call)
+	code, err := a.run(ctx, c, calls)
 	restore()
-	if hookEnvironment != nil {
-		if failed := runStepHook(c, "--epilog", s.Epilog, argv, hookEnvironment); failed != nil {
+	for i, p := range parts {
+		if hookEnvironments[i] == nil {
+			continue
+		}
+		if failed := runStepHook(c, "--epilog", p.step.Epilog, p.argv, hookEnvironments[i]); failed != nil {
 			command.Warn(c.App.ErrWriter, failed.Error())
 		}
 	}
@@ -98,8 +108,10 @@ func runStepHook(c *cli.Context, option, program string, argv, environment []str
 	return nil
 }
 
-// run connects a call to the job and runs it, with this process's signals.
-func (a *allocation) run(ctx context.Context, c *cli.Context, call *step.Call) (int, error) {
+// run connects the parts of a step to the job and runs them, with this process's signals.
+func (a *allocation) run(ctx context.Context, c *cli.Context, parts []*step.Call) (int, error) {
+	call := parts[0]
+	call.Others = parts[1:]
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if err := a.connect(ctx, cancel, c, call); err != nil {
@@ -121,20 +133,48 @@ func stopLater(signals chan<- os.Signal) { go signal.Stop(signals) }
 func (a *allocation) runUtilityStep(
 	ctx context.Context, c *cli.Context, name string, nodes, argv, environment []string, stdin io.Reader,
 ) error {
-	shape := &wire.StepShape{TasksPerNode: 1, MinNodes: uint32(len(nodes)), MaxNodes: uint32(len(nodes))}
 	environment = slices.DeleteFunc(slices.Clone(environment), func(variable string) bool {
 		return !utf8.ValidString(variable) || containerenv.IsOption(variable)
 	})
-	code, err := a.run(ctx, c, &step.Call{
-		Argv: argv, Environment: environment, Directory: "/",
-		Stdin: stdin, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
-		Options: &step.Options{
-			Request: &wire.StepRequest{Name: name, Overlap: true, Asked: shape, Nodes: nodes},
-			Tasks:   &wire.TaskOptions{Mpi: "none"},
-		},
-	})
+	shares, err := a.byComponent(nodes)
+	if err != nil {
+		return err
+	}
+	var calls []*step.Call
+	for _, component := range slices.Sorted(maps.Keys(shares)) {
+		nodes := shares[component]
+		shape := &wire.StepShape{TasksPerNode: 1, MinNodes: uint32(len(nodes)), MaxNodes: uint32(len(nodes))}
+		calls = append(calls, &step.Call{
+			Argv: argv, Environment: environment, Directory: "/",
+			Stdin: stdin, Stdout: c.App.Writer, Stderr: c.App.ErrWriter,
+			Options: &step.Options{
+				Request: &wire.StepRequest{Name: name, Overlap: true, Asked: shape, Nodes: nodes, Component: component},
+				Tasks:   &wire.TaskOptions{Mpi: "none"},
+			},
+		})
+	}
+	code, err := a.run(ctx, c, calls)
 	if err != nil {
 		return err
 	}
 	return command.ExitWith(code)
+}
+
+// byComponent sorts nodes by the component that has them. No nodes stand for all, and are returned as none.
+func (a *allocation) byComponent(nodes []string) (map[uint32][]string, error) {
+	if a.components == nil || a.named != nil {
+		return map[uint32][]string{a.firstComponent(): nodes}, nil
+	}
+	shares := map[uint32][]string{}
+	for _, node := range nodes {
+		i := slices.IndexFunc(a.components, func(own []string) bool { return slices.Contains(own, node) })
+		if i < 0 {
+			return nil, core.Errorf(core.Invalid, "node %.80s is not in job %d", node, a.job)
+		}
+		shares[uint32(i)] = append(shares[uint32(i)], node)
+	}
+	for i := 0; i < len(a.components) && len(nodes) == 0; i++ {
+		shares[uint32(i)] = nil
+	}
+	return shares, nil
 }

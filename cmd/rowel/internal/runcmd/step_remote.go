@@ -1,15 +1,16 @@
 package runcmd
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
@@ -17,38 +18,57 @@ import (
 	api "github.com/rowelhq/rowel/core/api/client"
 )
 
-// runInNewJob allocates a job and runs argv as its only step, attached to this process.
-func runInNewJob(c *cli.Context, r *batch.Request, argv []string, sender batch.Submitter) error {
-	s, err := r.JobStep(argv, sender)
-	if err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
+// runInNewJob allocates a job with a component for each part, and runs them as its only step, attached to this process.
+func runInNewJob(c *cli.Context, requests batch.Components, parts []*part, sender batch.Submitter) (err error) {
+	for i, p := range parts {
+		if p.step, err = p.request.JobStep(p.argv, sender); err != nil {
+			return blame(c, err, i, len(parts))
+		}
+		p.request.Command = p.argv[0]
 	}
-	name := filepath.Base(argv[0])
-	r.Command = argv[0]
-	if s.Input.Reader != nil {
-		job, _, err := r.Submission(core.Payload{Argv: argv}, name, sender)
+	if err := joinParts(c, parts); err != nil {
+		return err
+	}
+	last := parts[len(parts)-1]
+	name := filepath.Base(last.argv[0])
+	if last.step.Input.Reader != nil && len(parts) == 1 {
+		job, _, err := last.request.Submission(core.Payload{Argv: last.argv}, name, sender)
 		if err == nil {
-			err = checkInputTask(c, s.Input, job.Spec.Tasks)
+			err = checkInputTask(c, last.step.Input, job.Spec.Tasks)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return withAllocation(c, batch.Components{r}, name, func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
-		tasks := job.Spec.Tasks
-		if s.Options.Request.Asked.Tasks == 0 { // each node of a range brings its own tasks
-			tasks = max(tasks, uint32(len(job.Placements)))
+	return withAllocation(c, requests, name, func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
+		a, err := allocationOf(job, variables)
+		if err != nil {
+			return core.ExitFailure, err
 		}
-		s.Environment, s.Options.Request.Asked.Tasks = append(submission.Payload.Environment, variables...), tasks
-		return allocationOf(job).runStep(ctx, c, r, s, argv)
+		for i, p := range parts {
+			environment, tasks, nodes := submission.Payload.Environment, job.Spec.Tasks, len(job.Placements)
+			if i > 0 {
+				if environment, err = p.request.JobEnvironment(sender); err != nil {
+					return core.ExitFailure, blame(c, err, i, len(parts))
+				}
+			}
+			if environment = append(environment, variables...); len(parts) > 1 {
+				environment = batch.ComponentEnvironment(environment, p.component)
+				count, _ := strconv.ParseUint(lastValue(environment, "ROWEL_NTASKS"), 10, 32) // every job has it
+				tasks, nodes = uint32(count), len(a.components[i])
+			}
+			// Each node of a range brings its own tasks.
+			p.step.Environment, p.step.Options.Request.Asked.Tasks = environment, max(tasks, uint32(nodes))
+		}
+		return a.runStep(ctx, c, parts)
 	})
 }
 
 // findAllocation returns the allocation of a running job; an empty job is this process's. For another job it asks the
 // controllers, and puts that job's variables into the sender's environment.
 func findAllocation(c *cli.Context, job string, sender *batch.Submitter) (a *allocation, err error) {
-	if job == "" || job == os.Getenv("ROWEL_JOB_ID") {
-		return allocationFromEnv()
+	if job == "" || insideJob() && job == cmp.Or(os.Getenv("ROWEL_JOB_ID_HET_GROUP_0"), os.Getenv("ROWEL_JOB_ID")) {
+		return allocationFrom(os.Getenv)
 	}
 	ref, err := jobflag.ParseRef(job)
 	if err != nil {
@@ -68,10 +88,17 @@ func findAllocation(c *cli.Context, job string, sender *batch.Submitter) (a *all
 			return slurmcli.AllocationError{Err: err, Job: job, Record: jobs[max(i, 0)]}
 		}
 		variables, err := jobVariables(c.Context, client, jobs[i], nil)
+		if err != nil {
+			return err
+		}
 		sender.Environment = append(batch.WithoutOuterJob(sender.Environment), variables...)
-		a = allocationOf(jobs[i])
-		a.foreign = true
-		return err
+		if a, err = allocationOf(jobs[i], variables); err != nil {
+			return err
+		}
+		if a.foreign = true; len(jobs) == 1 && a.components != nil {
+			a.named = new(jobs[i].Spec.On().HetOffset)
+		}
+		return nil
 	})
 	return a, err
 }

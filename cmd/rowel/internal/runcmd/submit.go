@@ -244,7 +244,7 @@ func CommandPayload(c *cli.Context, argv []string) (core.Payload, error) {
 		return core.Payload{},
 			command.UsageErrorf(`%s: missing command. Type "rowel %[1]s --help" for an example`, command.Name(c))
 	}
-	return core.Payload{Argv: argv}, cmp.Or(refuseComponents(c, argv), checkUTF8(c, argv))
+	return core.Payload{Argv: argv}, checkUTF8(c, argv)
 }
 
 // checkUTF8 rejects arguments that are not UTF-8, which protobuf strings require.

@@ -111,9 +111,9 @@ func (w progressWriter) Write(p []byte) (int, error) {
 	return w.Writer.Write(p)
 }
 
-// broadcastProgram copies a step's program to the step's nodes, and makes the call run the copy.
+// broadcastProgram copies the program of one part of a step to its nodes, and makes the call run the copy.
 func (a *allocation) broadcastProgram(
-	ctx context.Context, c *cli.Context, how batch.Broadcast, call *step.Call, variables []string,
+	ctx context.Context, c *cli.Context, how batch.Broadcast, call *step.Call, part int, variables []string,
 ) error {
 	program := call.Argv[0]
 	if found, err := exec.LookPath(program); err == nil {
@@ -126,12 +126,18 @@ func (a *allocation) broadcastProgram(
 		return core.Errorf(core.Invalid, "--bcast: %w", err)
 	}
 	defer source.Close()
-	t := transfer{Broadcast: how, job: a, environment: call.Environment, force: true, keepTimes: true}
-	if t.nodes, err = core.ExpandHosts(lastValue(variables, "SLURM_STEP_NODELIST")); err != nil {
+	whole := *a
+	whole.named = nil // --het-group may name other components than --jobid
+	t := transfer{Broadcast: how, job: &whole, environment: call.Environment, force: true, keepTimes: true}
+	nodes := cmp.Or(lastValue(variables, step.PartNodesVariable), lastValue(variables, "SLURM_STEP_NODELIST"))
+	if t.nodes, err = core.ExpandHosts(nodes); err != nil {
 		return err
 	}
 	if strings.HasSuffix(t.Destination, "/") {
 		t.Destination += fmt.Sprintf("slurm_bcast_%d.%s", a.job, cmp.Or(lastValue(variables, "SLURM_STEP_ID"), step.NewName()))
+		if part > 0 { // the directory may be shared
+			t.Destination += fmt.Sprint("+", part)
+		}
 	}
 	if !filepath.IsAbs(t.Destination) {
 		t.Destination = filepath.Join(call.Directory, t.Destination)
