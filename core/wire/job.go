@@ -232,11 +232,14 @@ func toPlacements(messages []*Placement) []core.Placement {
 	return placements
 }
 
-// FromJobRef returns the reference's message. A component also gets an index that no array has, because a controller
+// noIndex is an index that no array has.
+const noIndex = math.MaxUint32
+
+// FromJobRef returns the reference's message. A component also gets noIndex, because a controller
 // that does not know offsets would take it for the whole job.
 func FromJobRef(r core.JobRef) *JobRef {
-	if r.Offset != nil {
-		r.Index = new(uint32(math.MaxUint32))
+	if r.Offset != nil && r.Index == nil {
+		r.Index = new(uint32(noIndex))
 	}
 	return &JobRef{Id: uint64(r.ID), Index: r.Index, Offset: r.Offset}
 }
@@ -244,12 +247,11 @@ func FromJobRef(r core.JobRef) *JobRef {
 // ToJobRef returns the reference in m; a nil message names job 0, which never exists.
 func ToJobRef(m *JobRef) core.JobRef {
 	ref := core.JobRef{ID: core.JobID(m.GetId())}
-	switch {
-	case m == nil:
-	case m.Offset != nil:
-		ref.Offset = m.Offset
-	default:
-		ref.Index = m.Index
+	if m != nil {
+		ref.Index, ref.Offset = m.Index, m.Offset
+	}
+	if ref.Offset != nil && m.GetIndex() == noIndex {
+		ref.Index = nil
 	}
 	return ref
 }

@@ -2899,7 +2899,7 @@ type JobRef struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Index         *uint32                `protobuf:"varint,2,opt,name=index,proto3,oneof" json:"index,omitempty"`
-	Offset        *uint32                `protobuf:"varint,3,opt,name=offset,proto3,oneof" json:"offset,omitempty"` // one component of a heterogeneous job, whatever index says; not set: the leader's ID names all
+	Offset        *uint32                `protobuf:"varint,3,opt,name=offset,proto3,oneof" json:"offset,omitempty"` // one component of a heterogeneous job; index must then be unset or 2^32-1. Not set: the leader's ID names all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
