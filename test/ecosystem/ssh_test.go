@@ -54,6 +54,11 @@ var sshCases = []struct{ name, script, want string }{
 		"newest\nyou have 2 jobs\nA\nA\nA\n",
 	},
 	{
+		"another component", `a=$(start ann -w n0 : -w n1); b=$(start ann -w n1)
+		echo 'ssh n1 "printenv SLURM_JOB_ID; $HOME/bin/srun printenv SLURMD_NODENAME" >out' >run.$a; over $a; sed "s/^$((a + 1))$/A+1/" out`,
+		"A+1\nn1\n",
+	},
+	{
 		"agent restart", `a=$(start ann -w n0); linger n0; stop_agent n0
 		for user in ann bob eve root; do joined $user@n0; done | sed "s/^$a$/A/"
 		start_agent n0; all_in S && echo alive; scancel $a; eventually all_in gone`,
