@@ -68,3 +68,14 @@ func TestJobThatThePolicyDefersStaysOffItsUsersNode(t *testing.T) {
 		t.Errorf("the job is %s (%s)", job.State, job.Reason)
 	}
 }
+
+func TestJobOnAnOwnedNodeGetsTheTimeLimitThatFits(t *testing.T) {
+	c := newCluster(t, size(4, 100))
+	c.specify(func(s *core.ClusterSpec) {
+		s.Reservations = []core.Reservation{{Name: "r", Nodes: "n1", Users: []string{"bob"}, Start: start.Add(time.Hour), End: start.Add(2 * time.Hour)}}
+	})
+	c.submit(1, exclusiveUser, lasts(30*time.Minute))
+	flexible := c.submit(1, terms(core.Terms{MinTime: 10 * time.Minute}), lasts(5*time.Hour))
+	c.settle()
+	c.wants(flexible, core.JobRunning)
+}

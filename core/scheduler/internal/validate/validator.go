@@ -144,9 +144,6 @@ func (v *Validator) start(proposal abi.Proposal) error {
 		return nil
 	}
 	v.addStart(row, &a, takes)
-	if c.Spec.On().MinTime > 0 {
-		v.jobs.flexible[c.ID] = c
-	}
 	return nil
 }
 
@@ -154,6 +151,9 @@ func (v *Validator) addStart(row uint32, a *allocation, takes []cluster.Take) {
 	v.Usage.Add(takes)
 	v.jobs.started[row]++
 	v.Starts = append(v.Starts, v.startOf(a))
+	if a.Spec.On().MinTime > 0 {
+		v.jobs.flexible[a.ID] = a.Candidate
+	}
 }
 
 // atLimit reports whether earlier starts of the plan have used up one of a job's limits, and notes which.
