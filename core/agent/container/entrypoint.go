@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -103,11 +102,10 @@ func (k *keeper) capture(
 	if s.asRoot {
 		command.Filter = ownershipFilter()
 	} else {
-		user, err := nestedUserNamespace(k.Identity)
+		user, err := k.nestedUser()
 		if err != nil {
 			return nil, "", "", err
 		}
-		defer user.Close()
 		command.Namespaces = append(slices.Clip(command.Namespaces), user)
 	}
 	containerlink.Locate(command)
@@ -175,19 +173,4 @@ func (s *step) endScripts() (status unix.WaitStatus) {
 	}
 	s.scripts = nil
 	return status
-}
-
-// nestedUserNamespace returns a namespace in which the user has their own IDs. A keeper cannot enter the one above its own.
-func nestedUserNamespace(user identity) (*os.File, error) {
-	holder := exec.Command("/bin/sh", "-c", "read -r done")
-	holder.SysProcAttr = userNamespace(user.UID, user.GID)
-	input, err := holder.StdinPipe()
-	if err == nil {
-		err = holder.Start()
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _, _ = input.Close(), holder.Wait() }()
-	return os.Open(fmt.Sprintf("/proc/%d/ns/user", holder.Process.Pid))
 }

@@ -53,8 +53,9 @@ type keeper struct {
 	instances []*instance // the newest last
 	steps     map[string]*step
 	gpus      gpuCache
-	used      bool // a task has entered it
-	draining  bool // the job is ending
+	nested    *os.File // see nestedUser; nil: not made yet
+	used      bool     // a task has entered it
+	draining  bool     // the job is ending
 }
 
 // pollInterval is how often a keeper without tasks looks whether their background processes have ended.

@@ -327,3 +327,23 @@ func TestCorruptImageOrCancelLeavesNothing(t *testing.T) {
 		j.awaitNothingLeft()
 	}
 }
+
+// The kernel refuses an overlay whose writable layer is on another overlay, as in a pod.
+func TestLayerOnAnOverlay(t *testing.T) {
+	testenv.Root(t, "mount an overlay in a private mount namespace")
+	testenv.Program(t, fuseOverlay, fuseOverlay)
+	if os.Getenv("ON_OVERLAY") != "" {
+		j := newTestJob(t, nil)
+		j.want("_IMAGE=image.sqsh _ROOT=0", "echo changed >>/etc/marker; cat /etc/marker; cat /proc/mounts", "original changed "+fuseOverlay+"…")
+		return
+	}
+	const script = `mkdir l u w m && mount -nt overlay -o lowerdir=l,upperdir=u,workdir=w none m &&
+		TMPDIR=$PWD/m ON_OVERLAY=1 exec "$0" -test.run=TestLayerOnAnOverlay`
+	self, err := os.Executable()
+	must(t, err)
+	inner := exec.Command("unshare", "--mount", "sh", "-c", script, self)
+	inner.Dir = t.TempDir()
+	if output, err := inner.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, output)
+	}
+}

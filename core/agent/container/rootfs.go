@@ -141,7 +141,7 @@ func (r *rootfs) mountOverlay(ctx context.Context, target string) error {
 		r.mounts = append(r.mounts, target)
 		return nil
 	}
-	fuse := func() error { return r.mountFUSE(ctx, "fuse-overlayfs", nil, "-o", layers, target) }
+	fuse := func() error { return r.mountFUSE(ctx, fuseOverlay, nil, "-o", layers, target) }
 	if unix.Setxattr("layer/work", "user.rowel", nil, 0) != nil { // the kernel's could not replace a directory
 		kernel, fuse = fuse, kernel
 	}
@@ -153,6 +153,12 @@ func (r *rootfs) mountOverlay(ctx context.Context, target string) error {
 		return fmt.Errorf("%w; %w", first, err)
 	}
 	return nil
+}
+
+const fuseOverlay = "fuse-overlayfs"
+
+func (r *rootfs) hasFUSELayer() bool {
+	return slices.ContainsFunc(r.servers, func(s *fuseServer) bool { return s.name == fuseOverlay })
 }
 
 // emptyMountPoints returns the files that exist only because something was mounted on them, and the job's directory.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -51,6 +52,9 @@ func (k *keeper) enter(ctx context.Context, t *task) (s *step, reply containerli
 	if err = s.err; err == nil {
 		reply, err = k.replyTo(t, s)
 	}
+	if err == nil {
+		namespaces, err = k.namespacesOf(s)
+	}
 	if err != nil && (t.Quick || ctx.Err() != nil) {
 		if k.steps[t.stepKey()] == nil {
 			s.endScripts()
@@ -67,7 +71,7 @@ func (k *keeper) enter(ctx context.Context, t *task) (s *step, reply containerli
 		return s, reply, nil, err
 	}
 	k.used = true
-	return s, reply, k.namespacesOf(s), nil
+	return s, reply, namespaces, nil
 }
 
 // leave notes the end of a lease. It reports whether all tasks of the step have now run in the container.
@@ -87,12 +91,35 @@ func (k *keeper) leave(t *task, s *step, orderly bool) (complete bool) {
 	return s.err == nil && s.missing <= 0 && orderly
 }
 
-func (k *keeper) namespacesOf(s *step) []*os.File {
-	user := k.users[0]
-	if s.asRoot {
-		user = k.users[1]
+// namespacesOf returns what a step's tasks enter, in order.
+func (k *keeper) namespacesOf(s *step) ([]*os.File, error) {
+	switch {
+	case s.asRoot:
+		return append([]*os.File{k.users[1]}, s.instance.namespaces...), nil
+	case !k.root.hasFUSELayer():
+		return append([]*os.File{k.users[0]}, s.instance.namespaces...), nil
 	}
-	return append([]*os.File{user}, s.instance.namespaces...)
+	nested, err := k.nestedUser() // fuse-overlayfs serves no process above its own user namespace
+	return slices.Concat(k.users[1:], s.instance.namespaces, []*os.File{nested}), err
+}
+
+// nestedUser returns a user namespace below the keeper's in which the user has their own IDs.
+func (k *keeper) nestedUser() (*os.File, error) {
+	if k.nested != nil {
+		return k.nested, nil
+	}
+	holder := exec.Command("/bin/sh", "-c", "read -r done")
+	holder.SysProcAttr = userNamespace(k.Identity.UID, k.Identity.GID)
+	input, err := holder.StdinPipe()
+	if err == nil {
+		err = holder.Start()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create a user namespace: %w", err)
+	}
+	defer func() { _, _ = input.Close(), holder.Wait() }()
+	k.nested, err = os.Open(fmt.Sprintf("/proc/%d/ns/user", holder.Process.Pid))
+	return k.nested, err
 }
 
 // prepare finds or creates the container of a step's first task, and runs the entry point.

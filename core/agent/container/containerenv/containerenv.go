@@ -129,10 +129,11 @@ func Guard(variables map[string]string) Options {
 
 func unguard(variables map[string]string) {
 	for _, name := range [...]string{Image, Mounts} {
-		if rest, guarded := strings.CutPrefix(variables[name], tooNew); rest == "" {
+		if strings.Contains(variables[name], tooNew) { // a script or a task prolog may have added mounts around it
+			variables[name] = strings.Trim(strings.ReplaceAll(variables[name], tooNew, ""), ",")
+		}
+		if variables[name] == "" {
 			delete(variables, name)
-		} else if guarded {
-			variables[name] = strings.TrimPrefix(rest, ",")
 		}
 	}
 }

@@ -3,7 +3,6 @@ package containerlink
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -17,7 +16,7 @@ import (
 )
 
 // ErrGone means that the keeper exited before it answered.
-var ErrGone = errors.New("the container's keeper process has exited")
+var ErrGone = errors.New("the container's keeper process has exited, perhaps because the job is out of memory")
 
 // Lease is a task's use of a container. The keeper holds the container until all leases have ended.
 type Lease struct {
@@ -35,7 +34,7 @@ func Join(conn *net.UnixConn, request Request, notes io.Writer) (*Lease, error) 
 	}
 	if err != nil {
 		_ = conn.Close()
-		return nil, fmt.Errorf("%w: %w", ErrGone, err)
+		return nil, ErrGone
 	}
 	if l.Error != "" {
 		err = errors.New(l.Error)
