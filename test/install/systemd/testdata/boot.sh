@@ -13,7 +13,8 @@ mount -t sysfs -o ro sysfs sys
 mount -t cgroup2 cgroup2 sys/fs/cgroup
 [ -e sys/fs/cgroup/cgroup.events ] # the host's root cgroup has none
 mount -t tmpfs -o mode=755 tmpfs dev
-for device in null zero full random urandom tty; do
+for device in null zero full random urandom tty fuse; do
+	[ -e /dev/$device ] || continue
 	touch dev/$device
 	mount --bind /dev/$device dev/$device
 done
