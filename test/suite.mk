@@ -1,7 +1,7 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
 .PHONY: test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
-.PHONY: compat test-mutations test-ecosystem test-parallelcluster test-differential test-kubelet torture fuzz bench bench-peers soak
+.PHONY: compat test-mutations test-ecosystem test-parallelcluster test-differential test-kubelet torture fuzz bench bench-peers bench-containers soak
 
 test-rest: plugins ## after make test, run the rest of test-all
 	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 test-parallel test-timed
@@ -95,6 +95,9 @@ bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
 
 bench-peers: build ## compare Rowel's commands with Slurm's, as root; for options, PEERSFLAGS=-h
 	go run ./test/peers $(PEERSFLAGS)
+
+bench-containers: build ## compare a container's start with unsquashfs and Apptainer; for options, see test/bench-containers.sh
+	test/bench-containers.sh
 
 soak: build ## load three controllers with 10,000 nodes and a million jobs for over an hour, as root; for options, SOAKFLAGS=-h
 	go run ./test/soak $(SOAKFLAGS)
