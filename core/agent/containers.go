@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/google/renameio/v2"
 
@@ -38,7 +39,10 @@ func (a *Agent) publishContainerSettings() {
 
 // makeUsersDir creates a directory in which each user can create their own.
 func (a *Agent) makeUsersDir(key, dir string) {
-	err := os.Mkdir(dir, 0o700)
+	err := os.MkdirAll(filepath.Dir(dir), 0o755)
+	if err == nil {
+		err = os.Mkdir(dir, 0o700)
+	}
 	if err == nil {
 		err = os.Chmod(dir, fs.ModeSticky|0o777)
 	}

@@ -140,7 +140,7 @@ func (im *importer) convertEnrootPath(s *setting, key, name string) {
 	}
 	dir := path.Join(shared, name)
 	im.daemons.containers[key] = cty.StringVal(dir)
-	im.note(Changed, s, "containers.%s is %s, which agents create if %s exists; enroot's files are not used", key, dir, shared)
+	im.note(Changed, s, "containers.%s is %s, which agents create; enroot's files are not used", key, dir)
 }
 
 // reportEnrootExtensions reports the site's own hooks, mounts and variables.
