@@ -74,7 +74,7 @@ func (s *ComponentSum) Add(c *Class, job *core.JobSpec) error {
 	for i := range c.held {
 		limit := &c.held[i]
 		if sum := s.taken[limit.Count] + limit.amount(&demand); sum > limit.Most {
-			return limit.exceeded(sum).Error(core.Denied)
+			return Why(limit.Reason, "components_over_limit", sum, limit.Count.String(), limit.Most).Error(core.Denied)
 		}
 	}
 	for i := range c.held { // several limits may share a count

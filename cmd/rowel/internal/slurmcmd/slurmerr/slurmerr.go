@@ -73,7 +73,7 @@ var refusals = map[Code][]core.Code{
 	{2048, "Invalid license specification"}: {"license_not_found", "licenses_in_use", "licenses_too_few"},
 	{2050, "Job violates accounting/QOS policy (job submit limit, user's size and/or time limits)"}: {
 		"job_size_limit", "job_size_limit_cores", "job_size_limit_exclusive", "job_size_limit_memory", "job_time_limit", "limit_reached",
-		"qos_minimum", "submit_limit_reached",
+		"components_over_limit", "qos_minimum", "submit_limit_reached",
 	},
 	{2051, "Requested time limit is invalid (missing or exceeds some limit)"}: {"deadline_too_early", "partition_time_limit"},
 	{2052, "Access denied to requested reservation"}:                          {"reservation_denied"},
