@@ -37,6 +37,7 @@ func (s *scenario) isAhead(o outcome, a, b string) bool {
 	case s.sets("PriorityTier") && first.Partition != second.Partition:
 		return first.Partition == "high"
 	}
+	a, b = leaderOf(a), leaderOf(b)
 	return len(a) < len(b) || len(a) == len(b) && a < b
 }
 
@@ -78,7 +79,7 @@ func (s *scenario) delays(o outcome, started, waiting string) bool {
 
 // request returns the node that a pending job names, its capacity, and what the job needs of it.
 func (s *scenario) request(name string, j job) (node string, capacity, need resources) {
-	steps := slices.Concat(s.Rounds...)
+	steps := componentsOf(slices.Concat(s.Rounds...))
 	words := steps[slices.IndexFunc(steps, func(s step) bool { return s.submits() && s.Job == name })].Words
 	node = valueOf(words, "--nodelist=")
 	at := slices.IndexFunc(s.Nodes, func(line string) bool { return strings.HasPrefix(line, "NodeName="+node+" ") })

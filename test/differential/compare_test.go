@@ -10,7 +10,8 @@ import (
 // difference is the first disagreement in the outcome of a step.
 type difference struct {
 	round, step  int
-	played       step
+	played       step   // or its component that differs
+	components   []step // all those of the step
 	job, field   string
 	slurm, rowel outcome
 }
@@ -46,6 +47,12 @@ func compare(r *recording, rowel transcript) (c comparison) {
 				c.agreed++
 				continue
 			}
+			d.components = s.components()
+			for _, part := range d.components {
+				if part.Job == d.job && d.field != "refusal" {
+					d.played = part
+				}
+			}
 			at := slices.IndexFunc(intended, func(e exception) bool { return e.applies(r.Scenario, &d) })
 			if at < 0 {
 				c.unexplained = append(c.unexplained, d)
@@ -55,9 +62,11 @@ func compare(r *recording, rowel transcript) (c comparison) {
 			if s.Verb != "probe" || !sameOthers(&d) {
 				break
 			}
-			delete(r.Slurm.Final, s.Job) // the probe is gone, and the queues are equal again
-			for _, later := range slices.Concat(r.Slurm.Rounds[round][i+1:], rowel.Rounds[round][i+1:]) {
-				delete(later.Jobs, s.Job)
+			for _, part := range d.components { // the probe is gone, and the queues are equal again
+				delete(r.Slurm.Final, part.Job)
+				for _, later := range slices.Concat(r.Slurm.Rounds[round][i+1:], rowel.Rounds[round][i+1:]) {
+					delete(later.Jobs, part.Job)
+				}
 			}
 		}
 	}
@@ -66,7 +75,7 @@ func compare(r *recording, rowel transcript) (c comparison) {
 
 func sameOthers(d *difference) bool {
 	for name, j := range d.slurm.Jobs {
-		if name != d.played.Job && differingField(j, d.rowel.Jobs[name]) != "" {
+		if leaderOf(name) != leaderOf(d.played.Job) && differingField(j, d.rowel.Jobs[name]) != "" {
 			return false
 		}
 	}
@@ -91,7 +100,7 @@ func finalDifference(steps []step, outcomes []outcome, slurm, rowel map[string]s
 	requeued := func(name string) bool {
 		return slices.ContainsFunc(outcomes, func(o outcome) bool { return o.Jobs[name].Requeued })
 	}
-	for _, s := range steps {
+	for _, s := range componentsOf(steps) {
 		if state, ended := slurm[s.Job]; ended && state != rowel[s.Job] && !requeued(s.Job) {
 			return s.Job, fmt.Sprintf("final state (%s, %s)", state, rowel[s.Job])
 		}

@@ -15,6 +15,7 @@ import (
 
 var (
 	seeds  = flag.String("seeds", "", "compare these `seeds`, such as 1-300 or 4,7, with a real Slurm")
+	only   = flag.Int("round", 0, "play only this `round` of each seed, from 1; the fourth has the heterogeneous jobs")
 	shrink = flag.Bool("shrink", false, "reduce each difference to a small case")
 	record = flag.Bool("record", false, "save the seeds in testdata, to be replayed without Slurm")
 )
@@ -58,9 +59,13 @@ func TestSeeds(t *testing.T) {
 	for seed := range set.Indices.All() {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
-			r := onSlurm(t, generate(uint64(seed)))
+			s, name := generate(uint64(seed)), fmt.Sprint("seed-", seed)
+			if *only > 0 {
+				s.Rounds, name = [][]step{s.Rounds[*only-1]}, fmt.Sprint(name, "-round-", *only)
+			}
+			r := onSlurm(t, s)
 			if *record {
-				writeJSON(t, fmt.Sprintf("testdata/seed-%d.json", seed), r)
+				writeJSON(t, "testdata/"+name+".json", r)
 			}
 			result := compare(r, onRowel(t, r))
 			t.Logf("%d steps agree; intended differences: %v", result.agreed, result.intended)

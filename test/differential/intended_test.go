@@ -69,13 +69,43 @@ var intended = []exception{
 		},
 	},
 	{
+		"heterogeneous preemptor",
+		"A heterogeneous job starts as soon as its victims have exited. Slurm rolls its first attempt back, and delays the next.",
+		func(s *scenario, d *difference) bool {
+			delayed := func(c step) bool {
+				return leaderOf(c.Job) == leaderOf(d.job) && d.slurm.Jobs[c.Job].Reason == "BeginTime"
+			}
+			return d.field == "state" && d.slurm.heterogeneous(d.job) && d.rowel.Jobs[d.job].State == "RUNNING" &&
+				slices.ContainsFunc(componentsOf(slices.Concat(s.Rounds...)), delayed)
+		},
+	},
+	{
+		"nodes of components",
+		"A heterogeneous job starts if any choice of nodes holds all components. Slurm may give one a node that another needs, and wait.",
+		func(_ *scenario, d *difference) bool {
+			open := func(c step) bool { return !strings.Contains(c.String(), "--nodelist") }
+			return d.probed() && d.field == "state" && d.rowel.heterogeneous(d.job) && d.rowel.Jobs[d.job].State == "RUNNING" &&
+				d.slurm.Jobs[d.job].Reason == "Resources" && slices.ContainsFunc(d.components, open)
+		},
+	},
+	{
+		"limits of components",
+		"A limit per job applies to each component, as Slurm's current manual says. Slurm 22.05 applies it to their sum.",
+		func(s *scenario, d *difference) bool {
+			return d.field == "refusal" && len(d.components) > 1 && strings.Contains(d.slurm.Refusal, "accounting/QOS policy") &&
+				strings.Contains(strings.Join(s.Accounting, " "), "MaxTRESPerJob")
+		},
+	},
+	{
 		"early refusal",
 		"A job that could never start, because of a limit or the size of the nodes, is refused. Slurm often leaves it pending.",
 		func(_ *scenario, d *difference) bool {
 			j := d.slurm.Jobs[d.job]
 			queued := slices.Contains([]string{"Resources", "Priority", "Licenses", "None"}, j.Reason)
+			says := func(text string) bool { return strings.Contains(d.rowel.Refusal, text) }
+			impossible := says("counts whole nodes") || says("needs its own nodes") || says("components together")
 			return d.field == "refusal" && d.rowel.Refusal != "" && j.State == "PENDING" &&
-				(!queued || strings.Contains(d.rowel.Refusal, "maximum time limit"))
+				(!queued || says("maximum time limit") || len(d.components) > 1 && impossible)
 		},
 	},
 	{

@@ -44,8 +44,8 @@ type transcript struct {
 // player runs inside a cluster's namespaces, and uses only Slurm's commands, except to read Rowel's shares.
 type player struct {
 	slurm bool
-	ids   map[string]string   // of the round's jobs
-	all   []string            // the IDs of all rounds
+	ids   map[string]string   // of the round's jobs and components
+	all   map[string]string   // the same of all rounds
 	locks map[string]*os.File // a job runs until its lock is released
 }
 
@@ -62,7 +62,7 @@ func play(system string) error {
 	if err := readJSON("scenario.json", &s); err != nil {
 		return err
 	}
-	p, result := player{slurm: system == "slurm", locks: map[string]*os.File{}}, transcript{}
+	p, result := player{slurm: system == "slurm", all: map[string]string{}, locks: map[string]*os.File{}}, transcript{}
 	for _, round := range s.Rounds {
 		outcomes, err := p.round(round)
 		if err != nil {
@@ -101,17 +101,22 @@ func (p *player) round(steps []step) (outcomes []outcome, err error) {
 	}
 	if len(p.ids) > 0 {
 		// The pending ones first, or they might start.
-		_, _ = run("root", "scancel", append([]string{"--state=PENDING"}, slices.Collect(maps.Values(p.ids))...)...)
-		_, _ = run("root", "scancel", slices.Collect(maps.Values(p.ids))...)
+		_, _ = run("root", "scancel", append([]string{"--state=PENDING"}, wholeJobs(p.ids)...)...)
+		_, _ = run("root", "scancel", wholeJobs(p.ids)...)
 	}
 	_, err = p.settle()
 	return outcomes, err
 }
 
+// wholeJobs returns the IDs without those of later components.
+func wholeJobs(ids map[string]string) []string {
+	return slices.DeleteFunc(slices.Collect(maps.Values(ids)), func(id string) bool { return id != leaderOf(id) })
+}
+
 func (p *player) remove(jobs map[string]job, selected func(name string) bool) (err error) {
 	var ids []string
 	for name, j := range jobs {
-		if selected(name) && (j.State == "PENDING" || j.State == "RUNNING") {
+		if name == leaderOf(name) && selected(name) && (j.State == "PENDING" || j.State == "RUNNING") {
 			ids = append(ids, p.ids[name])
 		}
 	}
@@ -162,13 +167,19 @@ func (p *player) submit(s step) (refusal string, err error) {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return "", err
 	}
-	id, refused := run(s.User, "sbatch", append([]string{
-		"--parsable", "--output=/dev/null", "--job-name=" + s.Job, fmt.Sprintf("--wrap=exit $(flock %s cat %[1]s)", path),
-	}, s.Words...)...)
+	var words []string
+	for _, part := range s.components() {
+		words = slices.Concat(words, []string{separator, "--parsable", "--output=/dev/null", "--job-name=" + part.Job}, part.Words)
+	}
+	id, refused := run(s.User, "sbatch", append(words[1:], fmt.Sprintf("--wrap=exit $(flock %s cat %[1]s)", path))...)
 	if refused != nil {
 		return refused.Error(), lock.Close()
 	}
-	p.ids[s.Job], p.locks[s.Job], p.all = id, lock, append(p.all, id)
+	for _, part := range s.components() {
+		p.ids[part.Job] = id + strings.TrimPrefix(part.Job, s.Job)
+	}
+	maps.Copy(p.all, p.ids)
+	p.locks[s.Job] = lock
 	return "", nil
 }
 
@@ -260,15 +271,15 @@ func (p *player) finalStates() (states map[string]string, err error) {
 	}
 	var out string
 	err = await("the accounting records", func() bool {
-		out, _ = run("root", "sacct", "-anPX", "-j", strings.Join(p.all, ","), "-o", "JobName,State")
+		out, _ = run("root", "sacct", "-anPX", "-j", strings.Join(wholeJobs(p.all), ","), "-o", "JobName,State")
 		states = map[string]string{}
 		for line := range strings.Lines(out) {
 			name, state, _ := strings.Cut(strings.Fields(line)[0], "|")
-			if p.locks[name] != nil && state != "PENDING" && state != "RUNNING" && state != "REQUEUED" {
+			if p.all[name] != "" && state != "PENDING" && state != "RUNNING" && state != "REQUEUED" {
 				states[name] = state
 			}
 		}
-		return len(states) == len(p.locks)
+		return len(states) == len(p.all)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%w; sacct prints:\n%s", err, out)

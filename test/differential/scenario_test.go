@@ -57,6 +57,7 @@ func generate(seed uint64) *scenario {
 	for range 3 {
 		g.Rounds = append(g.Rounds, g.round())
 	}
+	g.Rounds = append(g.Rounds, g.heterogeneousRound())
 	return &g.scenario
 }
 
