@@ -42,6 +42,7 @@ type chaosJob struct {
 	name      string
 	exitCode  int32
 	cancelled bool // a cancel request was sent
+	het       bool // it has a component on each node
 
 	submitted, acknowledged time.Time
 }
@@ -54,6 +55,7 @@ func (c *chaos) startLoad(seed uint64) *chaosLoad {
 		client := c.clientOf(i)
 		group.Go(func() { l.submitThrough(ctx, i, client, rand.New(rand.NewPCG(seed, uint64(i+1)))) })
 		group.Go(func() { l.watch(ctx, i, client) })
+		group.Go(func() { l.watchComponents(ctx, client) })
 		group.Go(func() { c.watchCredentials(ctx, i) })
 	}
 	group.Go(func() { c.keepEditing(ctx, rand.New(rand.NewPCG(seed, lanControllers+1))) })
@@ -98,9 +100,13 @@ func (l *chaosLoad) submitThrough(ctx context.Context, i int, client *api.Client
 		submission.Spec.Terms = &core.Terms{Append: true}
 		submission.Spec.MemoryMiB, submission.Spec.Requeue = 64, random.IntN(2) == 0
 		submission.Spec.Nodes, submission.Spec.Tasks, submission.Spec.Output = nodes, nodes, filepath.Join(l.marks, job.name+".log")
-		key := api.NewRequestKey()
+		submissions, key := []core.Submission{submission}, api.NewRequestKey()
+		if nodes == 1 && n%4 == 1 && os.Getenv(binaryEnv) == "" { // another binary may lack heterogeneous jobs
+			job.het, submissions = true, append(submissions, submission)
+			core.JoinComponents(submissions)
+		}
 		submit := func(ctx context.Context) error {
-			submitted, err := client.Submit(ctx, key, []core.Submission{submission})
+			submitted, err := client.Submit(ctx, key, submissions)
 			if err == nil {
 				job.id, job.acknowledged = submitted.Jobs[0], time.Now()
 			}
@@ -159,6 +165,7 @@ func (l *chaosLoad) check() {
 			ended := l.finish(job.id, chaosRecovery)
 			l.checkJob(job, ended)
 			l.checkUntouched(job, ended, runs)
+			l.checkComponents(job)
 			checked++
 		}
 	}
@@ -174,7 +181,9 @@ func (l *chaosLoad) check() {
 	if err != nil || slices.ContainsFunc(nodes, func(n *core.Node) bool { return n.Allocated != (core.Resources{}) }) {
 		l.t.Errorf("resources are still allocated (%v)", err)
 	}
-	l.logf("%d acknowledged jobs ended, %d of them untouched by a restore; %d power and reboot commands ran", len(jobs), checked, len(runs))
+	ordinary := len(slices.DeleteFunc(slices.Clone(jobs), func(job chaosJob) bool { return job.het }))
+	l.logf("%d acknowledged jobs ended, %d of them heterogeneous and %d untouched by a restore; %d power and reboot commands ran",
+		len(jobs), len(jobs)-ordinary, checked, len(runs))
 }
 
 func (l *chaosLoad) awaitEmptyQueue() {
@@ -230,11 +239,11 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job) {
 }
 
 // lostItsNode reports whether the job was submitted before one of its nodes was back from an outage. The job's own times
-// follow the leader's clock, which may be wrong. For nil, any node counts.
+// follow the leader's clock, which may be wrong. For nil and for a heterogeneous job, any node counts.
 func (l *chaosLoad) lostItsNode(job *core.Job, submitted time.Time) bool {
 	cutSince := func(cut period) bool { return submitted.Before(cut.until.Add(reconnectTime)) }
 	return slices.ContainsFunc(l.hosts, func(m *chaosHost) bool {
-		return (job == nil || slices.ContainsFunc(job.Placements, func(p core.Placement) bool { return p.Node == m.name })) &&
+		return (job == nil || job.HetLeader() != 0 || slices.ContainsFunc(job.Placements, func(p core.Placement) bool { return p.Node == m.name })) &&
 			(m.wasAwaySince(submitted) || slices.ContainsFunc(m.powerCuts, cutSince))
 	})
 }

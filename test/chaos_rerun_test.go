@@ -19,7 +19,8 @@ var fullSpool = regexp.MustCompile(`(?m)(^node \S+|node \S+: cannot run tasks): 
 
 // rerunsFollowLaunchFailures reports whether each start of a script but the last was ended by a full spool on another
 // of its nodes, which requeues a job even without --requeue. Either the attempt's record or its output must say so:
-// the record has no message if the script exits before it is stopped. Each start is "ID/RESTARTS".
+// the record has no message if the script exits before it is stopped. A component that failed to launch counts too.
+// Each start is "ID/RESTARTS".
 func rerunsFollowLaunchFailures(id core.JobID, starts []string, history []*core.Job, output string) bool {
 	var restarts []int
 	for _, start := range starts {
@@ -31,7 +32,8 @@ func rerunsFollowLaunchFailures(id core.JobID, starts []string, history []*core.
 		_, printed, _ := strings.Cut(output, fmt.Sprint(attemptHeading, n, "\n"))
 		printed, _, _ = strings.Cut(printed, attemptHeading)
 		recorded := slices.ContainsFunc(history, func(attempt *core.Job) bool {
-			return attempt.ID == id && int(core.RestartCount(attempt.Attempt)) == n && fullSpool.MatchString(attempt.Message)
+			component := attempt.ID != id && attempt.HetLeader() == id && attempt.RequeuedBy == "agent"
+			return int(core.RestartCount(attempt.Attempt)) == n && (component || attempt.ID == id && fullSpool.MatchString(attempt.Message))
 		})
 		if !recorded && !fullSpool.MatchString(printed) {
 			return false
