@@ -90,6 +90,9 @@ type Access struct {
 	Accounts []string `json:"accounts,omitempty"`
 	Users    []string `json:"users,omitempty"`
 	QOS      []string `json:"qos,omitempty"`
+
+	// Groups are Unix groups, checked when a job is submitted or moved. Root needs none. Feature level 6.
+	Groups []string `json:"groups,omitempty"`
 }
 
 // QOS is a quality of service: a named set of limits and a priority that jobs can request.

@@ -53,6 +53,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 		c.known(at+access.key+".accounts", "account", c.accounts, access.list.Accounts...)
 		c.known(at+access.key+".users", "user", c.users, access.list.Users...)
 		c.known(at+access.key+".qos", "qos", c.qos, access.list.QOS...)
+		c.checkGroups(at+access.key+".groups", access.list.Groups)
 	}
 	if p.QOS != "" {
 		c.known(at+".qos", "qos", c.qos, p.QOS)

@@ -137,6 +137,8 @@ type JobChanges struct {
 	AdminComment   *string // requires the operator role; alone, also for a finished job
 	MinTimeSeconds *uint32
 	EvenShares     bool // sets Terms.EvenShares
+
+	Groups *string // set by the controller; requires feature level 6
 }
 
 // SizeChanges holds new amounts for a pending job; nil leaves one unchanged.

@@ -76,6 +76,8 @@ type Terms struct {
 	HetOffset uint32 `json:"het_offset,omitempty"` // its position, from 0
 	HetSize   uint32 `json:"het_size,omitempty"`   // the number of components
 
+	Groups string `json:"-"` // of its user, comma-separated; the controller sets it, see InGroup. Feature level 6
+
 	Unscaled *Unscaled `json:"-"` // nil unless its partition has added CPUs for its memory; feature level 5
 }
 

@@ -22,6 +22,7 @@ const (
 type accounts struct {
 	ids    expiring[string, [2]uint32]
 	groups expiring[uint32, []string]
+	gids   expiring[string, uint32]
 }
 
 // find returns noID twice for a user who has no account.
@@ -34,6 +35,17 @@ func (a *accounts) find(name string) (uid, gid uint32) {
 		return [2]uint32{toID(u.Uid), toID(u.Gid)}
 	})
 	return ids[0], ids[1]
+}
+
+// findGroup returns noID for a group that does not exist.
+func (a *accounts) findGroup(name string) uint32 {
+	return a.gids.get(name, groupsLife, func() uint32 {
+		group, err := user.LookupGroup(name)
+		if err != nil {
+			return noID
+		}
+		return toID(group.Gid)
+	})
 }
 
 func (a *accounts) inGroup(uid, gid uint32) bool {

@@ -128,6 +128,7 @@ func sameChanges(a, b *core.UpdateJobs) bool {
 
 // admitUpdate returns the update of one reference with the amendments of the admission rules, and their notes.
 func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View, asked core.UpdateJobs, preview *state.UpdatePreview) (command core.UpdateJobs, notes []string, err error) {
+	asked.Changes.Groups = nil // not the client's to set
 	if preview.Err != nil || asked.Changes == (core.JobChanges{Priority: asked.Changes.Priority, AdminComment: asked.Changes.AdminComment}) {
 		return asked, nil, preview.Err // neither is part of the request
 	}
@@ -152,6 +153,7 @@ func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View,
 			return asked, nil, core.Refuse(core.KindOf(err), "in_job", preview.Ref, err)
 		}
 		amended := amendUpdate(asked, job.Spec, &submission.Spec, preview.Pending)
+		s.refreshGroups(view, job.Spec, &amended.Changes)
 		if i > 0 && !sameChanges(&command, &amended) {
 			return asked, nil, core.Refuse(core.Conflict, "array_amended_unevenly", preview.Ref)
 		}

@@ -65,6 +65,21 @@ func (r *Rules) invalidQOS(key Key) Verdict {
 	}
 }
 
+// Groups returns [core.ClusterSpec.NamedGroups]. Do not change them.
+func (r *Rules) Groups() []string { return r.groups }
+
+// refusesGroups returns why a job's groups keep it out of the partition, or nil.
+func (p *Partition) refusesGroups(job *core.JobSpec) error {
+	switch {
+	case job.UID == 0:
+	case len(p.Allow.Groups) > 0 && !job.InGroup(p.Allow.Groups):
+		return core.Refuse(core.Denied, "partition_lacks_group", p.Name, job.User, list(p.Allow.Groups))
+	case job.InGroup(p.Deny.Groups):
+		return core.Refuse(core.Denied, "partition_denies_group", p.Name, job.User, list(p.Deny.Groups))
+	}
+	return nil
+}
+
 // keptOut judges by whom a partition allows and denies.
 func (r *Rules) keptOut(p *Partition, key Key) Verdict {
 	_, allowedUser := p.allowedUsers[key.User]

@@ -55,6 +55,9 @@ func (c *Class) Admit(job *core.JobSpec) error {
 		if state := c.Partition.State; state == core.PartitionDrain || state == core.PartitionInactive {
 			return core.Refuse(core.Conflict, "partition_closed", c.Partition.Name, state)
 		}
+		if err := c.Partition.refusesGroups(job); err != nil {
+			return err
+		}
 	}
 	return c.Keep(job)
 }

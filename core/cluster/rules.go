@@ -16,6 +16,7 @@ type Rules struct {
 	byDefault  *Partition
 	qos        map[string]*core.QOS
 	allQOS     []string
+	groups     []string
 	accounts   map[string]*account
 	licenses   []Limit
 	nodes      map[string]*standing // what the specification says of nodes
@@ -44,7 +45,7 @@ func New(spec *core.ClusterSpec) *Rules {
 	sets := hostSets{}
 	r := &Rules{
 		spec: spec, partitions: make(map[string]*Partition, len(spec.Partitions)), qos: make(map[string]*core.QOS, len(spec.QOS)),
-		accounts: make(map[string]*account, len(spec.Accounts)),
+		accounts: make(map[string]*account, len(spec.Accounts)), groups: spec.NamedGroups(),
 		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations, sets),
 		trust: trustedNodes(&spec.Rights), jobs: spec.JobRulesOf(&core.Partition{}), proratesShards: spec.ProratesShards(),
 	}

@@ -64,6 +64,8 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 				continue
 			case "NodeMemory", "ExactMemory", "UncountedMemory", "Unscaled": // the partition sets them afterwards
 				continue
+			case "Groups": // rules get all groups of the user as an input
+				continue
 			case "Layout":
 				fillValue(values[part].FieldByIndex(field.Index))
 				want.Spec.Terms.Layout.WholeCores = false // likewise

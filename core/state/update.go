@@ -157,6 +157,7 @@ func applied(c *core.JobChanges, spec *core.JobSpec) *core.JobSpec {
 	}
 	terms := *next.On()
 	set(&terms.MailTo, c.MailTo)
+	set(&terms.Groups, c.Groups)
 	set(&terms.AdminComment, c.AdminComment)
 	if c.MinTimeSeconds != nil {
 		terms.MinTime = time.Duration(*c.MinTimeSeconds) * time.Second

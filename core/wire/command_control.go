@@ -145,7 +145,7 @@ func FromJobChanges(c *core.JobChanges) (*JobChanges, error) {
 		Name: c.Name, Comment: c.Comment, Partition: c.Partition, Nice: c.Nice, Priority: c.Priority, MaxAtOnce: c.MaxAtOnce,
 		Account: c.Account, Qos: c.QOS, Constraint: c.Constraint, NodeList: c.NodeList, Exclude: c.Exclude,
 		BeginUnixNano: fromNano(c.Begin), EndUnixNano: fromNano(c.End), Reservation: c.Reservation,
-		Requeue: c.Requeue, Output: c.Output, Error: c.Error, MailTo: c.MailTo,
+		Requeue: c.Requeue, Output: c.Output, Error: c.Error, MailTo: c.MailTo, Groups: c.Groups,
 		AdminComment: c.AdminComment, MinTimeSeconds: c.MinTimeSeconds, EvenShares: c.EvenShares, Size: fromSizeChanges(&c.Size),
 	}
 	if c.Dependencies != nil {
@@ -170,7 +170,7 @@ func ToJobChanges(m *JobChanges) (core.JobChanges, error) {
 		Name: m.Name, Comment: m.Comment, Partition: m.Partition, Nice: m.Nice, Priority: m.Priority, MaxAtOnce: m.MaxAtOnce,
 		Account: m.Account, QOS: m.Qos, Constraint: m.Constraint, NodeList: m.NodeList, Exclude: m.Exclude,
 		Begin: toNano(m.BeginUnixNano), End: toNano(m.EndUnixNano), Reservation: m.Reservation,
-		Requeue: m.Requeue, Output: m.Output, Error: m.Error, MailTo: m.MailTo,
+		Requeue: m.Requeue, Output: m.Output, Error: m.Error, MailTo: m.MailTo, Groups: m.Groups,
 		AdminComment: m.AdminComment, MinTimeSeconds: m.MinTimeSeconds, EvenShares: m.EvenShares, Size: toSizeChanges(m.Size),
 	}
 	if m.Dependencies != nil {

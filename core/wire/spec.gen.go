@@ -124,6 +124,7 @@ func setTerms(m *Terms, v *core.Terms) {
 		UncountedMemory: v.UncountedMemory,
 		HetOffset:       v.HetOffset,
 		HetSize:         v.HetSize,
+		Groups:          v.Groups,
 		Unscaled:        fromUnscaled(v.Unscaled),
 	}
 }
@@ -174,6 +175,7 @@ func toTerms(m *Terms) (_ *core.Terms, err error) {
 		UncountedMemory: m.UncountedMemory,
 		HetOffset:       m.HetOffset,
 		HetSize:         m.HetSize,
+		Groups:          m.Groups,
 		Unscaled:        toUnscaled(m.Unscaled),
 	}
 	if v.Begin, err = ToTime(m.Begin); err != nil {

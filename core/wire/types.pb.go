@@ -627,6 +627,7 @@ type Terms struct {
 	AdminComment    string                 `protobuf:"bytes,45,opt,name=admin_comment,json=adminComment,proto3" json:"admin_comment,omitempty"`           // only an operator's update sets it
 	HetOffset       uint32                 `protobuf:"varint,46,opt,name=het_offset,json=hetOffset,proto3" json:"het_offset,omitempty"`                   // position of a heterogeneous job's component; all but the first have no payload
 	HetSize         uint32                 `protobuf:"varint,47,opt,name=het_size,json=hetSize,proto3" json:"het_size,omitempty"`                         // the number of components, which are consecutive in one request; 0: an ordinary job
+	Groups          string                 `protobuf:"bytes,55,opt,name=groups,proto3" json:"groups,omitempty"`                                           // set by the cluster: those of its user's Unix groups that the specification names, comma-separated
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -988,6 +989,13 @@ func (x *Terms) GetHetSize() uint32 {
 		return x.HetSize
 	}
 	return 0
+}
+
+func (x *Terms) GetGroups() string {
+	if x != nil {
+		return x.Groups
+	}
+	return ""
 }
 
 // The amounts that a job had before a maximum of memory per CPU gave it more CPUs.
@@ -3196,6 +3204,7 @@ type JobChanges struct {
 	AdminComment     *string                `protobuf:"bytes,22,opt,name=admin_comment,json=adminComment,proto3,oneof" json:"admin_comment,omitempty"` // requires the operator role; also for a running job
 	MinTimeSeconds   *uint32                `protobuf:"varint,23,opt,name=min_time_seconds,json=minTimeSeconds,proto3,oneof" json:"min_time_seconds,omitempty"`
 	EvenShares       bool                   `protobuf:"varint,24,opt,name=even_shares,json=evenShares,proto3" json:"even_shares,omitempty"` // the job takes no unequal shares of its nodes
+	Groups           *string                `protobuf:"bytes,30,opt,name=groups,proto3,oneof" json:"groups,omitempty"`                      // set by the cluster: Terms.groups
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -3396,6 +3405,13 @@ func (x *JobChanges) GetEvenShares() bool {
 		return x.EvenShares
 	}
 	return false
+}
+
+func (x *JobChanges) GetGroups() string {
+	if x != nil && x.Groups != nil {
+		return *x.Groups
+	}
+	return ""
 }
 
 // New amounts for a pending job.
@@ -3763,7 +3779,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
 	"\battached\x18\x1d \x01(\bR\battached\x12\x18\n" +
-	"\aomitted\x18\x1e \x01(\rR\aomitted\"\x98\f\n" +
+	"\aomitted\x18\x1e \x01(\rR\aomitted\"\xb0\f\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -3826,7 +3842,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\radmin_comment\x18- \x01(\tR\fadminComment\x12\x1d\n" +
 	"\n" +
 	"het_offset\x18. \x01(\rR\thetOffset\x12\x19\n" +
-	"\bhet_size\x18/ \x01(\rR\ahetSize\"\x9b\x01\n" +
+	"\bhet_size\x18/ \x01(\rR\ahetSize\x12\x16\n" +
+	"\x06groups\x187 \x01(\tR\x06groups\"\x9b\x01\n" +
 	"\bUnscaled\x12\"\n" +
 	"\rcpus_per_task\x18\x01 \x01(\rR\vcpusPerTask\x12\"\n" +
 	"\rcpus_per_node\x18\x02 \x01(\rR\vcpusPerNode\x12 \n" +
@@ -4048,7 +4065,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x06_owner\"O\n" +
 	"\fDependencies\x12(\n" +
 	"\x04list\x18\x01 \x03(\v2\x14.rowel.v1.DependencyR\x04list\x12\x15\n" +
-	"\x06any_of\x18\x02 \x01(\bR\x05anyOf\"\x8f\t\n" +
+	"\x06any_of\x18\x02 \x01(\bR\x05anyOf\"\xb7\t\n" +
 	"\n" +
 	"JobChanges\x12\x17\n" +
 	"\x04name\x18\x01 \x01(\tH\x00R\x04name\x88\x01\x01\x12\x1d\n" +
@@ -4079,7 +4096,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\radmin_comment\x18\x16 \x01(\tH\x13R\fadminComment\x88\x01\x01\x12-\n" +
 	"\x10min_time_seconds\x18\x17 \x01(\rH\x14R\x0eminTimeSeconds\x88\x01\x01\x12\x1f\n" +
 	"\veven_shares\x18\x18 \x01(\bR\n" +
-	"evenSharesB\a\n" +
+	"evenShares\x12\x1b\n" +
+	"\x06groups\x18\x1e \x01(\tH\x15R\x06groups\x88\x01\x01B\a\n" +
 	"\x05_nameB\n" +
 	"\n" +
 	"\b_commentB\f\n" +
@@ -4107,7 +4125,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\n" +
 	"\b_mail_toB\x10\n" +
 	"\x0e_admin_commentB\x13\n" +
-	"\x11_min_time_seconds\"\x93\x05\n" +
+	"\x11_min_time_secondsB\t\n" +
+	"\a_groups\"\x93\x05\n" +
 	"\vSizeChanges\x12\x19\n" +
 	"\x05nodes\x18\x01 \x01(\rH\x00R\x05nodes\x88\x01\x01\x12 \n" +
 	"\tmax_nodes\x18\x02 \x01(\rH\x01R\bmaxNodes\x88\x01\x01\x12\x19\n" +

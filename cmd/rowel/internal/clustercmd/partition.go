@@ -163,6 +163,9 @@ func writePartition(w io.Writer, p *partitionOutput) error {
 		lines = slices.Insert(lines, 2, fmt.Sprintf("DenyAccounts=%s DenyUsers=%s DenyQos=%s",
 			strings.Join(p.Deny.Accounts, ","), strings.Join(p.Deny.Users, ","), strings.Join(p.Deny.QOS, ",")))
 	}
+	if len(p.Allow.Groups)+len(p.Deny.Groups) > 0 {
+		lines = slices.Insert(lines, 2, fmt.Sprintf("AllowGroups=%s DenyGroups=%s", orAll(p.Allow.Groups), strings.Join(p.Deny.Groups, ",")))
+	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
 	return err
 }

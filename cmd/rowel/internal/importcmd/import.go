@@ -83,7 +83,7 @@ func importSlurm(c *cli.Context) error {
 	result, err := slurmimport.Import(slurmimport.Input{
 		SlurmConf: path, GresConf: c.String("gres"), TopologyConf: c.String("topology"), CgroupConf: c.String("cgroup"),
 		EnrootConf: c.String("enroot"),
-		Dump:       c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"), GroupMembers: systemGroups(c.Context),
+		Dump:       c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"),
 	})
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadInput, Err: err}

@@ -20,7 +20,7 @@ func (im *importer) partitionAccess(p *partition, line settings, defaults partit
 		p.Deny.QOS = im.listedQOS(p, deny, false)
 	}
 	if s := im.take(line, "allowgroups"); s != nil && lower(s) != "all" {
-		im.allowGroups(p, s)
+		p.Allow.Groups = split(s.Value)
 	}
 	if s := im.take(line, "rootonly"); im.yes(s) {
 		if p.Allow.Users = im.knownUsers([]string{"root"}); len(p.Allow.Users) == 0 {
@@ -84,25 +84,6 @@ func (im *importer) listedQOS(p *partition, s *setting, allow bool) (names []str
 		im.closePartition(p, s, "none of these QOS could be imported")
 	}
 	return names
-}
-
-// allowGroups admits the present members of Unix groups, and root as Slurm does.
-func (im *importer) allowGroups(p *partition, s *setting) {
-	var members []string
-	for _, group := range split(s.Value) {
-		users := im.GroupMembers(group)
-		if len(users) == 0 {
-			im.note(Restriction, s, "group %q is unknown or empty on this machine; its members are not admitted", group)
-		}
-		members = append(members, users...)
-	}
-	if members = im.knownUsers(members); len(members) == 0 {
-		im.closePartition(p, s, "no member of these groups is known; list them in allow.users, or import on the cluster")
-		return
-	}
-	p.Allow.Users = im.knownUsers(append(members, "root"))
-	im.note(Restriction, s, "partition %s admits the groups' present members by name; keep its allow.users up to date",
-		p.Name)
 }
 
 // knownUsers returns the names that a specification can refer to, sorted and each once.

@@ -29,9 +29,6 @@ type Input struct {
 	QOS  string // the output of "sacctmgr -P show qos"
 
 	Port int // of the controllers' API
-
-	// GroupMembers returns the users of a Unix group, or none if it is unknown.
-	GroupMembers func(group string) []string
 }
 
 // Result is a converted cluster.

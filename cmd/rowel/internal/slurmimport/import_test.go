@@ -19,10 +19,6 @@ import (
 
 var update = flag.Bool("update", false, "rewrite testdata/site.want")
 
-func labMembers(group string) []string {
-	return map[string][]string{"lab": {"cy", "ann", "without-association"}}[group]
-}
-
 func must[T any](value T, err error) func(testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()
@@ -37,7 +33,6 @@ func importSite(t *testing.T, dir string) *Result {
 	t.Helper()
 	return must(Import(Input{
 		SlurmConf: dir + "/slurm.conf", Dump: dir + "/cluster.cfg", QOS: dir + "/qos.txt", Port: 7817,
-		GroupMembers: labMembers,
 	}))(t)
 }
 
@@ -47,7 +42,7 @@ const nodes = "SlurmctldHost=ctl\nNodeName=n[1-4] CPUs=8 RealMemory=8000\n"
 func importText(t *testing.T, conf, dump string) (*Result, error) {
 	t.Helper()
 	dir := t.TempDir()
-	in := Input{SlurmConf: filepath.Join(dir, "slurm.conf"), Port: 6817, GroupMembers: labMembers}
+	in := Input{SlurmConf: filepath.Join(dir, "slurm.conf"), Port: 6817}
 	must(0, os.WriteFile(in.SlurmConf, []byte(conf), 0o644))(t)
 	if dump != "" {
 		in.Dump = filepath.Join(dir, "dump")
@@ -107,7 +102,7 @@ func TestImportedRulesAdmitTheJobsThatSlurmDid(t *testing.T) {
 		{core.JobSpec{User: "cy", Partition: "gpu"}, "allowed: physics"},
 		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 7 * day}, ""}, // her own limit replaces her account's
 		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 8 * day}, "maximum time limit of 168h"},
-		{core.JobSpec{User: "ann", Partition: "staff"}, "inactive"},
+		{core.JobSpec{User: "ann", Partition: "staff"}, "none of these groups: nobody-knows"},
 		{core.JobSpec{User: "ann", Partition: "admin"}, "allowed: root"},
 		{core.JobSpec{User: "ann", Nodes: 5}, "at most 4 nodes"},
 		{core.JobSpec{User: "bob"}, ""},
@@ -117,6 +112,7 @@ func TestImportedRulesAdmitTheJobsThatSlurmDid(t *testing.T) {
 	} {
 		job := test.job
 		job.Nodes, job.Tasks, job.CPUsPerTask = max(job.Nodes, 1), max(job.Nodes, 1), 1
+		job.UID, job.Terms = 1000, &core.Terms{Groups: "lab"}
 		rules.Assign(&job)
 		err := rules.Class(cluster.KeyOf(&job)).Admit(&job)
 		if (err == nil) != (test.refusal == "") || err != nil && !strings.Contains(err.Error(), test.refusal) {
@@ -135,7 +131,6 @@ func TestPartitionIsClosedIfItsRuleCannotBeExpressed(t *testing.T) {
 		{"DenyAccounts=a"},
 		{"AllowQos=high"},
 		{"DenyQos=normal"},
-		{"AllowGroups=x"},
 		{"ReqResv=YES"},
 		{"MaxNodes=0"},
 		{"MaxTime=0"},
@@ -283,7 +278,7 @@ func TestErrorsNameTheLine(t *testing.T) {
 }
 
 func TestTopologyIsCheckedAndBecomesAFeedWhenLarge(t *testing.T) {
-	in := Input{SlurmConf: "testdata/site/slurm.conf", TopologyConf: t.TempDir() + "/t.conf", Port: 1, GroupMembers: labMembers}
+	in := Input{SlurmConf: "testdata/site/slurm.conf", TopologyConf: t.TempDir() + "/t.conf", Port: 1}
 	must(0, os.WriteFile(in.TopologyConf, []byte("# top\n\nSwitchName=a Nodes=n1\nSwitchName=a Nodes=n2"), 0o644))(t)
 	if _, err := Import(in); err == nil || !strings.Contains(err.Error(), "t.conf:4: invalid topology") {
 		t.Errorf("got %v, want an error in line 4", err)

@@ -85,9 +85,11 @@ func (v *inventory) partitionSetters(p *core.Partition) []setter {
 		{"MinNodes", parsed(&p.MinNodes, parseCount)},
 		{"MaxNodes", parsed(&p.MaxNodes, parseCount)},
 		{"AllowAccounts", allowList(&p.Allow.Accounts, v.foldAccount)},
+		{"AllowGroups", allowList(&p.Allow.Groups, nil)},
 		{"AllowQOS", allowList(&p.Allow.QOS, v.foldQOS)},
 		{"AllowUsers", allowList(&p.Allow.Users, nil)},
 		{"DenyAccounts", nameList(&p.Deny.Accounts, v.foldAccount)},
+		{"DenyGroups", nameList(&p.Deny.Groups, nil)},
 		{"DenyQOS", nameList(&p.Deny.QOS, v.foldQOS)},
 		{"DenyUsers", nameList(&p.Deny.Users, nil)},
 		{"QOS", func(a assignment) error {
@@ -115,7 +117,7 @@ func (v *inventory) partitionSetters(p *core.Partition) []setter {
 		{"OverSubscribe", sharing},
 		{"Shared", sharing},
 		{"TRESBillingWeights", parsed(&p.Billing, parseBilling)},
-	}, fixed(`AllowGroups=ALL AllocNodes=ALL Alternate=NONE DisableRootJobs=NO ExclusiveUser=NO GraceTime=0 Hidden=NO LLN=NO
+	}, fixed(`AllocNodes=ALL Alternate=NONE DisableRootJobs=NO ExclusiveUser=NO GraceTime=0 Hidden=NO LLN=NO
 		MaxCPUsPerNode=UNLIMITED OverTimeLimit=NONE ReqResv=NO RootOnly=NO`)...)
 }
 

@@ -48,7 +48,7 @@ func (v *inventory) partitionRecord(p core.Partition) record {
 	return record{
 		{"PartitionName", p.Name},
 		{
-			"AllowGroups", "ALL",
+			"AllowGroups", cmp.Or(join(p.Allow.Groups), "ALL"), "DenyGroups", ifSet(join(p.Deny.Groups)),
 			"AllowAccounts", allowed(p.Allow.Accounts, p.Deny.Accounts), "DenyAccounts", ifSet(join(p.Deny.Accounts)),
 			"AllowQos", allowed(p.Allow.QOS, p.Deny.QOS), "DenyQos", ifSet(join(p.Deny.QOS)),
 			"AllowUsers", ifSet(join(p.Allow.Users)), "DenyUsers", ifSet(join(p.Deny.Users)),

@@ -138,7 +138,7 @@ func partitionFields() []definition {
 			return strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))
 		})},
 		{"B", "MaxCPUsPerNode", "MAX_CPUS_PER_NODE", equal, constant("UNLIMITED")},
-		{"g", "Groups", "GROUPS", equal, constant("all")},
+		{"g", "Groups", "GROUPS", equal, of(func(p partition) string { return cmp.Or(strings.Join(p.Allow.Groups, ","), "all") })},
 		{"h", "OverSubscribe", "OVERSUBSCRIBE", equal, of(func(p partition) string { return slurmfmt.OverSubscribe(p.Jobs) })},
 		{"r", "Root", "ROOT", equal, constant("no")},
 		{"S", "AllocNodes", "ALLOCNODES", equal, constant("all")},

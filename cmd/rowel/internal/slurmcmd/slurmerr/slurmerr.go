@@ -52,7 +52,9 @@ var refusals = map[Code][]core.Code{
 		"suspend_needs_operator", "time_extension_denied", "token_for_other_needs_admin", "token_from_token",
 		"token_through_node",
 	},
-	{2003, "User's group not permitted to use this partition"}: {"partition_denies_user", "partition_lacks_user"},
+	{2003, "User's group not permitted to use this partition"}: {
+		"partition_denies_group", "partition_denies_user", "partition_lacks_group", "partition_lacks_user",
+	},
 	{2006, "Node count specification invalid"}:                 {"partition_max_nodes", "partition_min_nodes"},
 	{2014, "Requested node configuration is not available"}: {
 		"infeasible_alternative", "infeasible_cpus", "infeasible_gres", "infeasible_memory", "infeasible_node_count",

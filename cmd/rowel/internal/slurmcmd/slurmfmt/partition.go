@@ -48,7 +48,7 @@ func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node
 		"name": p.Name, "alternate": "", "cluster": "", "node_sets": "", "grace_time": 0, "select_type": []string{},
 		"nodes":    Object{"allowed_allocation": "", "configured": NodeList(nodes), "total": len(nodes)},
 		"accounts": Object{"allowed": join(p.Allow.Accounts), "deny": join(p.Deny.Accounts)},
-		"groups":   Object{"allowed": ""},
+		"groups":   Object{"allowed": join(p.Allow.Groups)},
 		"qos":      Object{"allowed": join(p.Allow.QOS), "deny": join(p.Deny.QOS), "assigned": p.QOS},
 		"tres":     Object{"billing_weights": BillingWeights(p.Billing), "configured": total.Format(Units{})},
 		"cpus":     Object{"task_binding": 0, "total": total.CPUs},

@@ -1,0 +1,56 @@
+package api
+
+import (
+	"os"
+	"os/user"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+func TestPartitionsAdmitJobsByUnixGroup(t *testing.T) {
+	r := alone(t, false)
+	uid, gid := os.Getuid(), os.Getgid()
+	if uid == 0 { // root needs no group, and may submit for others
+		uid, gid = 65534, 65534
+	}
+	own, err := user.LookupGroupId(strconv.Itoa(gid))
+	if err != nil {
+		t.Fatal(err)
+	}
+	partitions := []core.Partition{{Name: "main", Default: true}}
+	apply := func(more ...core.Partition) {
+		partitions = append(partitions, more...)
+		_, seen := r.store.View().Spec()
+		r.must(core.ReplaceSpec{Spec: core.ClusterSpec{Partitions: slices.Clone(partitions)}, Seen: seen, By: "root"})
+	}
+	submit := func(partition string) (core.JobID, error) {
+		job := sleepJob(uint32(uid))
+		job.Spec.GID, job.Spec.Partition, job.Spec.Terms = uint32(gid), partition, &core.Terms{Groups: "no-such-group"}
+		submitted, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job})
+		if err != nil {
+			return 0, err
+		}
+		return submitted.Jobs[0], nil
+	}
+	apply()
+	early, err := submit("main") // before any group is named
+	if err != nil {
+		t.Fatal(err)
+	}
+	apply(core.Partition{Name: "ours", Allow: core.Access{Groups: []string{"no-such-group", own.Name}}},
+		core.Partition{Name: "theirs", Allow: core.Access{Groups: []string{"no-such-group"}}},
+		core.Partition{Name: "closed", Deny: core.Access{Groups: []string{own.Name}}})
+	for partition, want := range map[string]core.Code{"ours": "", "theirs": "partition_lacks_group", "closed": "partition_denies_group"} {
+		if _, err := submit(partition); core.CodeOf(err) != want {
+			t.Errorf("a submission to %s gives %v, want %q", partition, err, want)
+		}
+		done, err := r.local().Update(t.Context(), core.JobSelection{Refs: []core.JobRef{{ID: early}}},
+			core.JobChanges{Partition: &partition, Groups: new("no-such-group")})
+		if err != nil || core.CodeOf(done.Errors[0]) != want {
+			t.Errorf("a move to %s gives %v, %v, want %q", partition, done.Errors, err, want)
+		}
+	}
+}
