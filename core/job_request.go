@@ -13,6 +13,7 @@ const (
 	OmittedExclusive
 	OmittedRequeue
 	OmittedNodes // the node count follows from the tasks
+	OmittedTime  // only of a job with a partition list, from feature level 6
 )
 
 // Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.

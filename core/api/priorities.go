@@ -55,19 +55,37 @@ func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (
 		}
 	}
 	in := func(list []string, name string) bool { return len(list) == 0 || slices.Contains(list, name) }
-	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
+	jobs = slices.DeleteFunc(perPartition(jobs), func(j *core.Job) bool {
 		return j.State != core.JobPending || len(q.GetUsers()) > 0 && !sight.whole(j) || !in(q.GetUsers(), j.Spec.User) || !in(q.GetPartitions(), j.Spec.Partition)
 	})
 	order := view.Priorities(time.Now())
 	jobs = weighed(order, jobs)
 	slices.SortStableFunc(jobs, queueOrder)
 	answer := &wire.PrioritiesResponse{Weights: fromFactors(order.Weights())}
-	for i := range jobs {
+	for i, job := range jobs {
+		stored := *job
+		stored.Priority = view.Job(job.ID).Priority
 		for _, shown := range sight.show(jobs[i : i+1]) {
-			answer.Jobs = append(answer.Jobs, &wire.JobPriority{Job: shown, Factors: fromFactors(order.Factors(view.Job(jobs[i].ID)))})
+			answer.Jobs = append(answer.Jobs, &wire.JobPriority{Job: shown, Factors: fromFactors(order.Factors(&stored))})
 		}
 	}
 	return answer, nil
+}
+
+// perPartition replaces each job that has a partition list with a copy for each partition.
+func perPartition(jobs []*core.Job) (rows []*core.Job) {
+	for _, job := range jobs {
+		if job.Spec.On().Partitions == "" {
+			rows = append(rows, job)
+			continue
+		}
+		for _, partition := range job.Spec.Partitions() {
+			row, spec, terms := *job, *job.Spec, *job.Spec.Terms
+			row.Spec, spec.Terms, spec.Partition, terms.Partitions = &spec, &terms, partition, ""
+			rows = append(rows, &row)
+		}
+	}
+	return rows
 }
 
 func fromFactors(f cluster.Factors) *wire.Factors {

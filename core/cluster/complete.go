@@ -36,7 +36,7 @@ func (r *Rules) Reassign(job *core.JobSpec) {
 // complete gives a job what its partition gives to those that ask for none of it.
 func (c *Class) complete(job *core.JobSpec) {
 	p := c.Partition
-	if job.TimeLimit == core.Unlimited {
+	if job.TimeLimit == core.Unlimited || job.Omits(core.OmittedTime) {
 		job.TimeLimit = time.Duration(cmp.Or(p.TimeLimit, p.MaxTime))
 		if wall := c.shortestWall(); wall > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > wall) {
 			job.TimeLimit = wall

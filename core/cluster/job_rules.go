@@ -37,7 +37,11 @@ func (r *Rules) ApplyDefaults(s *core.Submission) {
 
 // Complete applies the job rules of a valid job's partition, in place of those of any earlier partition.
 func (r *Rules) Complete(job *core.JobSpec) {
-	if p := r.partitions[job.Partition]; p != nil {
+	switch p := r.partitions[job.Partition]; {
+	case p == nil:
+	case job.Omits(core.OmittedTime):
+		r.Class(KeyOf(job)).complete(job)
+	default:
 		p.complete(job)
 	}
 }

@@ -98,12 +98,15 @@ func (p *Priorities) Moving() bool {
 // fixed reports whether an operator gave the job its priority.
 func fixed(job *core.Job) bool { return job.Priority != job.Spec.Priority() }
 
-// Factors returns what the priority of a job is made of.
+// Factors returns what the priority of a job is made of. A pending job with a partition list has the highest of them.
 func (p *Priorities) Factors(job *core.Job) Factors {
 	if fixed(job) {
 		return Factors{Base: job.Priority}
 	}
 	f := p.ofClass(job.Spec)
+	if job.State == core.JobPending && job.Spec.On().Partitions != "" {
+		f = p.ofBestPartition(*job.Spec)
+	}
 	f.Base, f.Nice = core.BasePriority, min(job.Spec.Nice, core.BasePriority)
 	if p.weights.Age > 0 {
 		f.Age = part(p.weights.Age, uint64(p.age(job)), uint64(p.maxAge))
@@ -219,6 +222,15 @@ func (p *Priorities) ofClass(job *core.JobSpec) Factors {
 	}
 	p.lastKey, p.last, p.cached = key, f, true
 	return f
+}
+
+func (p *Priorities) ofBestPartition(job core.JobSpec) (best Factors) {
+	for _, job.Partition = range job.Partitions() {
+		if f := p.ofClass(&job); f.Priority() > best.Priority() {
+			best = f
+		}
+	}
+	return best
 }
 
 func (p *Priorities) weighClass(job *core.JobSpec) Factors {

@@ -81,7 +81,9 @@ type followed struct {
 func (f followed) Inputs() []string {
 	shadow := slices.Clone(f.by.shadow.Inputs())
 	// These inputs change which jobs are eligible, which a shadow must not.
-	shadow = slices.DeleteFunc(shadow, func(input string) bool { return input == abi.InputShares || input == abi.InputComponents })
+	shadow = slices.DeleteFunc(shadow, func(input string) bool {
+		return input == abi.InputShares || input == abi.InputComponents || input == abi.InputAlternatives
+	})
 	return slices.Concat(f.policy.Inputs(), shadow)
 }
 

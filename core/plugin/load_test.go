@@ -16,7 +16,7 @@ func TestEmbeddedPolicyDescribesItself(t *testing.T) {
 	p := load(t, Embedded(), Limits{})
 	want := abi.Manifest{
 		ABI: 1, Kind: "policy", Name: "backfill", Version: "0.4.0",
-		Description: "Priority order, best fit, EASY backfill.", Inputs: []string{abi.InputShares, abi.InputComponents},
+		Description: "Priority order, best fit, EASY backfill.", Inputs: []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives},
 	}
 	got := p.Manifest()
 	if got.ConfigSchema == "" {

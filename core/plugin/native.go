@@ -39,7 +39,9 @@ func (h *Host) LoadNative(limits Limits) (*Plugin, error) {
 	return p, nil
 }
 
-func nativeInputs() []string { return []string{abi.InputShares, abi.InputComponents} }
+func nativeInputs() []string {
+	return []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives}
+}
 
 // Native reports whether the plugin came from LoadNative and runs outside the WebAssembly sandbox.
 func (p *Plugin) Native() bool { return p.native != nil }

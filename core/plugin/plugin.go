@@ -108,7 +108,7 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	if p.manifest.Kind != abi.KindPolicy {
 		return nil, fmt.Errorf("%s %s is not a policy: its kind is %s", p.manifest.Name, p.manifest.Version, p.manifest.Kind)
 	}
-	picture, restoreRows := plancheck.HideComponents(picture, p.manifest.Inputs)
+	picture, restoreRows := plancheck.Hide(picture, p.manifest.Inputs)
 	picture = picture.Select(p.manifest.Inputs)
 	var plan *abi.Plan
 	data := picture.Data.Select(p.manifest.Inputs)

@@ -75,11 +75,12 @@ func (s *Scheduler) inheritClaims(view *state.View, later []assignment) {
 
 // assignment is a policy with the partitions that it schedules.
 type assignment struct {
-	policy     Policy
-	partitions []string // nil: all
-	splits     bool     // the policy can give jobs unequal shares
-	components bool     // it can schedule heterogeneous jobs
-	rivals     bool     // there are other assignments
+	policy       Policy
+	partitions   []string // nil: all
+	splits       bool     // the policy can give jobs unequal shares
+	components   bool     // it can schedule heterogeneous jobs
+	alternatives bool     // it takes a row for each partition of a job
+	rivals       bool     // there are other assignments
 
 	substitute  bool                // it has only the substituted jobs
 	substituted map[core.JobID]bool // the leaders of the heterogeneous jobs that no active policy can schedule
@@ -90,6 +91,7 @@ func assignmentOf(policy Policy) assignment {
 	if reader, declares := policy.(InputReader); declares {
 		inputs := reader.Inputs()
 		a.splits, a.components = slices.Contains(inputs, abi.InputShares), slices.Contains(inputs, abi.InputComponents)
+		a.alternatives = slices.Contains(inputs, abi.InputAlternatives)
 	}
 	return a
 }
@@ -129,7 +131,7 @@ func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligi
 	}
 	scope := eligible.Scope{
 		Source: a.sourceOf(view), Now: now, Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel,
-		Schedules: a.schedules,
+		Schedules: a.schedules, SeesAlternatives: a.alternatives,
 	}
 	agents, known := s.absent.agents.(ShareAgents)
 	scope.Splits = !scope.RoundUp && a.splits && (!known || agents.TakeUnequalShares())
@@ -164,7 +166,7 @@ func (r *reservations) keepOnly(assignments []assignment) {
 	for _, a := range assignments {
 		r.byPolicy[a.policy], r.all = old[a.policy], append(r.all, old[a.policy]...)
 	}
-	r.all = slices.DeleteFunc(r.all, hasNoTime)
+	r.all = earliestStarts(slices.DeleteFunc(r.all, hasNoTime))
 }
 
 // storeReservations commits the reservations and then publishes them, so that users see none that a failover would lose.

@@ -57,10 +57,10 @@ func (s *Scheduler) Estimates() []core.ExpectedStart {
 // estimate runs conservative backfill natively on the first jobs of the queue.
 func (s *Scheduler) estimate(view *state.View, now time.Time) []core.ExpectedStart {
 	var p pipeline
-	scope := s.scopeOf(assignment{splits: true, components: true}, view, now)
+	scope := s.scopeOf(assignment{splits: true, components: true, alternatives: true}, view, now)
 	view, first := s.ranking.First(maxEstimates, scope.Now)
 	scope.Source, scope.Hidden = shortQueue{view, first}, s.absent.hiddenNodes()
-	p.input.Optional.Names, p.input.Optional.View = []string{abi.InputShares, abi.InputComponents}, view
+	p.input.Optional.Names, p.input.Optional.View = []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives}, view
 	p.selectJobs(scope, maxEstimates)
 	p.input.Build(&p.window, view.Index())
 	c := cycle.New(&p.input.Picture)
@@ -68,10 +68,21 @@ func (s *Scheduler) estimate(view *state.View, now time.Time) []core.ExpectedSta
 	if p.check(c.Plan()) != nil {
 		return nil
 	}
-	return slices.DeleteFunc(p.validator.Expected, hasNoTime)
+	return earliestStarts(slices.DeleteFunc(p.validator.Expected, hasNoTime))
 }
 
 func hasNoTime(start core.ExpectedStart) bool { return start.At.IsZero() }
+
+// earliestStarts keeps, of a job with reservations in several partitions, those in the partition where it starts first.
+func earliestStarts(starts []core.ExpectedStart) []core.ExpectedStart {
+	first := make(map[core.JobID]core.ExpectedStart, len(starts))
+	for _, start := range starts {
+		if known, seen := first[start.Job]; !seen || start.At.Before(known.At) {
+			first[start.Job] = start
+		}
+	}
+	return slices.DeleteFunc(starts, func(start core.ExpectedStart) bool { return start.Partition != first[start.Job].Partition })
+}
 
 // shortQueue is a view with only some of its pending jobs.
 type shortQueue struct {

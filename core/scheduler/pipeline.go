@@ -79,13 +79,16 @@ func (p *pipeline) licenseWaits() []eligible.LicenseWait { return p.queue.Claima
 
 // claimsOf returns those of the reservations whose jobs are still eligible, or lack only licenses.
 func (p *pipeline) claimsOf(starts []core.ExpectedStart) []eligible.Claim {
-	claims, byJob := slices.Concat(p.queue.Carried, p.queue.Kept), make(map[core.JobID]core.ExpectedStart, len(starts))
+	claims, byJob := slices.Concat(p.queue.Carried, p.queue.Kept), make(map[core.JobID][]core.ExpectedStart, len(starts))
 	for _, start := range starts {
-		byJob[start.Job] = start
+		byJob[start.Job] = append(byJob[start.Job], start)
 	}
 	for _, c := range p.window.Jobs {
-		if start, reserved := byJob[c.ID]; reserved {
-			claims = append(claims, eligible.Claim{ExpectedStart: start, Rank: c.Rank()})
+		for _, start := range slices.Backward(byJob[c.ID]) {
+			if c.Alternative == 0 || start.Partition == c.OtherPartition() {
+				claims = append(claims, eligible.Claim{ExpectedStart: start, Rank: c.Rank()})
+				break
+			}
 		}
 	}
 	return claims

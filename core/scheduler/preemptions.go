@@ -131,7 +131,9 @@ func (ps *preemptions) follow(view *state.View, plan *core.Plan, policy string, 
 		if exiting == nil {
 			exiting = completing(view)
 		}
-		c := jobs[slices.IndexFunc(jobs, func(c *eligible.Candidate) bool { return c.ID == preempt.Job })]
+		c := jobs[slices.IndexFunc(jobs, func(c *eligible.Candidate) bool {
+			return c.ID == preempt.Job && c.OtherPartition() == preempt.Partition
+		})]
 		p := &preemption{Preemption: eligible.Preemption{Start: preempt.Start, Spec: c.Spec, Rank: c.Rank()}, policy: policy}
 		p.await(exiting, c.Missing != nil)
 		*ps = append(*ps, p)

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -8,12 +9,20 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
+// levelOfAlternatives is the feature level from which each partition of a job's list gives it its own time limit and
+// maximum of nodes, and a partition that is removed leaves the lists.
+const levelOfAlternatives = 6
+
 // admitted lets a spec into its partition. Of several partitions it keeps those that take it, the
 // first as its own; one that does not exist is an error beside any other.
 func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 	if spec.On().Partitions == "" {
 		class := e.classes.Of(e.rules, spec)
 		return class, class.Admit(spec)
+	}
+	if origin := spec.From(); e.level >= levelOfAlternatives && spec.TimeLimit == core.Unlimited {
+		origin.Omitted |= core.OmittedTime
+		spec.Origin = &origin
 	}
 	var admitted []string
 	var chosen core.JobSpec
@@ -41,6 +50,9 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 	if terms.Partitions = ""; len(admitted) > 1 {
 		terms.Partitions = strings.Join(admitted, ",")
 	}
+	if e.level >= levelOfAlternatives && len(admitted) > 1 {
+		chosen.MaxNodes = spec.MaxNodes
+	}
 	chosen.Terms = &terms
 	*spec = chosen
 	return e.classes.Of(e.rules, spec), nil
@@ -60,14 +72,17 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	if start.Partition != "" {
 		next.Partition = start.Partition
 	}
-	if start.TimeLimit > 0 {
-		next.TimeLimit = start.TimeLimit
+	shortest, longest := asked.On().MinTime, asked.TimeLimit
+	if next.Partition != asked.Partition && next.Omits(core.OmittedTime) {
+		there := next
+		e.rules.Complete(&there)
+		longest = there.TimeLimit
 	}
-	shortest := asked.On().MinTime
+	next.TimeLimit = cmp.Or(max(start.TimeLimit, 0), longest)
 	switch {
 	case !slices.Contains(asked.Partitions(), next.Partition):
 		return func() {}, core.Refuse(core.Invalid, "plan_partition_invalid", job.DisplayID(), next.Partition)
-	case start.TimeLimit > 0 && (shortest == 0 || start.TimeLimit < shortest || asked.TimeLimit != core.Unlimited && start.TimeLimit > asked.TimeLimit):
+	case start.TimeLimit > 0 && (shortest == 0 || start.TimeLimit < shortest || longest != core.Unlimited && start.TimeLimit > longest):
 		return func() {}, core.Refuse(core.Invalid, "plan_time_limit_invalid", job.DisplayID(), start.TimeLimit)
 	}
 	if e.level >= levelOfAllocationLimits {
@@ -77,6 +92,7 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	}
 	if next.Partition != asked.Partition && e.level >= cluster.SharesLevel {
 		e.rules.Complete(&next)
+		next.TimeLimit = cmp.Or(max(start.TimeLimit, 0), longest)
 	}
 	next.TimeLimit = e.rules.LimitInReservation(&next, e.at)
 	e.respecify(e.editJob(job.ID), &next)
@@ -85,4 +101,27 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 			e.respecify(e.editJob(record.ID), asked)
 		}
 	}, nil
+}
+
+// withoutLostPartitions returns a waiting job's request without the partitions of its list that the rules lack. It
+// returns spec itself if they lack none, or all.
+func (e *entry) withoutLostPartitions(rules *cluster.Rules, spec *core.JobSpec) *core.JobSpec {
+	if e.level < levelOfAlternatives || spec.On().Partitions == "" {
+		return spec
+	}
+	left := slices.DeleteFunc(spec.Partitions(), func(name string) bool {
+		_, err := rules.Partition(name)
+		return err != nil
+	})
+	if len(left) == 0 || len(left) == len(spec.Partitions()) {
+		return spec
+	}
+	next := *spec
+	next.Terms = new(*spec.Terms)
+	_, next.Terms.Partitions = core.SplitPartitions(strings.Join(left, ","))
+	if !slices.Contains(left, next.Partition) {
+		next.Partition = left[0]
+		rules.Complete(&next)
+	}
+	return &next
 }

@@ -188,7 +188,11 @@ func (e *entry) needed(rules *cluster.Rules) error {
 	for _, phase := range []phase{phaseWaiting, phaseAllocated} {
 		for job := range e.tables.jobs.in(phase) {
 			e.step()
-			if name := e.rules.Lost(rules, job.Spec); name != "" {
+			spec := job.Spec
+			if phase == phaseWaiting {
+				spec = e.withoutLostPartitions(rules, spec)
+			}
+			if name := e.rules.Lost(rules, spec); name != "" {
 				if missing[name] == 0 {
 					names = append(names, name)
 				}
@@ -214,9 +218,9 @@ func (e *entry) assignWaiting() {
 		e.step()
 		spec := next[job.Spec]
 		if spec == nil {
-			assigned := *job.Spec
+			assigned := *e.withoutLostPartitions(e.rules, job.Spec)
 			e.rules.Reassign(&assigned)
-			if cluster.KeyOf(&assigned) == cluster.KeyOf(job.Spec) {
+			if cluster.KeyOf(&assigned) == cluster.KeyOf(job.Spec) && assigned.Terms == job.Spec.Terms {
 				continue
 			}
 			spec = new(assigned)

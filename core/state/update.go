@@ -132,7 +132,7 @@ func updated(c *core.UpdateJobs, spec *core.JobSpec) *core.JobSpec {
 	next := applied(&c.Changes, spec)
 	if c.Size != nil {
 		next.Resize(*c.Size)
-		next.SetOmitted(next.From().Omitted & core.OmittedRequeue)
+		next.SetOmitted(next.From().Omitted & (core.OmittedRequeue | core.OmittedTime))
 	}
 	return next
 }
@@ -154,6 +154,10 @@ func applied(c *core.JobChanges, spec *core.JobSpec) *core.JobSpec {
 	if origin := next.From(); c.Requeue != nil {
 		origin.Omitted &^= core.OmittedRequeue
 		next.Requeue, next.NoRequeue, next.Origin = *c.Requeue, !*c.Requeue, &origin
+	}
+	if origin := next.From(); c.TimeLimit != nil && next.Omits(core.OmittedTime) {
+		origin.Omitted &^= core.OmittedTime
+		next.Origin = &origin
 	}
 	terms := *next.On()
 	set(&terms.MailTo, c.MailTo)

@@ -328,7 +328,7 @@ func (r *replayer) compare(picture *abi.Picture, call *wire.RecordedCycle, plan 
 	}
 	jobs := func() []JobDifference { return differences(picture, call.GetPlan(), answer) }
 	same := samePlan(answer, call.GetPlan())
-	if shown, _ := plancheck.HideComponents(picture, r.plugin.Manifest().Inputs); shown != picture {
+	if shown, _ := plancheck.Hide(picture, r.plugin.Manifest().Inputs); shown != picture {
 		unseen := func(job JobDifference) bool { return !slices.Contains(shown.Jobs.ID, job.Job) }
 		seen := slices.DeleteFunc(jobs(), unseen)
 		same, jobs = len(seen) == 0, func() []JobDifference { return seen }

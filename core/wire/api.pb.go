@@ -2677,6 +2677,7 @@ type ExpectedStart struct {
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	At            *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
 	Nodes         []string               `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Partition     string                 `protobuf:"bytes,4,opt,name=partition,proto3" json:"partition,omitempty"` // of a job with a list, if it is not the first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2730,6 +2731,13 @@ func (x *ExpectedStart) GetNodes() []string {
 		return x.Nodes
 	}
 	return nil
+}
+
+func (x *ExpectedStart) GetPartition() string {
+	if x != nil {
+		return x.Partition
+	}
+	return ""
 }
 
 type PrioritiesRequest struct {
@@ -5290,11 +5298,12 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bexamples\x18\x03 \x03(\tR\bexamples\"\x11\n" +
 	"\x0fExpectedRequest\"C\n" +
 	"\x10ExpectedResponse\x12/\n" +
-	"\x06starts\x18\x01 \x03(\v2\x17.rowel.v1.ExpectedStartR\x06starts\"c\n" +
+	"\x06starts\x18\x01 \x03(\v2\x17.rowel.v1.ExpectedStartR\x06starts\"\x81\x01\n" +
 	"\rExpectedStart\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
-	"\x05nodes\x18\x03 \x03(\tR\x05nodes\"q\n" +
+	"\x05nodes\x18\x03 \x03(\tR\x05nodes\x12\x1c\n" +
+	"\tpartition\x18\x04 \x01(\tR\tpartition\"q\n" +
 	"\x11PrioritiesRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x04R\x03ids\x12\x14\n" +
 	"\x05users\x18\x02 \x03(\tR\x05users\x12\x1e\n" +

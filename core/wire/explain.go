@@ -38,11 +38,11 @@ func ToExplanation(m *ExplainResponse) (core.Explanation, error) {
 
 // FromExpectedStart returns the message of an expected start.
 func FromExpectedStart(s core.ExpectedStart) *ExpectedStart {
-	return &ExpectedStart{Job: uint64(s.Job), At: FromTime(s.At), Nodes: s.Nodes}
+	return &ExpectedStart{Job: uint64(s.Job), At: FromTime(s.At), Nodes: s.Nodes, Partition: s.Partition}
 }
 
 // ToExpectedStart returns the expected start in m.
 func ToExpectedStart(m *ExpectedStart) (core.ExpectedStart, error) {
 	at, err := ToTime(m.GetAt())
-	return core.ExpectedStart{Job: core.JobID(m.GetJob()), At: at, Nodes: m.GetNodes()}, err
+	return core.ExpectedStart{Job: core.JobID(m.GetJob()), At: at, Nodes: m.GetNodes(), Partition: m.GetPartition()}, err
 }

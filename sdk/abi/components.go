@@ -12,12 +12,4 @@ type ComponentColumns struct {
 func (c *ComponentColumns) Len() int { return len(c.Job) }
 
 // Jobs returns the rows of each heterogeneous job's components. They share the column's memory.
-func (c *ComponentColumns) Jobs() (jobs [][]uint32) {
-	first := 0
-	for i := range c.Job {
-		if i+1 == c.Len() || c.Leader[i+1] != c.Leader[i] {
-			jobs, first = append(jobs, c.Job[first:i+1:i+1]), i+1
-		}
-	}
-	return jobs
-}
+func (c *ComponentColumns) Jobs() [][]uint32 { return groups(c.Job, c.Leader) }

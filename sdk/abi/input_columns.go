@@ -100,6 +100,8 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(192, -1, &p.Reclaims.Holder), "", toRunning},
 		{u32Column(194, -1, &p.Components.Job), InputComponents, toJob},
 		{u32Column(195, -1, &p.Components.Leader), InputComponents, toJob},
+		{u32Column(196, -1, &p.Alternatives.Job), InputAlternatives, toJob},
+		{u32Column(197, -1, &p.Alternatives.Default), InputAlternatives, toJob},
 	}
 }
 
@@ -107,7 +109,8 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
 		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len()+
-		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len()+len(p.Reclaims.Job)+p.Components.Len() > 0
+		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len()+len(p.Reclaims.Job)+
+		p.Components.Len()+p.Alternatives.Len() > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {

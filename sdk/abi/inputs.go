@@ -18,12 +18,17 @@ const (
 
 	// InputComponents gives Picture.Components. A policy without it sees no heterogeneous jobs. Since ABI 1.5.
 	InputComponents = "components"
+
+	// InputAlternatives gives a job with a partition list one row for each partition, and Picture.Alternatives.
+	// Since ABI 1.5.
+	InputAlternatives = "alternatives"
 )
 
 // PolicyInputs returns the inputs that add columns to a Picture.
 func PolicyInputs() []string {
 	return []string{
 		InputJobs, InputRunning, InputLabels, InputLoad, InputUsage, InputFinished, InputPeers, InputShares, InputComponents,
+		InputAlternatives,
 	}
 }
 

@@ -15,7 +15,7 @@ func withAllInputs() *abi.Picture {
 	job := synthetic.Job{ID: 1, Leader: 1, User: "ada", Account: "physics", Hints: map[string]string{"a": "1"}, Licenses: "matlab:2"}
 	return synthetic.New().Nodes(2, 4, 100).Label("rack", "r1", 1).Feature("fast", 0).Load(0, 1.5).
 		Account("physics", "", 2).User("ada", "physics", 1, 60).Quota("account", "physics", "", "cpus", 8, 1).
-		Queue(job).Run(job, 0).Finish(job).Picture()
+		Queue(job, synthetic.Job{ID: 2}, synthetic.Job{ID: 2, Alternative: true}).Run(job, 0).Finish(job).Picture()
 }
 
 func bytesOf(p interface {

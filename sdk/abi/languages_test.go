@@ -41,7 +41,7 @@ func namedColumns() (columns []namedColumn) {
 		"gresKind": "kinds", "demandWhole": "demands", "limitLeft": "limits", "levelTier": "levels", "promiseJob": "promises",
 		"usageAccount": "usages", "quotaScope": "quotas", "finishedJob": "finished",
 		"deviceNode": "devices", "deviceuseRunning": "deviceuses", "reclaimJob": "reclaims", "reclaimHolder": "holders",
-		"componentJob": "components",
+		"componentJob": "components", "alternativeJob": "alternatives",
 	}
 	add := func(c inputColumn) {
 		name := cmp.Or(irregular[c.id], names[c.at])

@@ -75,6 +75,7 @@ func TestVectorsOfThePageMatchTheEncoder(t *testing.T) {
 	}
 	p.Levels = LevelColumns{Tier: []uint32{1, 0}, Preempt: []uint8{PreemptNever, PreemptRequeue}, Over: []uint64{2, 0}}
 	p.Components = ComponentColumns{Job: []uint32{0}, Leader: []uint32{0}}
+	p.Alternatives = AlternativeColumns{Job: []uint32{0}, Default: []uint32{0}}
 	p.Reclaims = ReclaimColumns{Job: []uint32{0}, Holder: []uint32{0, 1}}
 	plan.GPUs, plan.VictimOrders = []uint32{1}, []VictimOrder{{Job: 0, Holders: []uint32{1, 0}}}
 	picture, answer = make([]byte, p.Size()), make([]byte, plan.Size())

@@ -38,7 +38,8 @@ type Picture struct {
 	Finished FinishedColumns // with InputFinished
 	Splits   SplitColumns    // with InputShares
 
-	Components ComponentColumns // with InputComponents
+	Components   ComponentColumns   // with InputComponents
+	Alternatives AlternativeColumns // with InputAlternatives
 
 	Devices    DeviceColumns // only if nodes divide GPUs into shards
 	DeviceUses DeviceUseColumns

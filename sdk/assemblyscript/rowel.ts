@@ -246,6 +246,8 @@ export class Picture {
   reclaimHolder: Rows<u32> = new Rows<u32>(192);
   componentJob: Rows<u32> = new Rows<u32>(194); // input "components"
   componentLeader: Rows<u32> = new Rows<u32>(195); // input "components"
+  alternativeJob: Rows<u32> = new Rows<u32>(196); // input "alternatives"
+  alternativeDefault: Rows<u32> = new Rows<u32>(197); // input "alternatives"
   // END GENERATED
 
   /** The text for a value of a string column. */

@@ -24,7 +24,7 @@ func (s *scheduler) startExpress(queue []uint32) []uint32 {
 	}
 	for _, job := range queue[:s.firstTier(queue)] {
 		r := requestOf(c, job)
-		for more := r.nodes > 0 && c.ComponentsOf(job) == nil && o.Express(c, job); more; {
+		for more := r.nodes > 0 && c.Left(job) > 0 && c.ComponentsOf(job) == nil && o.Express(c, job); more; {
 			more = c.Permits(job) && s.start(job, r, 0) && c.Left(job) > 0
 		}
 	}

@@ -160,6 +160,10 @@ func (s *scheduler) visit(job, left uint32) {
 
 // consider tries to start a job left times, and gives it a pending reason if that fails.
 func (s *scheduler) consider(job, left uint32) {
+	if s.c.Left(job) == 0 { // it has started in another partition
+		return
+	}
+	left = min(left, s.c.Left(job))
 	r := requestOf(s.c, job)
 	if r.nodes == 0 { // no such job is let in; it would look like a request that everything covers
 		s.c.Skip(job, abi.BecauseResources)

@@ -219,6 +219,9 @@ typedef struct {
 	uint32_t components; /* rows */
 	const uint32_t *component_job; /* input "components" */
 	const uint32_t *component_leader; /* input "components" */
+	uint32_t alternatives; /* rows */
+	const uint32_t *alternative_job; /* input "alternatives" */
+	const uint32_t *alternative_default; /* input "alternatives" */
 	/* END GENERATED */
 } rowel_picture;
 
@@ -371,6 +374,8 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 192: p->reclaim_holder = at, p->holders = length; break;
 		case 194: p->component_job = at, p->components = length; break;
 		case 195: p->component_leader = at; break;
+		case 196: p->alternative_job = at, p->alternatives = length; break;
+		case 197: p->alternative_default = at; break;
 		/* END GENERATED */
 		}
 	}

@@ -6,20 +6,6 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// componentsIn returns the result of ComponentsOf for each job, or nil if there is no heterogeneous job.
-func componentsIn(p *abi.Picture) [][]uint32 {
-	if p.Components.Len() == 0 {
-		return nil
-	}
-	byJob := make([][]uint32, p.Jobs.Len())
-	for _, components := range p.Components.Jobs() {
-		for _, job := range components {
-			byJob[job] = components
-		}
-	}
-	return byJob
-}
-
 // ComponentsOf returns the rows of all components of a heterogeneous job in order, or nil for another job. A policy must
 // start or preempt for all of them or none, each on different nodes. It requires abi.InputComponents.
 func (c *Cycle) ComponentsOf(job uint32) []uint32 {

@@ -30,7 +30,7 @@ type Cycle struct {
 
 	sums map[[3]uint32]uint32 // the rows that NeedOf added to Demands
 
-	components [][]uint32 // by job; nil: there are none
+	components, alternatives [][]uint32 // by job; nil: there are none
 
 	reasons  map[string]uint16 // the numbers of plan.Reasons
 	deferred []bool            // by job; nil: none is
@@ -51,7 +51,7 @@ func New(p *abi.Picture) *Cycle {
 			Proposals: make([]abi.Proposal, 0, p.Jobs.Len()+p.Jobs.Len()/8),
 		},
 	}
-	c.components = componentsIn(p)
+	c.components, c.alternatives = byRow(p.Components.Jobs(), p.Jobs.Len()), byRow(p.Alternatives.Jobs(), p.Jobs.Len())
 	c.openGPUs()
 	return c
 }
@@ -97,7 +97,7 @@ func (c *Cycle) Start(job uint32, nodes ...uint32) bool {
 			c.takeDemand(job, n, demand, abi.AnyGPU)
 		}
 	}
-	c.left[job]--
+	c.useStart(job)
 	c.plan.Nodes = list
 	p := c.propose(abi.Start, job)
 	p.FirstNode, p.NodeCount = first, uint32(len(nodes))

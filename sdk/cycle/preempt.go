@@ -162,7 +162,7 @@ func (c *Cycle) PreemptShares(job uint32, nodes []uint32, shares []abi.Share, vi
 		}
 	}
 	c.takeLimits(job)
-	c.left[job]--
+	c.useStart(job)
 	if len(victims) == 0 && c.ComponentsOf(job) == nil {
 		c.ReserveShares(job, at, nodes, shares)
 		return true

@@ -93,7 +93,7 @@ func (c *Cycle) StartOnGPUs(job uint32, nodes []uint32, shares []abi.Share, gpus
 		}
 	}
 	c.takeLimits(job)
-	c.left[job]--
+	c.useStart(job)
 	c.plan.AddShares(abi.Proposal{Kind: abi.Start, Job: job}, nodes, shares)
 	for i, n := range nodes {
 		device := abi.AnyGPU

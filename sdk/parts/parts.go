@@ -34,7 +34,7 @@ const commonProperties = `
 // Policy composes a policy and its configuration schema. The keys of the main part and of backfill.FromConfig are at
 // the top level. An optional part is enabled by an object under its name. Optional parts apply first, in order.
 func Policy(info sdk.Info, main Part, optional ...Part) sdk.Policy {
-	properties, inputs := commonProperties, append(slices.Clone(main.Inputs), abi.InputShares, abi.InputComponents)
+	properties, inputs := commonProperties, append(slices.Clone(main.Inputs), abi.InputShares, abi.InputComponents, abi.InputAlternatives)
 	if main.Properties != "" {
 		properties += "," + main.Properties
 	}

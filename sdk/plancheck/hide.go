@@ -6,15 +6,26 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// HideComponents returns the input that a policy with the given inputs gets in place of another policy's: one without
-// abi.InputComponents sees no heterogeneous jobs. restore makes its plan refer to the rows of p.
-func HideComponents(p *abi.Picture, inputs []string) (shown *abi.Picture, restore func(*abi.Plan)) {
-	if p.Components.Len() == 0 || slices.Contains(inputs, abi.InputComponents) {
+// Hide returns the input that a policy with the given inputs gets in place of another policy's. One without
+// abi.InputComponents sees no heterogeneous jobs, and one without abi.InputAlternatives a single row of each job.
+// restore makes its plan refer to the rows of p.
+func Hide(p *abi.Picture, inputs []string) (shown *abi.Picture, restore func(*abi.Plan)) {
+	if p.Components.Len()+p.Alternatives.Len() == 0 {
 		return p, func(*abi.Plan) {}
 	}
 	hidden := make([]bool, p.Jobs.Len())
-	for _, row := range p.Components.Job {
-		hidden[row] = true
+	if !slices.Contains(inputs, abi.InputComponents) {
+		for _, row := range p.Components.Job {
+			hidden[row] = true
+		}
+	}
+	if !slices.Contains(inputs, abi.InputAlternatives) {
+		for i, row := range p.Alternatives.Job {
+			hidden[row] = row != p.Alternatives.Default[i]
+		}
+	}
+	if !slices.Contains(hidden, true) {
+		return p, func(*abi.Plan) {}
 	}
 	var rows []uint32
 	for row := range hidden {
@@ -39,7 +50,7 @@ func HideComponents(p *abi.Picture, inputs []string) (shown *abi.Picture, restor
 	}
 }
 
-// withJobs returns a picture with only some ordinary pending jobs, given by their rows in ascending order.
+// withJobs returns a picture with only some pending jobs, given by their rows in ascending order.
 func withJobs(p *abi.Picture, rows []uint32) *abi.Picture {
 	shown := *p
 	j := &shown.Jobs
@@ -50,7 +61,9 @@ func withJobs(p *abi.Picture, rows []uint32) *abi.Picture {
 	} {
 		*column = pick(*column, rows)
 	}
-	shown.Components, shown.Promises, shown.Reclaims.Job = abi.ComponentColumns{}, abi.PromiseColumns{}, nil
+	shown.Components.Job, shown.Components.Leader = pickGroups(p.Components.Job, p.Components.Leader, rows)
+	shown.Alternatives.Job, shown.Alternatives.Default = pickGroups(p.Alternatives.Job, p.Alternatives.Default, rows)
+	shown.Promises, shown.Reclaims.Job = abi.PromiseColumns{}, nil
 	for _, job := range p.Reclaims.Job {
 		if row, kept := slices.BinarySearch(rows, job); kept {
 			shown.Reclaims.Job = append(shown.Reclaims.Job, uint32(row))
@@ -70,6 +83,18 @@ func withJobs(p *abi.Picture, rows []uint32) *abi.Picture {
 		}
 	}
 	return &shown
+}
+
+// pickGroups renumbers two columns of job rows, and leaves out the pairs that are not among the rows.
+func pickGroups(jobs, keys, rows []uint32) (pickedJobs, pickedKeys []uint32) {
+	for i, job := range jobs {
+		row, kept := slices.BinarySearch(rows, job)
+		key, known := slices.BinarySearch(rows, keys[i])
+		if kept && known {
+			pickedJobs, pickedKeys = append(pickedJobs, uint32(row)), append(pickedKeys, uint32(key))
+		}
+	}
+	return pickedJobs, pickedKeys
 }
 
 // pick returns some rows of a column. An omitted column stays omitted.

@@ -21,7 +21,7 @@ func mixedQueue() *sdktest.Cluster {
 }
 
 func TestHiddenComponentsLeaveAValidInput(t *testing.T) {
-	shown, _ := plancheck.HideComponents(mixedQueue().Picture(), nil)
+	shown, _ := plancheck.Hide(mixedQueue().Picture(), nil)
 	encoded := make([]byte, shown.Size())
 	shown.Encode(encoded)
 	if _, err := abi.OpenPicture(encoded); err != nil {
@@ -40,5 +40,23 @@ func TestHiddenComponentsLeaveAValidInput(t *testing.T) {
 func TestPolicyWithoutComponentsIsTestedOnTheOtherJobs(t *testing.T) {
 	if got := sdktest.Propose(t, mixedQueue(), sdk.Policy{}, "").Started(); !slices.Equal(got, []uint64{3}) {
 		t.Errorf("it starts %v", got)
+	}
+}
+
+func TestJobWithSeveralRowsStartsOnce(t *testing.T) {
+	cluster := sdktest.New().Nodes(3, 4, 0).Queue(
+		sdktest.Job{ID: 1, CPUs: 4}, sdktest.Job{ID: 1, CPUs: 4, Alternative: true}, sdktest.Job{ID: 2, CPUs: 4},
+	)
+	for _, inputs := range [][]string{nil, {abi.InputAlternatives}} {
+		if got := sdktest.Propose(t, cluster, sdk.Policy{Inputs: inputs}, "").Started(); !slices.Equal(got, []uint64{1, 2}) {
+			t.Errorf("with the inputs %v it starts %v", inputs, got)
+		}
+	}
+	p := cluster.Picture()
+	twice := &abi.Plan{Cycle: p.Cycle, Nodes: []uint32{0, 1}, Proposals: []abi.Proposal{
+		{Kind: abi.Start, Job: 0, NodeCount: 1}, {Kind: abi.Start, Job: 1, FirstNode: 1, NodeCount: 1},
+	}}
+	if plancheck.Check(p, twice) == nil {
+		t.Error("a plan that starts both rows is valid")
 	}
 }

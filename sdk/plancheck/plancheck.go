@@ -20,6 +20,12 @@ func Check(p *abi.Picture, plan *abi.Plan) error {
 	cpus := append([]uint32(nil), p.Nodes.CPUsFree...)
 	memory := append([]uint32(nil), p.Nodes.MemoryFree...)
 	left := append([]uint32(nil), p.Jobs.Count...)
+	alternatives := map[uint32][]uint32{}
+	for _, rows := range p.Alternatives.Jobs() {
+		for _, row := range rows {
+			alternatives[row] = rows
+		}
+	}
 	for _, proposal := range plan.Proposals {
 		if proposal.Kind == abi.Preempt {
 			if err := checkVictims(p, proposal.Job, plan.VictimsOf(proposal)); err != nil {
@@ -44,6 +50,11 @@ func Check(p *abi.Picture, plan *abi.Plan) error {
 			return fmt.Errorf("job %d is started on %d nodes, but requests %d", id, len(on), p.Jobs.Nodes[j])
 		}
 		left[j]--
+		for _, other := range alternatives[j] {
+			if other != j && left[other] > 0 {
+				left[other]--
+			}
+		}
 		named := map[uint32]bool{}
 		for i, n := range on {
 			needCPUs, needMemory := p.Jobs.CPUs[j], p.Jobs.Memory[j]

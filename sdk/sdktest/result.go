@@ -24,7 +24,7 @@ type Result struct {
 // has a start that the controller would drop.
 func Schedule(t testing.TB, c *Cluster, schedule sdk.Schedule) *Result {
 	t.Helper()
-	return Propose(t, c, sdk.Policy{Schedule: schedule, Inputs: []string{abi.InputComponents}}, "")
+	return Propose(t, c, sdk.Policy{Schedule: schedule, Inputs: []string{abi.InputComponents, abi.InputAlternatives}}, "")
 }
 
 // Propose configures a policy, with "" for no configuration, and runs one cycle as Schedule does. The input

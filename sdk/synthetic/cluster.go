@@ -58,6 +58,8 @@ type Job struct {
 	LacksLicenses bool // the pending job must preempt running jobs that have Licenses
 
 	Leader uint64 // the ID of the first component, if the pending job is part of a heterogeneous one
+
+	Alternative bool // it is another partition's row of the pending job that has the same ID
 }
 
 // New returns a cluster without nodes.
@@ -159,6 +161,7 @@ func (c *Cluster) Picture() *abi.Picture {
 	c.addSplits(&p)
 	c.addReclaims(&p)
 	c.addComponents(&p)
+	c.addAlternatives(&p)
 	words := p.SetWords()
 	p.Sets = make([]uint64, len(c.sets)*words)
 	for i, set := range c.sets {

@@ -192,3 +192,20 @@ func (c *Cluster) addComponents(p *abi.Picture) {
 		}
 	}
 }
+
+func (c *Cluster) addAlternatives(p *abi.Picture) {
+	others := map[uint64][]uint32{}
+	for row, j := range c.pending {
+		if j.Alternative {
+			others[j.ID] = append(others[j.ID], uint32(row))
+		}
+	}
+	for first, j := range c.pending {
+		if j.Alternative || others[j.ID] == nil {
+			continue
+		}
+		for _, row := range append([]uint32{uint32(first)}, others[j.ID]...) {
+			p.Alternatives.Job, p.Alternatives.Default = append(p.Alternatives.Job, row), append(p.Alternatives.Default, uint32(first))
+		}
+	}
+}

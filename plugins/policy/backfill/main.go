@@ -23,7 +23,7 @@ var policy = sdk.Policy{
 		Name: "backfill", Version: "0.4.0", ConfigSchema: schema,
 		Description: "Priority order, best fit, EASY backfill.",
 	},
-	Inputs: []string{abi.InputShares, abi.InputComponents},
+	Inputs: []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives},
 	Configure: func(v json.Value) error {
 		options = backfill.FromConfig(v)
 		return nil

@@ -22,7 +22,7 @@ var policy = sdk.Policy{
 		Name: "fifo", Version: "0.3.0", ConfigSchema: schema,
 		Description: "First submitted, first started: no job overtakes another.",
 	},
-	Inputs: []string{abi.InputShares, abi.InputComponents},
+	Inputs: []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives},
 	Configure: func(v json.Value) error {
 		options = backfill.FromConfig(v)
 		return nil

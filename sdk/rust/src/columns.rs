@@ -195,5 +195,9 @@ crate::picture::columns! {
     194 component_job: u32 = 3,
     /// With the input "components".
     195 component_leader: u32 = 3,
+    /// With the input "alternatives".
+    196 alternative_job: u32 = 3,
+    /// With the input "alternatives".
+    197 alternative_default: u32 = 3,
 }
 // END GENERATED

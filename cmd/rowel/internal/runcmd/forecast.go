@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -103,7 +104,7 @@ func forecastSentence(e *core.Explanation, cpus uint32, components int) string {
 	}
 	where := core.FoldHosts(e.Expected.Nodes)
 	if components == 1 {
-		where = fmt.Sprintf("nodes %s in partition %s", where, e.Job.Spec.Partition)
+		where = fmt.Sprintf("nodes %s in partition %s", where, cmp.Or(e.Expected.Partition, e.Job.Spec.Partition))
 	}
 	return fmt.Sprintf("Job %d to start at %s using %d processors on %s", e.Job.ID, notation.Time(e.Expected.At), cpus, where)
 }

@@ -14,23 +14,32 @@ const retryInterval = 5 * time.Second
 
 // Backfill holds the backfill reservations of a policy's last plan.
 //
-// A policy sees only one variant of a job. So that it can honour a reservation, the job keeps the reserved nodes, unless
+// A policy sees only one variant of a job, or one for each partition. So that it can honour a reservation, the job keeps the reserved nodes, unless
 // others would have room earlier. Then those are offered. If the job does not gain by them, the cycle is repeated with
 // the reserved nodes.
 type Backfill struct {
 	Starts []core.ExpectedStart // in the plan's order
 
-	byJob  map[core.JobID]*core.ExpectedStart
-	failed map[core.JobID]time.Time // when other nodes last did not help
-	firm   bool                     // no job is offered other nodes
+	byJob   map[core.JobID]*core.ExpectedStart
+	byPlace map[place]*core.ExpectedStart
+	failed  map[core.JobID]time.Time // when other nodes last did not help
+	firm    bool                     // no job is offered other nodes
+}
+
+// place is a job in one of its partitions, which is empty for its own.
+type place struct {
+	job       core.JobID
+	partition string
 }
 
 // Load sets the reservations for the next cycle.
 func (b *Backfill) Load(starts []core.ExpectedStart) {
 	b.Starts, b.firm, b.byJob = starts, false, make(map[core.JobID]*core.ExpectedStart, len(starts))
+	b.byPlace = make(map[place]*core.ExpectedStart, len(starts))
 	for i := range starts {
-		if first := &starts[i]; b.byJob[first.Job] == nil && !first.At.IsZero() { // of an array only the first
-			b.byJob[first.Job] = first
+		first := &starts[i] // of an array only the first
+		if at := (place{first.Job, first.Partition}); b.byPlace[at] == nil && !first.At.IsZero() {
+			b.byPlace[at], b.byJob[first.Job] = first, cmp.Or(b.byJob[first.Job], first)
 		}
 	}
 	maps.DeleteFunc(b.failed, func(id core.JobID, _ time.Time) bool { return b.byJob[id] == nil })
@@ -38,6 +47,14 @@ func (b *Backfill) Load(starts []core.ExpectedStart) {
 
 // Of returns a job's reservation, which is an element of Starts, or nil.
 func (b *Backfill) Of(id core.JobID) *core.ExpectedStart { return b.byJob[id] }
+
+// For is Of for a candidate. If the job has one for each partition, it is the reservation in that partition.
+func (b *Backfill) For(c *Candidate) *core.ExpectedStart {
+	if c.Alternative == 0 {
+		return b.byJob[c.ID]
+	}
+	return b.byPlace[place{c.ID, c.OtherPartition()}]
+}
 
 // Revert records that other nodes did not help a job. Until the next Load, all jobs keep their reserved nodes.
 func (b *Backfill) Revert(id core.JobID, now time.Time) {
@@ -49,7 +66,7 @@ func (b *Backfill) Revert(id core.JobID, now time.Time) {
 
 // honour moves a candidate to its reserved nodes, or notes that it forgoes them.
 func (b *Backfill) honour(a *Assessor, c *Candidate, variants []*core.JobSpec) {
-	reserved := b.byJob[c.ID]
+	reserved := b.For(c)
 	if len(variants) == 1 && !a.Match.DependsOnLoad(c.Spec, c.Region) || a.covers(c, reserved) {
 		return
 	}

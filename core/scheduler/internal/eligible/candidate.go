@@ -52,6 +52,9 @@ type Candidate struct {
 	Priority  uint32
 	Record    uint32 // as in Entry
 
+	// Alternative numbers the candidates of a job that has several, from 1. It is 0 for the only one.
+	Alternative uint32
+
 	// Forgoes is the job's backfill reservation, if this cycle offers it other nodes.
 	Forgoes *core.ExpectedStart
 }

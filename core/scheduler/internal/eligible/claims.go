@@ -32,6 +32,11 @@ type Rank struct {
 // Rank returns the candidate's position in the queue.
 func (c *Candidate) Rank() Rank { return Rank{c.Tier, c.Priority, c.ID} }
 
+// InQueueOrder compares candidates by their rank.
+func InQueueOrder(a, b *Candidate) int {
+	return cmp.Or(a.Rank().compare(b.Rank()), cmp.Compare(a.Alternative, b.Alternative))
+}
+
 func (r Rank) compare(other Rank) int {
 	return cmp.Or(cmp.Compare(other.Tier, r.Tier), cmp.Compare(other.Priority, r.Priority), cmp.Compare(r.ID, other.ID))
 }

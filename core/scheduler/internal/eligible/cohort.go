@@ -18,7 +18,7 @@ type cohort struct {
 	// A pass over the queue reads only these, which share a cache line.
 	update      uint64 // the last Queue.Updates that refreshed it
 	entry       Entry  // without Record and Priority
-	association uint32 // of the request as submitted, which decides its priority
+	association uint32 // of the request, which decides its priority
 	eligible    bool   // request.Count and affordable are not 0
 	limited     bool   // request.Takes is not empty
 	licensed    bool   // it includes licenses
@@ -30,6 +30,7 @@ type cohort struct {
 
 	submitted *core.JobSpec
 	request   Request
+	others    []Request // in its other partitions
 	refusal   cluster.Verdict
 
 	unfunded cluster.Verdict // why affordable is 0
@@ -131,7 +132,13 @@ func (q *Queue) reassess(c *cohort) {
 	q.volatile = !c.submitted.On().End.IsZero() // a deadline shortens the time limit
 	timed := q.Timed
 	q.Timed = false
-	next, refusal := q.assess(c.submitted)
+	requests, refusal := q.assess(c.submitted)
+	if len(requests) > 1 {
+		q.orderAlternatives(requests)
+		requests = q.affordableOnly(requests)
+	}
+	next := requests[0]
+	c.others = requests[1:]
 	c.reserved, q.Timed = q.Timed, q.Timed || timed
 	old, fresh := &c.request, c.generation != q.generation
 	if fresh {
@@ -141,10 +148,10 @@ func (q *Queue) reassess(c *cohort) {
 		c.version++
 	}
 	if next.Spec != nil {
-		next.Association = c.association
-		if next.Spec.Partition != c.submitted.Partition {
-			next.Association = q.associations.of(next.Spec, q.Priorities)
+		if c.submitted.On().Partitions != "" {
+			c.association = q.associations.of(next.Spec, q.Priorities)
 		}
+		next.Association = c.association
 		k := q.Groups.Kinds[c.entry.Kind]
 		if fresh || next.Set != old.Set || next.Nodes != old.Nodes || next.Split != old.Split ||
 			next.TimeLimit != old.TimeLimit {

@@ -19,7 +19,9 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	var assessed cohort
 	ready := checkReady(job, scope.Now, &arrayCounts{source: scope.Source})
 	if assessed.refusal = ready.reason; ready.starts > 0 {
-		assessed.request, assessed.refusal = a.assess(job.Spec)
+		var requests []Request
+		requests, assessed.refusal = a.assess(job.Spec)
+		assessed.request = a.earliest(requests)
 	}
 	r := &assessed.request
 	if reason := assessed.reason(); r.Count == 0 && refused(reason) {
@@ -36,6 +38,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	}
 	if forecast && r.Count > 0 {
 		e.Expected = a.forecast(job.ID, r)
+		e.Expected.Partition = (&Candidate{Request: *r, Job: job}).OtherPartition()
 	}
 	return e
 }

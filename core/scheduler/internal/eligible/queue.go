@@ -205,7 +205,7 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 		q.refresh(r.cohort) // its limits may allow another number of starts
 	}
 	c.Request, c.Job, c.ID, c.Submitted = r.cohort.request, r.job, r.id, r.submitted
-	c.Priority, c.Record, c.Forgoes = e.Priority, e.Record, nil
+	c.Priority, c.Record, c.Alternative, c.Forgoes = e.Priority, e.Record, 0, nil
 	if r.cohort.volatile && q.Backfill.Of(r.id) != nil {
 		q.Backfill.honour(&q.Assessor, c, q.variantsOf(r.cohort.submitted))
 		c.Association = q.associations.of(c.Spec, q.Priorities)

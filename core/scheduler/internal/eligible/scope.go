@@ -34,6 +34,8 @@ type Scope struct {
 	RoundUp      bool            // see cluster.Classes
 	Splits       bool            // jobs may take unequal shares of their nodes
 
+	SeesAlternatives bool // the policy gets a candidate for each partition of a job
+
 	// Schedules reports whether the policy schedules the heterogeneous job of a leader. Nil: none.
 	Schedules func(leader core.JobID) bool
 

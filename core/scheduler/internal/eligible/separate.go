@@ -101,7 +101,8 @@ func (q *Queue) avoiding(c *Candidate, nodes inventory.Set) (other Candidate, po
 	}
 	terms.Exclude, spec.Terms = core.FoldHosts(names), &terms
 	other = *c
-	other.Request, _ = q.assess(&spec)
+	requests, _ := q.assess(&spec)
+	other.Request = q.earliest(requests)
 	if other.Count == 0 {
 		return other, false
 	}

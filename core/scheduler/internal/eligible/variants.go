@@ -1,8 +1,8 @@
 package eligible
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -11,9 +11,9 @@ import (
 	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 )
 
-// A job may leave choices open: one of several partitions, preferred features, or a shorter time limit. A policy sees one
-// variant: in the partition where the job would start first, on preferred nodes unless that is later, and with the
-// shortest time limit. Package validate extends the limit afterwards.
+// A job may leave choices open: one of several partitions, preferred features, or a shorter time limit. In each partition a
+// policy sees one variant: on preferred nodes unless that is later, and with the shortest time limit. Package validate
+// extends the limit afterwards.
 
 // variantKey is a request with its choices made.
 type variantKey struct {
@@ -82,25 +82,38 @@ func (a *Assessor) variantsOf(spec *core.JobSpec) (specs []*core.JobSpec) {
 	return specs
 }
 
-// assess is assessVariant for the variant that has room first.
-func (a *Assessor) assess(submitted *core.JobSpec) (best Request, reason cluster.Verdict) {
+// assess returns a request for each partition in which a job may start: the variant that has room first there. If there
+// is none, it returns one request with the Count 0, and perhaps a reason.
+func (a *Assessor) assess(submitted *core.JobSpec) (requests []Request, reason cluster.Verdict) {
 	specs := a.variantsOf(submitted)
 	if len(specs) == 1 {
-		return a.assessVariant(submitted, specs[0])
+		r, reason := a.assessVariant(submitted, specs[0])
+		return []Request{r}, reason
 	}
 	a.volatile = true
-	earliest := int64(math.MaxInt64)
+	var waiting Request
 	for _, spec := range specs {
 		r, why := a.assessVariant(submitted, spec)
-		if r.Count > 0 {
-			if at := a.availableAt(&r); best.Count == 0 || at < earliest {
-				best, reason, earliest = r, cluster.Verdict{}, at
+		switch last := len(requests) - 1; {
+		case r.Count == 0:
+			if waiting.Spec == nil && !refused(reason) && spec.On().Prefer == submitted.On().Prefer {
+				waiting, reason = r, why // a preference is never the reason
 			}
-		} else if best.Spec == nil && !refused(reason) && spec.On().Prefer == submitted.On().Prefer {
-			best, reason = r, why // a preference is never the reason
+		case last < 0 || requests[last].Spec.Partition != spec.Partition:
+			requests = append(requests, r)
+		case a.availableAt(&r) < a.availableAt(&requests[last]):
+			requests[last] = r
 		}
 	}
-	return best, reason
+	if requests == nil {
+		return []Request{waiting}, reason
+	}
+	return requests, cluster.Verdict{}
+}
+
+// earliest returns the one of a job's requests that has room first.
+func (a *Assessor) earliest(requests []Request) Request {
+	return slices.MinFunc(requests, func(x, y Request) int { return cmp.Compare(a.availableAt(&x), a.availableAt(&y)) })
 }
 
 type availableKey struct {

@@ -53,6 +53,7 @@ type Deferral struct {
 type memoryKey struct {
 	name   string
 	shadow bool
+	round  int
 }
 
 // parkedJob is a job that was deferred when the gates last saw it.
@@ -77,30 +78,73 @@ func (s *Stage) Select(
 	w.Select(q, options)
 	jobs := slices.Concat(w.Jobs, again)
 	if len(again) > 0 {
-		slices.SortFunc(jobs, func(a, b *eligible.Candidate) int {
-			return cmp.Or(cmp.Compare(b.Tier, a.Tier), cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.ID, b.ID))
-		})
+		slices.SortFunc(jobs, eligible.InQueueOrder)
 	}
-	deferred, memories := map[core.JobID]string{}, make(map[memoryKey]*memory, len(c.Gates))
+	deferred, memories := map[*eligible.Candidate]string{}, make(map[memoryKey]*memory, len(c.Gates))
 	for i := range c.Gates {
 		g := &c.Gates[i]
-		key := memoryKey{g.Name, g.Shadow != nil}
-		m := cmp.Or(s.memories[key], &memory{})
-		memories[key] = m
-		written, err := ask(ctx, c, g, m, q, jobs)
-		if err != nil {
-			s.Forget()
-			return nil, err
+		for number, round := range rounds(jobs) {
+			if number > 0 && counts(g) {
+				s.dropUnseen(g, round, deferred)
+				continue
+			}
+			key := memoryKey{g.Name, g.Shadow != nil, number}
+			m := cmp.Or(s.memories[key], &memory{})
+			memories[key] = m
+			written, err := ask(ctx, c, g, m, q, round)
+			if err != nil {
+				s.Forget()
+				return nil, err
+			}
+			if g.Shadow == nil {
+				changes = append(changes, written...)
+				s.apply(m, q, round, deferred)
+			}
 		}
-		if g.Shadow == nil {
-			changes = append(changes, written...)
-			jobs = s.apply(m, q, jobs, deferred)
+		if len(deferred) > 0 {
+			jobs = slices.DeleteFunc(jobs, func(c *eligible.Candidate) bool {
+				_, drop := deferred[c]
+				return drop
+			})
 		}
 	}
 	s.memories = memories
-	s.settle(q, w, again, deferred, long)
+	s.settle(q, w, again, jobs, deferred, long)
 	slices.SortFunc(changes, func(a, b core.StateChange) int { return strings.Compare(a.Plugin, b.Plugin) })
 	return changes, nil
+}
+
+// rounds divides candidates among the calls of a gate, whose verdicts name jobs: no call has two of the same job. The
+// first has each job in the best partition that is left.
+func rounds(jobs []*eligible.Candidate) [][]*eligible.Candidate {
+	if !slices.ContainsFunc(jobs, func(c *eligible.Candidate) bool { return c.Alternative > 0 }) {
+		return [][]*eligible.Candidate{jobs}
+	}
+	numbers := map[core.JobID][]uint32{}
+	for _, c := range jobs {
+		numbers[c.ID] = append(numbers[c.ID], c.Alternative)
+		slices.Sort(numbers[c.ID])
+	}
+	var all [][]*eligible.Candidate
+	for _, c := range jobs {
+		round := slices.Index(numbers[c.ID], c.Alternative)
+		for len(all) <= round {
+			all = append(all, nil)
+		}
+		all[round] = append(all[round], c)
+	}
+	return all
+}
+
+// dropUnseen removes the further candidates of jobs behind a gate that counts. It must see all jobs in one call, so it
+// judges each in only one partition.
+func (s *Stage) dropUnseen(g *Gate, jobs []*eligible.Candidate, deferred map[*eligible.Candidate]string) {
+	if g.Shadow != nil {
+		return
+	}
+	for _, c := range jobs {
+		deferred[c] = ""
+	}
 }
 
 // Forget drops the verdicts, because the state changes that came with them were not committed.
@@ -168,30 +212,35 @@ func ask(ctx context.Context, c Cycle, g *Gate, m *memory, q *eligible.Queue, jo
 	return plugindata.Changes(c.View, g.Name, data.Changes()), nil
 }
 
-// apply restricts the jobs by one gate's verdicts. It returns those that pass, and adds the others to deferred.
-func (s *Stage) apply(m *memory, q *eligible.Queue, jobs []*eligible.Candidate, deferred map[core.JobID]string) []*eligible.Candidate {
-	return slices.DeleteFunc(jobs, func(c *eligible.Candidate) bool {
+// apply restricts the jobs by one gate's verdicts, and adds those that do not pass to deferred.
+func (s *Stage) apply(m *memory, q *eligible.Queue, jobs []*eligible.Candidate, deferred map[*eligible.Candidate]string) {
+	for _, c := range jobs {
 		v := m.verdicts[c.ID]
 		if v.deferred == "" && len(v.exclusions) == 0 {
-			return false
+			continue
 		}
 		s.Restricts = true
 		q.WakeAt(m.since.Add(verdictLife))
 		before := Deferral{c.ID, c.Shape}
-		if v.deferred != "" {
-			if c.Count = min(c.Count, v.allow); c.Count == 0 {
-				deferred[c.ID], s.Deferred = v.deferred, append(s.Deferred, before)
-				return true
-			}
+		if reason := s.restrict(q, c, v); reason != "" {
+			deferred[c], s.Deferred = reason, append(s.Deferred, before)
 		}
-		for _, e := range v.exclusions {
-			if !s.exclude(q, c, e) {
-				deferred[c.ID], s.Deferred = e.reason, append(s.Deferred, before)
-				return true
-			}
+	}
+}
+
+// restrict applies a verdict to a candidate, and returns the reason if that leaves it no start.
+func (s *Stage) restrict(q *eligible.Queue, c *eligible.Candidate, v *verdict) (reason string) {
+	if v.deferred != "" {
+		if c.Count = min(c.Count, v.allow); c.Count == 0 {
+			return v.deferred
 		}
-		return false
-	})
+	}
+	for _, e := range v.exclusions {
+		if !s.exclude(q, c, e) {
+			return e.reason
+		}
+	}
+	return ""
 }
 
 // exclude removes nodes from a job's set, and reports whether enough are left.
@@ -213,13 +262,15 @@ func (s *Stage) exclude(q *eligible.Queue, c *eligible.Candidate, e *exclusion) 
 }
 
 // settle removes the deferred jobs from the window, sets their reasons, and updates the parked jobs.
-func (s *Stage) settle(q *eligible.Queue, w *window.Window, again []*eligible.Candidate, deferred map[core.JobID]string, long bool) {
+func (s *Stage) settle(
+	q *eligible.Queue, w *window.Window, again, passed []*eligible.Candidate, deferred map[*eligible.Candidate]string, long bool,
+) {
 	refill, rotate := false, q.Now.Sub(s.rotated).Abs() >= rotateInterval
 	if rotate {
 		s.rotated = q.Now
 	}
 	for _, c := range again {
-		if reason, still := deferred[c.ID]; still {
+		if reason, still := deferred[c]; still {
 			if rotate {
 				s.parked[c.ID].asked = s.turn
 			}
@@ -230,16 +281,25 @@ func (s *Stage) settle(q *eligible.Queue, w *window.Window, again []*eligible.Ca
 		}
 	}
 	if len(deferred) > 0 {
-		w.Drop(func(c *eligible.Candidate) bool {
-			reason, drop := deferred[c.ID]
-			if drop {
-				q.Withhold(c.Record)
-				q.SetReason(c.Job, because(reason))
+		settled := map[core.JobID]bool{} // jobs with several candidates that pass in one, or have their reason
+		for _, c := range passed {
+			if c.Alternative > 0 {
+				settled[c.ID] = true
 			}
-			if drop && long {
+		}
+		s.Deferred = slices.DeleteFunc(s.Deferred, func(d Deferral) bool { return settled[d.Job] })
+		w.Drop(func(c *eligible.Candidate) bool {
+			reason, drop := deferred[c]
+			if reason == "" || settled[c.ID] {
+				return drop
+			}
+			settled[c.ID] = true
+			q.Withhold(c.Record)
+			q.SetReason(c.Job, because(reason))
+			if long {
 				s.parked[c.ID], refill = &parkedJob{s.turn, s.turn}, true
 			}
-			return drop
+			return true
 		})
 	}
 	if len(s.parked) > 0 {

@@ -4,6 +4,7 @@
 package input
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -60,6 +61,7 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 		b.addSplits(w)
 	}
 	b.addComponents(w)
+	b.addAlternatives(w)
 }
 
 // Keep stands in for Build if the nodes, the running jobs and the window are the same as before. It reports false if the
@@ -67,7 +69,8 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 func (b *Builder) Keep(q *eligible.Queue) bool {
 	for _, name := range b.Optional.Names {
 		switch name {
-		case abi.InputShares, abi.InputComponents, abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputPeers, abi.InputFinished:
+		case abi.InputShares, abi.InputComponents, abi.InputAlternatives:
+		case abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputPeers, abi.InputFinished:
 		case abi.InputLoad, abi.InputState: // not in the fingerprint
 		default:
 			return false
@@ -204,13 +207,29 @@ func (b *Builder) addComponents(w *window.Window) {
 	}
 }
 
+// addAlternatives lists the jobs that have several rows.
+func (b *Builder) addAlternatives(w *window.Window) {
+	c := &b.Picture.Alternatives
+	*c = abi.AlternativeColumns{}
+	for row, job := range w.Jobs {
+		rows := w.AlternativesOf(job)
+		if len(rows) < 2 || rows[0] != uint32(row) {
+			continue
+		}
+		first := slices.MinFunc(rows, func(x, y uint32) int { return cmp.Compare(w.Jobs[x].Alternative, w.Jobs[y].Alternative) })
+		for _, other := range rows {
+			c.Job, c.Default = append(c.Job, other), append(c.Default, first)
+		}
+	}
+}
+
 // addReservations lists the backfill reservations of the window's jobs, in the order of the plan that made them.
 func (b *Builder) addReservations(w *window.Window) {
 	c, backfill := &b.Picture.Promises, &w.Queue.Backfill
 	c.Job, c.At, c.End, c.Node = c.Job[:0], c.At[:0], c.End[:0], c.Node[:0]
 	rows := make(map[*core.ExpectedStart]uint32, len(backfill.Starts))
 	for row, job := range w.Jobs {
-		if start := backfill.Of(job.ID); start != nil {
+		if start := backfill.For(job); start != nil {
 			rows[start] = uint32(row)
 		}
 	}

@@ -25,7 +25,7 @@ func (b *Builder) addSplits(w *window.Window) {
 	promises.Tasks, promises.Gres = make([]uint32, len(promises.Node)), make([]uint32, len(promises.Node))
 	for i, row := range promises.Job {
 		job, nodes := w.Jobs[row], len(promises.Nodes(i))
-		if shares := w.Queue.Backfill.Of(job.ID).Shares; job.Split != nil && len(shares) == nodes {
+		if shares := w.Queue.Backfill.For(job).Shares; job.Split != nil && len(shares) == nodes {
 			for k, share := range shares {
 				at := int(promises.End[i]) - nodes + k
 				promises.Tasks[at], promises.Gres[at] = job.Split.Part(share)

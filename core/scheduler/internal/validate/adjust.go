@@ -10,11 +10,22 @@ import (
 
 // Adjust makes the scheduler's own changes to a valid plan, for facts that the policy could not see.
 func (v *Validator) Adjust() {
+	v.dropNeedlessReservations()
 	v.deferOvertakers()
 	v.packOwnedNodes()
 	for i := range v.Starts {
 		v.extendTimeLimit(&v.Starts[i])
 	}
+}
+
+// dropNeedlessReservations removes the reservations of jobs that went on to start in another partition.
+func (v *Validator) dropNeedlessReservations() {
+	started := map[choice]bool{}
+	for _, row := range v.input.Alternatives.Job {
+		c := v.window.Jobs[row]
+		started[choice{c.ID, c.OtherPartition()}] = v.jobs.started[row] == c.Count
+	}
+	v.Expected = slices.DeleteFunc(v.Expected, func(e core.ExpectedStart) bool { return started[choice{e.Job, e.Partition}] })
 }
 
 func (v *Validator) deferOvertakers() {
@@ -33,11 +44,16 @@ func (v *Validator) deferOvertakers() {
 // extendTimeLimit raises a start from its --time-min towards the job's full time limit, as far as that delays no
 // backfill reservation and overlaps no advance reservation.
 func (v *Validator) extendTimeLimit(start *core.Start) {
-	c, now := v.jobs.flexible[start.Job], v.window.Queue.Now
+	c, now := v.jobs.flexible[choice{start.Job, start.Partition}], v.window.Queue.Now
 	if c == nil {
 		return
 	}
-	limit, shortest := c.Job.LimitAt(now), c.Spec.LimitAt(now)
+	there := *c.Job.Spec
+	if start.Partition != "" {
+		there.Partition = start.Partition
+		v.window.Queue.Limits.Rules.Complete(&there)
+	}
+	limit, shortest := there.LimitAt(now), c.Spec.LimitAt(now)
 	for _, expected := range v.Expected {
 		left := expected.At.Sub(now).Truncate(time.Second)
 		shared := slices.ContainsFunc(expected.Nodes, func(name string) bool { return slices.Contains(start.Nodes, name) })
@@ -52,7 +68,7 @@ func (v *Validator) extendTimeLimit(start *core.Start) {
 		slices.ContainsFunc(start.Nodes, func(node string) bool { return !rules.Open(ground, node) }) {
 		limit = shortest
 	}
-	if limit != c.Job.Spec.TimeLimit {
+	if limit != there.TimeLimit {
 		start.TimeLimit = limit
 	}
 }

@@ -19,6 +19,9 @@ func (v *Validator) SetReasons(policy string, stranded []uint32) {
 	q := v.window.Queue
 	for i, c := range v.window.Jobs {
 		row := uint32(i)
+		if rows := v.window.AlternativesOf(c); rows != nil && row != v.explaining(rows) {
+			continue
+		}
 		limit, isLimited := v.jobs.limited[row]
 		_, isStranded := slices.BinarySearch(stranded, row)
 		switch reason := v.jobs.reasons[row]; {
@@ -39,6 +42,16 @@ func (v *Validator) SetReasons(policy string, stranded []uint32) {
 			q.SetReason(c.Job, cluster.Why(core.ReasonPriority, "policy_gave_no_reason"))
 		}
 	}
+}
+
+// explaining returns the row that gives a job with several its reason: the first that waits for resources or for its
+// turn, or else the first.
+func (v *Validator) explaining(rows []uint32) uint32 {
+	at := slices.IndexFunc(rows, func(row uint32) bool {
+		_, limited := v.jobs.limited[row]
+		return !limited && v.jobs.reasons[row] != core.ReasonPolicy
+	})
+	return rows[max(at, 0)]
 }
 
 // deferredBy turns a policy's text into one printable line behind its name.

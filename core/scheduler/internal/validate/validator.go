@@ -45,8 +45,14 @@ type jobAccounts struct {
 	reasons  []core.Reason              // the first that the policy gave
 	texts    map[uint32]string          // for core.ReasonPolicy
 	limited  map[uint32]cluster.Verdict // the limit that earlier starts used up
-	flexible map[core.JobID]*eligible.Candidate
+	flexible map[choice]*eligible.Candidate
 	deferred map[core.JobID]bool // see window.Window.Overtakers
+}
+
+// choice is a job in the partition of a core.Start.
+type choice struct {
+	job       core.JobID
+	partition string
 }
 
 // note keeps the first reason that the policy gives for a job.
@@ -61,7 +67,7 @@ func (v *Validator) Check(w *window.Window, built *input.Builder, plan *abi.Plan
 		nodes: v.nodes, opened: map[uint32]core.SharedGPU{},
 		jobs: jobAccounts{
 			started: buffer.Zeroed(v.jobs.started, len(w.Jobs)), reasons: buffer.Zeroed(v.jobs.reasons, len(w.Jobs)),
-			texts: map[uint32]string{}, limited: map[uint32]cluster.Verdict{}, flexible: map[core.JobID]*eligible.Candidate{},
+			texts: map[uint32]string{}, limited: map[uint32]cluster.Verdict{}, flexible: map[choice]*eligible.Candidate{},
 		},
 	}
 	v.nodes.reset(w.Queue)
@@ -150,9 +156,14 @@ func (v *Validator) start(proposal abi.Proposal) error {
 func (v *Validator) addStart(row uint32, a *allocation, takes []cluster.Take) {
 	v.Usage.Add(takes)
 	v.jobs.started[row]++
+	for _, other := range v.window.AlternativesOf(a.Candidate) {
+		if other != row {
+			v.jobs.started[other] = min(v.jobs.started[other]+1, v.window.Jobs[other].Count)
+		}
+	}
 	v.Starts = append(v.Starts, v.startOf(a))
 	if a.Spec.On().MinTime > 0 {
-		v.jobs.flexible[a.ID] = a.Candidate
+		v.jobs.flexible[choice{a.ID, a.OtherPartition()}] = a.Candidate
 	}
 }
 

@@ -4,7 +4,6 @@
 package window
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
@@ -21,7 +20,7 @@ type Options struct {
 // Window is the jobs that a policy sees in one cycle. The zero value is ready for Select, which reuses its buffers.
 type Window struct {
 	Queue *eligible.Queue
-	Jobs  []*eligible.Candidate // by tier, priority and ID; the index is the job's row in the input
+	Jobs  []*eligible.Candidate // by tier, priority and ID; the index is the candidate's row in the input
 
 	partial           bool             // some eligible jobs are outside
 	byPriority, byAge eligible.Line    // see eligible.Queue.Lines
@@ -29,6 +28,8 @@ type Window struct {
 	vacancy           vacancy
 	selected          selection
 	store             []eligible.Candidate // backs Jobs
+	hasAlternatives   bool
+	alternatives      map[uint32][]uint32 // by record: the rows of a job that has several
 }
 
 // Select fills the window from an updated queue.
@@ -43,7 +44,7 @@ func (w *Window) Select(q *eligible.Queue, options Options) {
 	if w.partial && q.HasComponents {
 		w.addComponents()
 	}
-	w.list()
+	w.list(options.Size)
 	w.DropPartialJobs()
 }
 
@@ -118,26 +119,14 @@ func (w *Window) addReserved(n int) {
 	}
 }
 
-// list makes a candidate of every selected job, and assigns the rows.
-func (w *Window) list() {
-	q, s := w.Queue, &w.selected
+// list makes the candidates of the selected jobs, and assigns the rows.
+func (w *Window) list(size int) {
+	q := w.Queue
 	if w.partial {
-		slices.SortFunc(s.chosen, q.ByPriority)
+		slices.SortFunc(w.selected.chosen, q.ByPriority)
 	}
-	clear(w.store[min(len(s.chosen), len(w.store)):])
-	w.store, w.Jobs = buffer.Resize(w.store, len(s.chosen)), w.Jobs[:0]
-	reordered := false
-	for i := range s.chosen {
-		e, c := &s.chosen[i], &w.store[i]
-		q.Expand(e, c)
-		w.Jobs, reordered = append(w.Jobs, c), reordered || c.Tier != q.Groups.Kinds[e.Kind].Tier
+	if reordered := w.expand(size); q.HasComponents && w.separateComponents() || reordered {
+		slices.SortFunc(w.Jobs, eligible.InQueueOrder)
 	}
-	if q.HasComponents && w.separateComponents() || reordered {
-		slices.SortFunc(w.Jobs, func(a, b *eligible.Candidate) int {
-			return cmp.Or(cmp.Compare(b.Tier, a.Tier), cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.ID, b.ID))
-		})
-	}
-	for row, c := range w.Jobs {
-		s.rows[c.Record] = uint32(row + 1)
-	}
+	w.assignRows()
 }

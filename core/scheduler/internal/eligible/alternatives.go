@@ -1,0 +1,63 @@
+package eligible
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// A job with a partition list has a request for each partition in which it may start. Its entry is that of the first. A
+// policy that declares abi.InputAlternatives gets a candidate for each, and any other only for the first.
+
+// orderAlternatives sorts the requests of one job. Those with room now come first, then the higher tier, the earlier
+// start and the higher priority. The order of the job's list only breaks ties.
+func (q *Queue) orderAlternatives(requests []Request) {
+	slices.SortStableFunc(requests, func(x, y Request) int {
+		atX, atY := q.availableAt(&x), q.availableAt(&y)
+		return cmp.Or(
+			cmp.Compare(min(atX, 1), min(atY, 1)), cmp.Compare(y.Tier, x.Tier), cmp.Compare(atX, atY),
+			cmp.Compare(q.Priorities.OfClass(y.Spec), q.Priorities.OfClass(x.Spec)),
+		)
+	})
+}
+
+// affordableOnly removes the requests that the allowances leave no room for, unless that is all of them.
+func (q *Queue) affordableOnly(requests []Request) []Request {
+	unaffordable := func(r Request) bool {
+		starts, _ := q.affordable(&r)
+		return starts == 0
+	}
+	if left := slices.DeleteFunc(slices.Clone(requests), unaffordable); len(left) > 0 {
+		return left
+	}
+	return requests[:1]
+}
+
+// Alternatives returns the number of further candidates that ExpandAlternative makes of an entry.
+func (q *Queue) Alternatives(e *Entry) int {
+	r := &q.records.list[e.Record]
+	if !q.SeesAlternatives || r.job.HetLeader() != 0 {
+		return 0
+	}
+	return len(r.cohort.others)
+}
+
+// ExpandAlternative fills c with the job of an entry in one partition: 0 is the entry's own, and 1 the next.
+func (q *Queue) ExpandAlternative(e *Entry, number int, c *Candidate) {
+	r := &q.records.list[e.Record]
+	*c = Candidate{Request: r.cohort.request, Job: r.job, ID: r.id, Submitted: r.submitted, Record: e.Record}
+	c.Priority, c.Alternative = e.Priority, uint32(number)+1
+	if number > 0 {
+		c.Request = r.cohort.others[number-1]
+		c.Priority = q.Priorities.At(r.weight, q.Priorities.OfClass(c.Spec))
+	}
+	if q.Backfill.For(c) != nil {
+		elsewhere := func(spec *core.JobSpec) bool { return spec.Partition != c.Spec.Partition }
+		q.Backfill.honour(&q.Assessor, c, slices.DeleteFunc(q.variantsOf(r.cohort.submitted), elsewhere))
+	}
+	c.Association = q.associations.of(c.Spec, q.Priorities)
+	affordable, _ := q.affordable(&c.Request)
+	c.Count = min(c.Count, r.starts, affordable)
+	q.avoidKeptNodes(c)
+}
