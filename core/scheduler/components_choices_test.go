@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 type beginScheduler = func(*cluster, scheduler.Config) *scheduler.Scheduler
@@ -101,6 +102,27 @@ func TestComponentsThatExceedALimitTogetherAreRefused(t *testing.T) {
 		}
 	}
 	c.submitHet(cpusPerTask(2), cpusPerTask(2))
+}
+
+func TestGateThatStopsOneComponentStopsAll(t *testing.T) {
+	withComponentPolicies(t, func(t *testing.T, begin beginScheduler) {
+		c := newHetCluster(t, 2, func(*core.ClusterSpec) {})
+		leader, closed := c.submitHet(onNodes(1), inPartition("p1")), true
+		gate := newGate("door", func(_ *abi.GateRequest, a *abi.GateAnswer) {
+			if closed {
+				a.Defer(uint64(leader+1), "not now")
+			}
+			a.Exclude([]string{"n1"}, "too hot", uint64(leader))
+		}, abi.InputNodes)
+		config := scheduler.Config{Gates: gateList{gate}}
+		c.runCycles(begin(c, config))
+		c.waitsFor(leader, core.ReasonResources, "component 1+1")
+		c.waitsFor(leader+1, core.ReasonPolicy, "not now")
+		closed = false
+		c.runCycles(begin(c, config))
+		c.onNodes(leader, "n2")
+		c.onNodes(leader+1, "n1")
+	})
 }
 
 func TestComponentsShareCPUs(t *testing.T) {

@@ -78,6 +78,17 @@ func TestLossOfOneComponentRestartsAll(t *testing.T) {
 	}
 }
 
+func TestHeterogeneousJobWaitsForOneBoot(t *testing.T) {
+	ops := Operations{Automations: shipped(t, "power", `{"idle_seconds": 60}`), Boot: 5 * time.Minute}
+	got, err := operate(t, 4, ops, minutesJob("ada", 0, 1, 1), joined(minutesJob("bob", 120, 10, 1), minutesJob("", 120, 10, 2)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.Jobs != 2 || got.HeterogeneousWait.Most != ops.Boot || got.Operations.Boots != 3 {
+		t.Errorf("%d jobs ran; it waited %v for %d boots", got.Jobs, got.HeterogeneousWait.Most, got.Operations.Boots)
+	}
+}
+
 // starvationTrace overloads eight nodes of 4 CPUs for 12 hours with small jobs of up to an hour. After two hours, a job
 // asks for all nodes in three components.
 func starvationTrace() *Trace {
