@@ -29,10 +29,27 @@ func (t *trial) clusters() []question {
 	if slices.Contains(t.report.Manifest.Inputs, abi.InputComponents) {
 		questions = append(questions, t.cluster("heterogeneous jobs", heterogeneous()))
 	}
+	if slices.Contains(t.report.Manifest.Inputs, abi.InputAlternatives) {
+		questions = append(questions, t.cluster("partition lists", partitionLists()))
+	}
 	for _, l := range loads {
 		questions = append(questions, t.cluster(l.name, synthetic.Random(seed, t.config.Nodes, t.config.Jobs, l.load)))
 	}
 	return questions
+}
+
+// partitionLists has jobs with two rows: one fits in both, one only in its second, and one is an array.
+func partitionLists() *abi.Picture {
+	return synthetic.New().Nodes(5, 8, 1000).
+		Run(synthetic.Job{ID: 1, CPUs: 8, Limit: time.Hour}, 4).
+		Queue(
+			synthetic.Job{ID: 10, Limit: time.Minute, On: []int{0}},
+			synthetic.Job{ID: 10, Limit: time.Hour, On: []int{1}, Alternative: true},
+			synthetic.Job{ID: 20, Limit: time.Minute, On: []int{4}},
+			synthetic.Job{ID: 20, Limit: time.Minute, On: []int{1}, Alternative: true},
+			synthetic.Job{ID: 30, Limit: time.Minute, CPUs: 4, Count: 3, On: []int{2}},
+			synthetic.Job{ID: 30, Limit: time.Minute, CPUs: 4, Count: 3, On: []int{3}, Alternative: true},
+		).Picture()
 }
 
 func (t *trial) cluster(name string, picture *abi.Picture) question {
@@ -52,7 +69,8 @@ func (t *trial) cluster(name string, picture *abi.Picture) question {
 			return nil, "", err
 		}
 		waiting := 0
-		for _, count := range picture.Jobs.Count {
+		once, _ := plancheck.Hide(picture, []string{abi.InputComponents})
+		for _, count := range once.Jobs.Count {
 			waiting += int(count)
 		}
 		return answer, fmt.Sprintf("starts %d of %d", starts, waiting), nil

@@ -39,7 +39,7 @@ func TestShippedPolicyBreaksNoRule(t *testing.T) {
 	if report.Manifest.Name != "backfill" || report.Bytes == 0 || report.Load == 0 || report.Start == 0 || report.MemoryBytes < 1<<20 {
 		t.Errorf("the figures are %+v", report)
 	}
-	for i, want := range []string{"no nodes", "no jobs", "odd jobs", "heterogeneous jobs", "a full cluster", "a busy cluster", "an idle cluster"} {
+	for i, want := range []string{"no nodes", "no jobs", "odd jobs", "heterogeneous jobs", "partition lists", "a full cluster", "a busy cluster", "an idle cluster"} {
 		call := report.Calls[i]
 		if call.Question != want || call.Rounds != rounds || call.Median == 0 || call.Slowest < call.Median || call.Fuel == 0 {
 			t.Errorf("the call is %+v", call)
