@@ -109,6 +109,13 @@ type QOS struct {
 	OverridesAccounts  bool     `json:"overrides_accounts,omitempty"`  // each group limit replaces that of accounts and users
 	MinRunTime         Duration `json:"min_run_time,omitempty"`        // replaces JobRules.MinRunTime
 	Description        string   `json:"description,omitempty"`
+
+	// These require feature level 6.
+	DenyOnLimit         *bool `json:"deny_on_limit,omitempty"`        // replaces JobRules.DenyOnLimit
+	RequiresReservation bool  `json:"requires_reservation,omitempty"` // its jobs must name a reservation
+	IgnoresMaxTime      bool  `json:"ignores_max_time,omitempty"`     // of partitions, as do the next two
+	IgnoresMinNodes     bool  `json:"ignores_min_nodes,omitempty"`
+	IgnoresMaxNodes     bool  `json:"ignores_max_nodes,omitempty"`
 }
 
 // Account is a group of users or sub-accounts that usage is charged to. Its limits apply to the total of its
@@ -214,6 +221,12 @@ type Bounds struct {
 	GPUs      *uint32  `json:"gpus,omitempty"` // of any type
 	Gres      Gres     `json:"gres,omitempty"` // an untyped name limits all types together
 	Wall      Duration `json:"wall,omitempty"` // longest time limit of one job; 0: unlimited
+
+	// These require feature level 6.
+	TRES     Amounts `json:"tres,omitempty"`     // any resource, such as billing, a license, or none of a generic resource
+	Minutes  Amounts `json:"minutes,omitempty"`  // resources times the time limit of one job, or the time left to running jobs
+	PerNode  Amounts `json:"per_node,omitempty"` // one job's resources, divided by its nodes
+	Accruing *uint32 `json:"accruing,omitempty"` // pending jobs that gain age priority
 }
 
 // NodeSpec sets attributes of nodes, which need not have registered yet. If several match a node, it gets all
@@ -251,7 +264,17 @@ type PriorityRules struct {
 	// ProrateShards bills a shard without a weight as its part of a GPU; otherwise it is free. Unset, it is false only in
 	// strict mode. It applies to the weights of partitions too, and requires feature level 6.
 	ProrateShards *bool `json:"prorate_shards,omitempty"`
+
+	// BillingMode combines the weighted resources, also in partitions. Empty: BillingSum. It requires feature level 6.
+	BillingMode string `json:"billing_mode,omitempty"`
 }
+
+// The ways to combine the weighted resources of a job.
+const (
+	BillingSum         = "sum"
+	BillingMax         = "max"           // the largest: Slurm's MAX_TRES
+	BillingMaxPlusGres = "max_plus_gres" // the larger of CPUs and memory, plus GPUs and shards: MAX_TRES_GRES
+)
 
 // Billing holds the fair-share weight of one second of each resource, in thousandths. If all are 0, a CPU
 // counts 1000 and other resources count nothing.
@@ -306,6 +329,9 @@ func (s *ClusterSpec) Normalize() {
 	normalizePlugins(s.Plugins)
 	if s.Rights.OthersJobs == OthersFull {
 		s.Rights.OthersJobs = ""
+	}
+	if s.Priority.BillingMode == BillingSum {
+		s.Priority.BillingMode = ""
 	}
 	if s.Slurm.MPIDefault == MPIAuto {
 		s.Slurm.MPIDefault = ""

@@ -71,6 +71,7 @@ func (s *ClusterSpec) checkAt(level uint32) []any {
 	c.checkReservations()
 	c.duration("priority.max_age", s.Priority.MaxAge)
 	c.duration("priority.half_life", s.Priority.HalfLife)
+	c.oneOf("priority.billing_mode", s.Priority.BillingMode, BillingSum, BillingMax, BillingMaxPlusGres)
 	c.checkPlugins("plugin", s.Plugins)
 	c.checkDrainLimit(s.DrainLimit)
 	c.between("lost_hardware.memory_percent", s.LostHardware.MemoryPercent, 0, 100)
@@ -234,6 +235,7 @@ func (c *specChecker) limits(at string, l *Limits) {
 	}
 	c.gres(at+".max.gres", l.Max.Gres)
 	c.duration(at+".max.wall", l.Max.Wall)
+	c.amounts(at+".max", "max", &l.Max)
 	for _, b := range []struct {
 		key    string
 		bounds *Bounds
@@ -241,6 +243,7 @@ func (c *specChecker) limits(at string, l *Limits) {
 		in := at + "." + b.key
 		c.gres(in+".gres", b.bounds.Gres)
 		c.duration(in+".wall", b.bounds.Wall)
+		c.amounts(in, b.key, b.bounds)
 		if b.key != "per_job" && b.bounds.Wall != 0 {
 			c.add(in+".wall", "spec_wall_misplaced")
 		}

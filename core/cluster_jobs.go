@@ -37,6 +37,10 @@ type JobRules struct {
 	RefuseInfeasible        *bool `json:"refuse_infeasible,omitempty"`         // no job waits for nodes that do not exist
 	RequeueFinishedElements *bool `json:"requeue_finished_elements,omitempty"` // also of an array that has unfinished ones
 
+	// DenyOnLimit refuses a job that alone exceeds a limit; otherwise it waits. It requires feature level 6. Unset, it is
+	// false only in strict mode.
+	DenyOnLimit *bool `json:"deny_on_limit,omitempty"`
+
 	// These require feature level 6. JobRulesOf has their defaults.
 	MaxFailedStarts *uint32   `json:"max_failed_starts,omitempty"` // a job is held after so many starts of which nothing ran
 	MaxPeerRestarts *uint32   `json:"max_peer_restarts,omitempty"` // peers no longer preempt a job after so many restarts
@@ -94,6 +98,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		PreferMostNodes:         cmp.Or(own.PreferMostNodes, all.PreferMostNodes, strict),
 		RefuseInfeasible:        cmp.Or(own.RefuseInfeasible, all.RefuseInfeasible, strict),
 		RequeueFinishedElements: cmp.Or(own.RequeueFinishedElements, all.RequeueFinishedElements, strict),
+		DenyOnLimit:             cmp.Or(own.DenyOnLimit, all.DenyOnLimit, new(!*strict)),
 		MaxFailedStarts:         cmp.Or(own.MaxFailedStarts, all.MaxFailedStarts, new(uint32(3))),
 		MaxPeerRestarts:         cmp.Or(own.MaxPeerRestarts, all.MaxPeerRestarts, new(uint32(5))),
 		RecoveryGrace:           cmp.Or(own.RecoveryGrace, all.RecoveryGrace, new(Duration(2*time.Second))),

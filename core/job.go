@@ -232,6 +232,10 @@ type Pause struct {
 	Backoff Backoff
 	Freed   time.Time // when a job that it preempted last exited
 	End     HeldEnd
+
+	// A limit on accruing jobs stops a pending job's age, which then counts from Accrues. Set from feature level 6.
+	NotAccruing bool
+	Accrues     time.Time
 }
 
 // Suspended reports whether the job has ever been suspended.

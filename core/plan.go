@@ -18,6 +18,9 @@ type Plan struct {
 	// Expired lists the pending records that can no longer finish by their deadline.
 	Expired []JobID
 
+	// Accruals lists the pending records that stop or start gaining age priority. It requires feature level 6.
+	Accruals []Accrual
+
 	// State holds the policy's writes to its state.
 	State []StateChange
 }
@@ -66,5 +69,11 @@ type Promise struct {
 // Empty reports whether applying the plan would change nothing.
 func (p *Plan) Empty() bool {
 	return len(p.Starts) == 0 && len(p.Preempts) == 0 && len(p.Waits) == 0 && len(p.Promises) == 0 && len(p.Expired) == 0 &&
-		len(p.State) == 0
+		len(p.Accruals) == 0 && len(p.State) == 0
+}
+
+// Accrual stops the age priority of a pending record, or starts it from zero.
+type Accrual struct {
+	Job   JobID
+	Stops bool
 }

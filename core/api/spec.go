@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -141,7 +142,7 @@ func (s specService) Limits(ctx context.Context, request *connect.Request[wire.L
 				}
 				return answer, nil
 			}
-			for _, l := range s.server.config.View().Limits() {
+			for _, l := range s.server.config.View().LimitsAt(time.Now()) {
 				account := ""
 				if l.Scope == cluster.OfAccount || l.Scope == cluster.OfMember {
 					account, _, _ = strings.Cut(l.Name, ":") // see core.Membership.Label

@@ -51,7 +51,7 @@ func (r *Rules) perUser(c *Count) (Limit, bool) {
 	case c.Scope == OfMember:
 		account, partition, _ := strings.Cut(c.Name, ":")
 		most := r.Inherit(account, r.Membership(Key{Partition: partition, Account: account, User: c.User})).Max
-		limits = limitsOf(&core.Bounds{Jobs: most.Jobs, Submitted: most.Submitted}, of, accountPerUser)
+		limits = limitsOf(&core.Bounds{Jobs: most.Jobs, Submitted: most.Submitted, Accruing: most.Accruing}, of, accountPerUser)
 	}
 	for _, limit := range limits {
 		if limit.Count == *c {

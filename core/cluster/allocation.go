@@ -30,14 +30,19 @@ func (c *Class) DependsOnNodes(job *core.JobSpec) bool {
 }
 
 func (l *Limit) dependsOnNodes(job *core.JobSpec) bool {
+	measure := cmp.Or(l.resource, l.Measure)
 	if job.Exclusive {
-		return l.Measure == CPUs || l.Measure == MemoryMiB || l.Measure == GPUs || l.Measure == Gres
+		return measure == CPUs || measure == MemoryMiB || measure == GPUs || measure == Gres || measure == Billing
 	}
-	switch on := job.On(); l.Measure {
+	switch on := job.On(); measure {
 	case CPUs:
 		return on.Layout.HoldsCores()
 	case MemoryMiB:
 		return on.NodeMemory || on.Layout.WholeCores && job.MemPerCPU > 0
+	case Billing:
+		return on.Layout.HoldsCores() || on.NodeMemory && l.tariff.price.GiB > 0
+	case Licenses:
+		return false
 	}
 	return l.item.Type != "" && (job.Gres != "" || job.On().GresPerTask != "" || job.On().GresPerJob != "")
 }
@@ -46,6 +51,12 @@ func (l *Limit) dependsOnNodes(job *core.JobSpec) bool {
 // returns the limit that leaves too few. It needs at least count nodes, each large enough for the job, and
 // reorders them. used returns the current usage of a shared limit.
 func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node, used func(*Count) uint64) ([]*core.Node, Verdict) {
+	nodes, _, refusal := c.Narrow(job, count, nodes, used)
+	return nodes, refusal
+}
+
+// Narrow is WithinLimits, and also returns a limit for which it has dropped nodes.
+func (c *Class) Narrow(job *core.JobSpec, count uint32, nodes []*core.Node, used func(*Count) uint64) (_ []*core.Node, by, refusal Verdict) {
 	need := job.PerNode(count)
 	if job.On().Layout.HoldsCores() && !slices.ContainsFunc(nodes, func(n *core.Node) bool { return n.ThreadsPerCore() > 1 }) {
 		job = OnSingleThreads(job)
@@ -58,28 +69,32 @@ func (c *Class) WithinLimits(job *core.JobSpec, count uint32, nodes []*core.Node
 		if !limit.perJob {
 			left -= min(left, used(&limit.Count))
 		}
-		amounts := limit.amountsBySize(job, need, nodes)
-		if largest := slices.Max(slices.Collect(maps.Values(amounts))); largest*uint64(count) <= left {
+		together, copies := int(count), uint32(1)
+		if limit.Measure == Billing || limit.resource != "" { // not a sum over nodes, so judge each as if all were like it
+			together, copies = 1, count
+		}
+		amounts := limit.amountsBySize(job, need, copies, nodes)
+		if largest := slices.Max(slices.Collect(maps.Values(amounts))); largest*uint64(together) <= left {
 			continue
 		}
 		slices.SortFunc(nodes, func(a, b *core.Node) int { return cmp.Compare(amounts[sizeOf(job, a)], amounts[sizeOf(job, b)]) })
-		var sum uint64 // of the count largest nodes in nodes[:end]
-		for _, node := range nodes[:count] {
+		var sum uint64 // of the largest nodes in nodes[:end]
+		for _, node := range nodes[int(count)-together : count] {
 			sum += amounts[sizeOf(job, node)]
 		}
 		switch {
 		case sum > limit.Most:
-			return nil, limit.exceededOnNodes(job, sum)
+			return nil, by, limit.exceededOnNodes(job, sum)
 		case sum > left:
-			return nil, limit.Verdict()
+			return nil, by, limit.Verdict()
 		}
 		for end := int(count); end < len(nodes); end++ {
-			if sum += amounts[sizeOf(job, nodes[end])] - amounts[sizeOf(job, nodes[end-int(count)])]; sum > left {
-				nodes = nodes[:end]
+			if sum += amounts[sizeOf(job, nodes[end])] - amounts[sizeOf(job, nodes[end-together])]; sum > left {
+				nodes, by = nodes[:end], Why(limit.Reason, "limit_excludes_nodes", limit.Shown(limit.Most), limit.Count.String())
 			}
 		}
 	}
-	return nodes, Verdict{}
+	return nodes, by, Verdict{}
 }
 
 // OnSingleThreads returns a copy of a job that does not take whole cores.
@@ -102,8 +117,8 @@ func sizeOf(job *core.JobSpec, node *core.Node) nodeSize {
 	return nodeSize{node.Capacity, node.ThreadsPerCore()}
 }
 
-// amountsBySize returns how much of the limit a job takes on each size of node.
-func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, nodes []*core.Node) map[nodeSize]uint64 {
+// amountsBySize returns how much of the limit a job takes on so many nodes of each size.
+func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, copies uint32, nodes []*core.Node) map[nodeSize]uint64 {
 	amounts := map[nodeSize]uint64{}
 	var last nodeSize
 	for _, node := range nodes {
@@ -116,7 +131,10 @@ func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, nodes []*c
 			continue
 		}
 		share := job.Takes(job.Charged(need, size.threads), size.capacity)
-		amounts[size] = l.amount(&Demand{CPUs: uint64(share.CPUs), MemoryMiB: share.MemoryMiB, Gres: share.Gres})
+		amounts[size] = l.amount(&Demand{
+			Nodes: uint64(copies), CPUs: uint64(copies) * uint64(share.CPUs), MemoryMiB: uint64(copies) * share.MemoryMiB,
+			Gres: share.Gres.Times(copies), Time: job.TimeLimit,
+		})
 	}
 	return amounts
 }
@@ -147,7 +165,7 @@ func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) er
 		r.Assign(&job)
 		r.Complete(&job)
 		class := r.Class(KeyOf(&job))
-		if !class.DependsOnNodes(&job) {
+		if class.waits || !class.DependsOnNodes(&job) {
 			return nil
 		}
 		smallest := job.PerNode(job.MostNodes())

@@ -34,6 +34,7 @@ func (r *Rules) WithUsers(users []core.User) *Rules {
 	next := *r
 	next.spec = new(*r.spec)
 	next.spec.Users = users
+	next.findTimedLimits()
 	return &next
 }
 
@@ -96,17 +97,23 @@ func (r *Rules) override(in Inherited, qos []string, defaultQOS string, own *cor
 			in.QOS = append(in.QOS, item[1:])
 		}
 	}
-	above, gres := in.Max, own.Gres
+	above, most := in.Max, *own
+	most.Jobs, most.Submitted = cmp.Or(own.Jobs, above.Jobs), cmp.Or(own.Submitted, above.Submitted)
+	most.Accruing, most.Wall = cmp.Or(own.Accruing, above.Accruing), cmp.Or(own.Wall, above.Wall)
+	most.Minutes, most.PerNode = own.Minutes.Or(above.Minutes), own.PerNode.Or(above.PerNode)
+	most.Nodes, most.CPUs, most.GPUs = cmp.Or(own.Nodes, above.Nodes), cmp.Or(own.CPUs, above.CPUs), cmp.Or(own.GPUs, above.GPUs)
+	most.MemoryMiB = cmp.Or(own.MemoryMiB, above.MemoryMiB)
 	for _, item := range above.Gres.Items() {
 		if !slices.ContainsFunc(own.Gres.Items(), func(other core.GresItem) bool { return gresName(other) == gresName(item) }) {
-			gres = gres.Plus(core.Gres(gresName(item) + ":" + strconv.Itoa(int(item.Count))))
+			most.Gres = most.Gres.Plus(core.Gres(gresName(item) + ":" + strconv.Itoa(int(item.Count))))
 		}
 	}
-	return Inherited{in.QOS, cmp.Or(defaultQOS, in.DefaultQOS), core.Bounds{
-		Jobs: cmp.Or(own.Jobs, above.Jobs), Submitted: cmp.Or(own.Submitted, above.Submitted), Nodes: cmp.Or(own.Nodes, above.Nodes),
-		CPUs: cmp.Or(own.CPUs, above.CPUs), MemoryMiB: cmp.Or(own.MemoryMiB, above.MemoryMiB), GPUs: cmp.Or(own.GPUs, above.GPUs),
-		Gres: gres, Wall: cmp.Or(own.Wall, above.Wall),
-	}}
+	if own.TRES != "" || above.TRES != "" { // the two may use different keys for one resource
+		for _, amount := range own.Resources().Or(above.Resources()).Items() {
+			most.SetResource(amount.Name, &amount.Count)
+		}
+	}
+	return Inherited{in.QOS, cmp.Or(defaultQOS, in.DefaultQOS), most}
 }
 
 // Exceeds reports whether the settings allow anything that others do not.
@@ -141,8 +148,8 @@ func (r *Rules) FoldNames(account, qos *string) {
 
 // addMax brings a class under the maximums of its membership, after all other limits.
 func (c *Class) addMax(most core.Bounds, member Count) {
-	counts := core.Bounds{Jobs: most.Jobs, Submitted: most.Submitted}
-	most.Jobs, most.Submitted = nil, nil
+	counts := core.Bounds{Jobs: most.Jobs, Submitted: most.Submitted, Accruing: most.Accruing}
+	most.Jobs, most.Submitted, most.Accruing = nil, nil, nil
 	replacedIn := func(limits []Limit, own Limit) bool {
 		return slices.ContainsFunc(limits, func(l Limit) bool {
 			return l.qos() != "" && l.Measure == own.Measure && l.Gres == own.Gres && (l.perJob || l.User != "" || l.Scope == OfAccountInQOS)
@@ -154,10 +161,7 @@ func (c *Class) addMax(most core.Bounds, member Count) {
 		}
 	}
 	for _, limit := range limitsOf(&counts, member, accountPerUser) {
-		list := &c.held
-		if limit.Measure == Submitted {
-			list = &c.queued
-		}
+		list := c.listOf(limit.Measure)
 		if replacedIn(*list, limit) {
 			limit.Most = waived
 		}

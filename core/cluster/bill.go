@@ -35,21 +35,51 @@ func (r *Rules) Payer(job *core.JobSpec) Payer {
 	return Payer{job.Account, job.User}
 }
 
+// tariff is how the jobs of a partition and QOS are billed.
+type tariff struct {
+	price    core.Billing
+	weighted bool // else only CPUs count
+	mode     string
+	percent  uint64 // the usage factor
+}
+
+func (r *Rules) tariffOf(partition, qos string) tariff {
+	t := tariff{price: r.spec.Priority.Billing, mode: r.spec.Priority.BillingMode, percent: 100}
+	if p := r.partitions[partition]; p != nil {
+		t.price = cmp.Or(p.Billing, t.price)
+	}
+	if t.weighted = t.price != (core.Billing{}); !t.weighted {
+		t.price.CPU = 1000
+	}
+	if q := r.qos[qos]; q != nil && q.UsageFactor > 0 {
+		t.percent = uint64(q.UsageFactor)
+	}
+	return t
+}
+
+// size returns the weighted size of a demand, in thousandths. Shards without a weight count as milliGPUs.
+func (t *tariff) size(d *Demand, milliGPUs uint64) uint64 {
+	cpus, memory := d.CPUs*uint64(t.price.CPU), d.MemoryMiB*uint64(t.price.GiB)/1024
+	gpus, shards := uint64(d.Gres.Count("gpu"))*uint64(t.price.GPU), uint64(d.Gres.Count(core.GresShard))*uint64(t.price.Shard)
+	if t.price.Shard == 0 {
+		shards = milliGPUs * uint64(t.price.GPU) / 1000
+	}
+	switch t.mode {
+	case core.BillingMax:
+		return max(cpus, memory, gpus, shards)
+	case core.BillingMaxPlusGres:
+		return max(cpus, memory) + gpus + shards
+	}
+	return cpus + memory + gpus + shards
+}
+
 // Billing returns the weighted size of what a job holds, in thousandths. Without billing weights, its CPUs count.
 func (r *Rules) Billing(job *core.JobSpec, held *Demand) (size uint64, weighted bool) {
-	price := r.spec.Priority.Billing
-	if p := r.partitions[job.Partition]; p != nil {
-		price = cmp.Or(p.Billing, price)
+	t := r.tariffOf(job.Partition, "")
+	if r.proratesShards {
+		return t.size(held, held.SharedMilliGPUs), t.weighted
 	}
-	if weighted = price != (core.Billing{}); !weighted {
-		price.CPU = 1000
-	}
-	gpus := uint64(held.Gres.Count("gpu"))
-	size = uint64(held.Gres.Count(core.GresShard)) * uint64(price.Shard)
-	if price.Shard == 0 && r.proratesShards {
-		size = held.SharedMilliGPUs * uint64(price.GPU) / 1000
-	}
-	return size + held.CPUs*uint64(price.CPU) + held.MemoryMiB*uint64(price.GiB)/1024 + gpus*uint64(price.GPU), weighted
+	return t.size(held, 0), t.weighted
 }
 
 // Rate returns what a job that holds so much is billed each second, in thousandths.

@@ -44,6 +44,14 @@ var reasons = map[Measure][8]core.Reason{
 		"QOSGrpGRES", "QOSMaxGRESPerUser", "QOSMaxGRESPerJob",
 		"AssocGrpGRES", "AssocGrpGRES", "AssocMaxGRESPerJob", "MaxGRESPerAccount", "QOSMinGRES",
 	},
+	Licenses: {
+		"QOSGrpLicense", "QOSMaxLicensePerUser", "QOSMaxLicensePerJob",
+		"AssocGrpLicense", "AssocGrpLicense", "AssocMaxLicensePerJob", "MaxLicensePerAccount", "QOSMinLicense",
+	},
+	Billing: {
+		"QOSGrpBilling", "QOSMaxBillingPerUser", "QOSMaxBillingPerJob",
+		"AssocGrpBilling", "AssocGrpBilling", "AssocMaxBillingPerJob", "MaxBillingPerAccount", "QOSMinBilling",
+	},
 	Wall: {"", "", "QOSMaxWallDurationPerJobLimit", "", "", "AssocMaxWallDurationPerJobLimit"},
 }
 
@@ -62,7 +70,7 @@ func limitsOf(b *core.Bounds, of Count, as family) []Limit {
 	for _, bound := range []struct {
 		measure Measure
 		most    *uint32
-	}{{Jobs, b.Jobs}, {Submitted, b.Submitted}, {Nodes, b.Nodes}, {CPUs, b.CPUs}, {GPUs, b.GPUs}} {
+	}{{Jobs, b.Jobs}, {Submitted, b.Submitted}, {Nodes, b.Nodes}, {CPUs, b.CPUs}, {GPUs, b.GPUs}, {Accruing, b.Accruing}} {
 		if bound.most != nil {
 			add(bound.measure, core.GresItem{}, uint64(*bound.most))
 		}
@@ -76,7 +84,14 @@ func limitsOf(b *core.Bounds, of Count, as family) []Limit {
 	if b.Wall > 0 {
 		add(Wall, core.GresItem{}, uint64(time.Duration(b.Wall)/time.Second))
 	}
-	return limits
+	for _, amount := range b.TRES.Items() {
+		if measure, item := measureOf(amount.Name); amount.Name == "gres/gpu" {
+			add(GPUs, core.GresItem{}, amount.Count)
+		} else {
+			add(measure, item, amount.Count)
+		}
+	}
+	return slices.Concat(limits, derivedLimits(b.Minutes, Minutes, of, as), derivedLimits(b.PerNode, PerNode, of, as))
 }
 
 func gresName(item core.GresItem) string {
@@ -108,12 +123,20 @@ func (c *Class) addLimits(l *core.Limits, scope Scope, name string, key Key) {
 	}
 	perAccount := limitsOf(&l.PerAccount, Count{Scope: OfAccountInQOS, Name: name + ":" + key.Account}, qosPerAccount)
 	for _, limit := range slices.Concat(limitsOf(&l.Group, all, group), limitsOf(&l.PerUser, own, perUser), perAccount) {
-		if limit.Measure == Submitted {
-			c.queued = append(c.queued, limit)
-		} else {
-			c.held = append(c.held, limit)
-		}
+		list := c.listOf(limit.Measure)
+		*list = append(*list, limit)
 	}
 	c.perJob = append(c.perJob, limitsOf(&l.PerJob, all, perJob)...)
 	c.least = append(c.least, limitsOf(&l.MinPerJob, all, qosMinPerJob)...)
+}
+
+// listOf returns the class's shared limits of a measure.
+func (c *Class) listOf(measure Measure) *[]Limit {
+	switch measure {
+	case Submitted:
+		return &c.queued
+	case Accruing:
+		return &c.accruing
+	}
+	return &c.held
 }

@@ -47,6 +47,16 @@ type Class struct {
 
 	minRunTime time.Duration // before preemption may end one of its jobs
 
+	waits        bool   // a job that alone exceeds a limit is queued, not refused
+	waitsForJobs bool   // likewise for a limit on running jobs, which the flag of a QOS never refuses
+	reservedQOS  string // the QOS, if it requires a reservation
+	tariff       tariff
+
+	// The partition's limits, or 0 where the QOS ignores them.
+	maxTime            core.Duration
+	minNodes, maxNodes uint32
+
+	accruing []Limit // counts of pending jobs that gain age priority
 	held     []Limit // counts that what runs takes of
 	queued   []Limit // counts of jobs that are not over
 	perJob   []Limit
@@ -73,7 +83,12 @@ func (r *Rules) Class(key Key) *Class {
 	}
 	c.waiveGroups(r.qos)
 	c.addMax(r.Inherit(key.Account, m).Max, member)
-	c.forbidden = r.forbids(key)
+	c.forbidden, c.tariff = r.forbids(key), r.tariffOf(key.Partition, key.QOS)
+	for _, limits := range [][]Limit{c.held, c.perJob, c.least} {
+		for i := range limits {
+			limits[i].tariff = &c.tariff
+		}
+	}
 	return c
 }
 
@@ -89,19 +104,24 @@ func (c *Class) Standing(job *core.JobSpec, nodes uint32) Verdict {
 	case core.PartitionInactive:
 		return Why(core.ReasonPartitionInactive, "partition_inactive", c.Partition.Name)
 	}
-	return c.tooMuch(job, nodes)
+	return c.tooMuch(job, nodes, false)
 }
 
-// tooMuch returns why a job asks for more than any job of the class may have.
-func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
+// tooMuch returns why a job asks for more than any job of the class may have. To admit a job, it leaves out the limits
+// for which the job waits.
+func (c *Class) tooMuch(job *core.JobSpec, nodes uint32, admits bool) Verdict {
 	p := c.Partition
-	switch limit := time.Duration(p.MaxTime); {
+	switch limit := time.Duration(c.maxTime); {
 	case limit > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > limit):
 		return Why(core.ReasonPartitionTimeLimit, "partition_time_limit", p.Name, p.MaxTime)
-	case p.MaxNodes > 0 && nodes > p.MaxNodes:
+	case c.maxNodes > 0 && nodes > c.maxNodes:
 		return Why(core.ReasonPartitionNodeLimit, "partition_max_nodes", p.Name, p.MaxNodes, nodes)
-	case nodes < p.MinNodes:
+	case nodes < c.minNodes:
 		return Why(core.ReasonPartitionNodeLimit, "partition_min_nodes", p.Name, p.MinNodes, nodes)
+	case c.LacksReservation(job):
+		return Why(core.ReasonInvalidQOS, "qos_requires_reservation", c.reservedQOS)
+	case admits && c.waits:
+		return c.unlicensed(&Demand{Licenses: job.On().Licenses})
 	}
 	if len(c.perJob)+len(c.held)+len(c.least) == 0 && job.On().Licenses == "" {
 		return Verdict{}
@@ -109,8 +129,12 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
 	demand := c.Asked(job, nodes)
 	for _, limits := range [][]Limit{c.perJob, c.held} {
 		for i := range limits {
-			if asked := limits[i].amount(&demand); asked > limits[i].Most {
-				return limits[i].exceeded(asked)
+			switch l, asked := &limits[i], limits[i].amount(&demand); {
+			case asked <= l.Most:
+			case l.Measure != Jobs || !c.waitsForJobs:
+				return l.exceeded(asked)
+			case !admits:
+				return l.Verdict()
 			}
 		}
 	}
@@ -122,14 +146,26 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32) Verdict {
 	return c.unlicensed(&demand)
 }
 
+// LacksReservation reports whether a job names no reservation although its QOS requires one.
+func (c *Class) LacksReservation(job *core.JobSpec) bool {
+	return c.reservedQOS != "" && job.On().Reservation == ""
+}
+
 // exceeded returns the verdict on a job that asks by itself for more than a limit.
 func (l *Limit) exceeded(asked uint64) Verdict {
 	of := "QOS " + l.qos()
 	if l.qos() == "" {
 		of = "account " + l.Name
 	}
-	if l.Measure == Wall {
+	switch {
+	case l.Measure == Wall:
 		return Why(l.Reason, "job_time_limit", of, core.Duration(time.Duration(l.Most)*time.Second))
+	case l.Measure == Minutes && asked == endless:
+		return Why(l.Reason, "job_minutes_need_time", of, l.Shown(l.Most), l.what())
+	case l.Measure == Minutes:
+		return Why(l.Reason, "job_minutes_limit", of, l.Shown(l.Most), l.what(), l.Shown(asked))
+	case l.Measure == PerNode:
+		return Why(l.Reason, "job_node_limit", of, l.Gres, l.Most, asked)
 	}
 	return Why(l.Reason, "job_size_limit", of, l.Most, l.what(), asked)
 }

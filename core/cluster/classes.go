@@ -10,6 +10,9 @@ import (
 // invention.
 const maxClasses = 1 << 14
 
+// WaitingLevel is the feature level from which a job that alone exceeds a limit can wait; see core.JobRules.DenyOnLimit.
+const WaitingLevel = 6
+
 // Classes finds the classes of jobs and remembers them, for one goroutine. The zero value
 // is ready to use.
 type Classes struct {
@@ -19,6 +22,9 @@ type Classes struct {
 
 	// RoundUp counts requests as clusters below SharesLevel do. It must be set before the first call of Of.
 	RoundUp bool
+
+	// AlwaysDeny refuses jobs over a limit, as clusters below WaitingLevel do. It must be set as early.
+	AlwaysDeny bool
 
 	rules   *Rules
 	known   map[Key]*Class
@@ -56,7 +62,7 @@ func (c *Classes) number(limits []Limit) {
 // Of returns the class of a job by the rules.
 func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	if c.rules != rules || !c.Unbounded && len(c.known) > maxClasses {
-		*c = Classes{Unbounded: c.Unbounded, RoundUp: c.RoundUp, rules: rules}
+		*c = Classes{Unbounded: c.Unbounded, RoundUp: c.RoundUp, AlwaysDeny: c.AlwaysDeny, rules: rules}
 		c.known, c.numbers = map[Key]*Class{}, map[numbered]uint32{}
 	}
 	key := KeyOf(job)
@@ -67,6 +73,9 @@ func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	if class == nil {
 		class = rules.Class(key)
 		class.licenses, class.roundsUp = slices.Clone(class.licenses), c.RoundUp
+		if c.AlwaysDeny {
+			class.waits, class.waitsForJobs = false, false
+		}
 		c.number(class.held)
 		c.number(class.licenses)
 		c.known[key] = class

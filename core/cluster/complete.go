@@ -36,15 +36,28 @@ func (r *Rules) Reassign(job *core.JobSpec) {
 // complete gives a job what its partition gives to those that ask for none of it.
 func (c *Class) complete(job *core.JobSpec) {
 	p := c.Partition
-	if job.TimeLimit == core.Unlimited || job.Omits(core.OmittedTime) {
-		job.TimeLimit = time.Duration(cmp.Or(p.TimeLimit, p.MaxTime))
-		if wall := c.shortestWall(); wall > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > wall) {
-			job.TimeLimit = wall
-		}
+	omitted := job.TimeLimit == core.Unlimited || job.Omits(core.OmittedTime)
+	if omitted {
+		job.TimeLimit = time.Duration(cmp.Or(p.TimeLimit, c.maxTime))
+		shorten(job, c.shortestWall())
+		job.TimeLimit = cmp.Or(job.TimeLimit, time.Duration(p.MaxTime))
 	}
 	p.complete(job)
-	if p.MaxNodes > 0 && job.Nodes <= p.MaxNodes && job.MaxNodes > p.MaxNodes {
-		job.MaxNodes = p.MaxNodes
+	if omitted && !c.waits && len(c.perJob)+len(c.held) > 0 {
+		longest := c.LongestTime(c.Asked(job, job.Nodes), func(l *Limit) uint64 { return l.Most })
+		if longest != c.shortestWall() { // a limit on minutes is shorter
+			shorten(job, longest.Truncate(time.Minute))
+		}
+	}
+	if c.maxNodes > 0 && job.Nodes <= c.maxNodes && job.MaxNodes > c.maxNodes {
+		job.MaxNodes = c.maxNodes
+	}
+}
+
+// shorten lowers a job's time limit to another, unless that is 0.
+func shorten(job *core.JobSpec, limit time.Duration) {
+	if limit > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > limit) {
+		job.TimeLimit = limit
 	}
 }
 
@@ -68,7 +81,7 @@ func (c *Class) Keep(job *core.JobSpec) error {
 		return c.forbidden.Error(core.Denied)
 	}
 	c.complete(job)
-	if v := c.tooMuch(job, job.Nodes); v != (Verdict{}) {
+	if v := c.tooMuch(job, job.Nodes, true); v != (Verdict{}) {
 		return v.Error(core.Denied)
 	}
 	return c.Partition.excessMemory(job)

@@ -58,13 +58,13 @@ type ComponentSum struct {
 }
 
 // Add adds an admitted component of a class. It returns a Denied error if the sum exceeds a limit even while no other
-// job runs. A component with several partitions counts only its licenses.
+// job runs. A component that would wait for its limits, or has several partitions, counts only its licenses.
 func (s *ComponentSum) Add(c *Class, job *core.JobSpec) error {
 	s.licenses = s.licenses.Plus(job.On().Licenses)
 	if v := c.unlicensed(&Demand{Licenses: s.licenses}); v != (Verdict{}) {
 		return v.Error(core.Denied)
 	}
-	if job.On().Partitions != "" {
+	if job.On().Partitions != "" || c.waits {
 		return nil
 	}
 	if s.taken == nil {
@@ -73,8 +73,8 @@ func (s *ComponentSum) Add(c *Class, job *core.JobSpec) error {
 	demand := c.Asked(job, job.Nodes)
 	for i := range c.held {
 		limit := &c.held[i]
-		if sum := s.taken[limit.Count] + limit.amount(&demand); sum > limit.Most {
-			return Why(limit.Reason, "components_over_limit", sum, limit.Count.String(), limit.Most).Error(core.Denied)
+		if sum := s.taken[limit.Count] + limit.amount(&demand); sum > limit.Most && (limit.Measure != Jobs || !c.waitsForJobs) {
+			return Why(limit.Reason, "components_over_limit", limit.Shown(sum), limit.Count.String(), limit.Shown(limit.Most)).Error(core.Denied)
 		}
 	}
 	for i := range c.held { // several limits may share a count

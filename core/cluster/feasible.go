@@ -44,7 +44,7 @@ func (r *Rules) WhyInfeasible(job core.JobSpec, nodes iter.Seq[*core.Node]) (why
 
 // mostNodes returns how many of so many nodes the class lets one job have.
 func (c *Class) mostNodes(nodes uint32) uint32 {
-	most := uint64(min(nodes, cmp.Or(c.Partition.MaxNodes, nodes)))
+	most := uint64(min(nodes, cmp.Or(c.maxNodes, nodes)))
 	for _, limit := range slices.Concat(c.perJob, c.held) {
 		if limit.Measure == Nodes {
 			most = min(most, limit.Most)

@@ -35,6 +35,10 @@ const (
 	Gres      Measure = "gres"
 	Licenses  Measure = "licenses"
 	Wall      Measure = "wall" // seconds; of one job
+	Billing   Measure = "billing"
+	Minutes   Measure = "run_minutes" // of the TRES in Count.Gres; a Limit counts them in seconds
+	PerNode   Measure = "per_node"    // likewise; of one job
+	Accruing  Measure = "accruing"    // pending jobs that gain age priority
 )
 
 // Count names something that jobs of the whole cluster take of together.
@@ -43,7 +47,7 @@ type Count struct {
 	Name    string  `json:"name"`           // of the QOS, account or license
 	User    string  `json:"user,omitempty"` // whose jobs; empty: everybody's
 	Measure Measure `json:"measure"`
-	Gres    string  `json:"gres,omitempty"` // of Gres: NAME or NAME:TYPE
+	Gres    string  `json:"gres,omitempty"` // of Gres and Licenses: NAME or NAME:TYPE
 }
 
 // String names the count for people: "CPUs of user ann in QOS debug".
@@ -81,6 +85,12 @@ func (c Count) what() string {
 		return "GPUs"
 	case Gres:
 		return c.Gres
+	case Licenses:
+		return "license/" + c.Gres
+	case Minutes:
+		return c.Gres + "-minutes"
+	case PerNode:
+		return c.Gres
 	case Jobs:
 		return "running jobs"
 	case Submitted:
@@ -97,6 +107,9 @@ type Limit struct {
 	Number uint32      // of the count, in the Classes that gave the class
 	perJob bool
 	item   core.GresItem // of Gres and Licenses
+
+	resource Measure // of Minutes and PerNode
+	tariff   *tariff // of the class
 }
 
 // Take is what one start takes of a limit.
@@ -110,14 +123,29 @@ func (l *Limit) Verdict() Verdict {
 	if l.Scope == OfLicense {
 		return Why(l.Reason, "licenses_in_use", l.Most, l.Name)
 	}
+	if l.Measure == Minutes {
+		return Why(l.Reason, "run_minutes_reached", l.Shown(l.Most), l.Count.String())
+	}
 	return Why(l.Reason, "limit_reached", l.Most, l.Count.String())
 }
 
 // amount returns what a demand takes of the limit.
 func (l *Limit) amount(d *Demand) uint64 {
 	switch l.Measure {
+	case Minutes: // as in Slurm, a usage factor can only lower a request
+		return resourceSeconds(l.count(l.resource, d), d.wall(), min(l.tariff.percent, 100))
+	case PerNode:
+		return l.count(l.resource, d) / max(d.Nodes, 1)
+	}
+	return l.count(l.Measure, d)
+}
+
+func (l *Limit) count(measure Measure, d *Demand) uint64 {
+	switch measure {
 	case Jobs:
 		return 1
+	case Billing: // without the part of a GPU that shards take, which is not known before they are placed
+		return l.tariff.size(d, 0) / 1000
 	case Nodes:
 		return d.Nodes
 	case CPUs:

@@ -134,7 +134,7 @@ func (p *Priorities) Weigh(job *core.Job) Weight {
 	if !p.Moving() || fixed(job) {
 		return Weight{since: fixedWeight, base: int64(job.Priority)}
 	}
-	w := Weight{since: nanoseconds(agesSince(job)), base: int64(core.BasePriority - min(job.Spec.Nice, core.BasePriority))}
+	w := Weight{since: nanoseconds(p.agesSince(job)), base: int64(core.BasePriority - min(job.Spec.Nice, core.BasePriority))}
 	if p.cpus > 0 {
 		w.base += int64(p.size(job.Spec))
 	}
@@ -185,10 +185,24 @@ func (p *Priorities) age(job *core.Job) time.Duration {
 	if !job.StartedAt.IsZero() {
 		until = job.StartedAt
 	}
-	return max(until.Sub(agesSince(job)), 0)
+	return max(until.Sub(p.agesSince(job)), 0)
 }
 
-func agesSince(job *core.Job) time.Time {
+// agesSince returns when a job began to gain age priority. As in Slurm, jobs get their whole age without accrual limits.
+func (p *Priorities) agesSince(job *core.Job) time.Time {
+	since := readySince(job)
+	if !p.rules.accrues {
+		return since
+	}
+	if pause := job.Paused(); pause.NotAccruing {
+		return since.Add(math.MaxInt64)
+	} else if pause.Accrues.After(since) {
+		return pause.Accrues
+	}
+	return since
+}
+
+func readySince(job *core.Job) time.Time {
 	begin, _ := job.EarliestRequested()
 	since := job.SubmittedAt
 	for _, later := range [...]time.Time{begin, job.Paused().Released} {

@@ -27,10 +27,11 @@ func (c *Class) addQOS(own, partition *core.QOS, key Key) {
 		first, second = own, partition
 	}
 	c.minRunTime = time.Duration(cmp.Or(first.MinRunTime, second.MinRunTime, c.Partition.jobs.MinRunTime))
+	c.applyFlags(own, partition)
 	if !own.OverridesPartition && !c.Partition.QOSOverrides {
 		return
 	}
-	for _, limits := range [][]Limit{c.held, c.queued, c.perJob, c.least} {
+	for _, limits := range [][]Limit{c.held, c.queued, c.accruing, c.perJob, c.least} {
 		for i := range limits {
 			rival := limits[i].Count
 			if rival.Name = first.Name + strings.TrimPrefix(rival.Name, second.Name); limits[i].qos() == second.Name &&
@@ -43,9 +44,28 @@ func (c *Class) addQOS(own, partition *core.QOS, key Key) {
 	c.perJob, c.least = slices.DeleteFunc(c.perJob, isWaived), slices.DeleteFunc(c.least, isWaived)
 }
 
+// applyFlags applies the flags of the jobs' QOS. DenyOnLimit also counts in the partition's, and either can set it.
+func (c *Class) applyFlags(own, partition *core.QOS) {
+	p, denies := c.Partition, *c.Partition.jobs.DenyOnLimit
+	c.waits = !*cmp.Or(own.DenyOnLimit, partition.DenyOnLimit, &denies) && !*cmp.Or(partition.DenyOnLimit, new(false))
+	c.waitsForJobs = c.waits || !denies
+	if own.RequiresReservation {
+		c.reservedQOS = own.Name
+	}
+	if !own.IgnoresMaxTime {
+		c.maxTime = p.MaxTime
+	}
+	if !own.IgnoresMinNodes {
+		c.minNodes = p.MinNodes
+	}
+	if !own.IgnoresMaxNodes {
+		c.maxNodes = p.MaxNodes
+	}
+}
+
 // waiveGroups lifts the group limits of accounts and of the membership that a QOS with OverridesAccounts also has.
 func (c *Class) waiveGroups(qos map[string]*core.QOS) {
-	for _, limits := range [][]Limit{c.held, c.queued} {
+	for _, limits := range [][]Limit{c.held, c.queued, c.accruing} {
 		for i, own := range limits {
 			if (own.Scope == OfMember || own.Scope == OfAccount && own.User == "") && slices.ContainsFunc(limits, func(l Limit) bool {
 				return l.Scope == OfQOS && l.User == "" && l.Measure == own.Measure && l.Gres == own.Gres && qos[l.Name].OverridesAccounts

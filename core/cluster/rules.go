@@ -24,6 +24,7 @@ type Rules struct {
 
 	jobs           core.JobRules // of the cluster
 	proratesShards bool
+	accrues, timed bool // some limit is on Accruing, or on the Minutes of running jobs
 
 	reservations []reservation // by name
 
@@ -69,6 +70,7 @@ func New(spec *core.ClusterSpec) *Rules {
 		a := r.accounts[spec.Accounts[i].Name]
 		a.parent = r.accounts[a.Parent]
 	}
+	r.findTimedLimits()
 	r.reaches = r.prepareReaches()
 	r.listed.partitions, r.listed.accounts, r.listed.qos = listed(r.partitions), listed(r.accounts), listed(r.qos)
 	return r
@@ -153,7 +155,7 @@ func list(names []string) string {
 func (r *Rules) Limited() bool {
 	bounded := func(l *core.Limits) bool {
 		return l.Group != core.Bounds{} || l.PerUser != core.Bounds{} || l.PerAccount != core.Bounds{} ||
-			l.Max.Jobs != nil || l.Max.Submitted != nil
+			l.Max.Jobs != nil || l.Max.Submitted != nil || l.Max.Accruing != nil
 	}
 	return len(r.licenses) > 0 ||
 		slices.ContainsFunc(r.spec.QOS, func(q core.QOS) bool { return bounded(&q.Limits) }) ||

@@ -60,6 +60,9 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 		}
 	}
 	s.publishStrandings()
+	if err := s.accrue(ctx, view, &total); err != nil {
+		return total, err
+	}
 	return total, s.storeReservations(ctx, view, due, &total)
 }
 

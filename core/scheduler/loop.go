@@ -99,6 +99,9 @@ func (s *Scheduler) idleTimeout(waiting bool, decided time.Time) time.Duration {
 			timeout = min(timeout, max(p.queue.Next.Sub(s.clock()), time.Millisecond))
 		}
 	}
+	if s.accrual.deferred {
+		timeout = min(timeout, max(s.accrual.next.Sub(s.clock()), time.Millisecond))
+	}
 	if waiting || s.throttle.Deferred {
 		timeout = min(timeout, s.config.SafetyInterval-time.Since(decided))
 	}

@@ -178,6 +178,7 @@ type Scheduler struct {
 	reserved    reservations
 	preemptions preemptions
 	throttle    commit.Throttle
+	accrual     accrual
 
 	mu         sync.Mutex
 	stats      Stats                // guarded by mu

@@ -20,6 +20,7 @@ import (
 // Whoever edits has checked first that nothing will be refused: there is no undo.
 type entry struct {
 	nodesInUse cluster.NodesInUse // only while a plan is applied; nil until needed
+	runSeconds cluster.RunSeconds // likewise
 
 	head
 	db     *memdb.MemDB // the next view's
@@ -279,4 +280,5 @@ func collect[R any](txn *memdb.Txn, table, index string, prefix []byte) []*R {
 // setLevel sets the cluster's feature level, before the first command.
 func (e *entry) setLevel(level uint32) {
 	e.level, e.classes.RoundUp = level, level < cluster.SharesLevel
+	e.classes.AlwaysDeny = level < cluster.WaitingLevel
 }

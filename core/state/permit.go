@@ -39,11 +39,20 @@ func (e *entry) permits(job *core.Job, start core.Start) error {
 		return v.Error(core.Conflict)
 	}
 	for _, take := range class.Takes(nil, &held) {
-		if e.account.used(&take.Count)+take.Amount > take.Most && !e.sharesLimitedNodes(take.Limit, nodes) {
+		if e.used(&take.Count)+take.Amount > take.Most && !e.sharesLimitedNodes(take.Limit, nodes) {
 			return take.Verdict().Error(core.Conflict)
 		}
 	}
 	return nil
+}
+
+// used returns the usage of a limit while a plan is applied.
+func (e *entry) used(count *cluster.Count) uint64 {
+	if count.Measure == cluster.Minutes && e.runSeconds == nil {
+		e.flush()
+		e.runSeconds = cluster.FindRunSeconds(e.rules, e.tables.jobs.in(phaseAllocated), e.at)
+	}
+	return e.account.used(count) + e.runSeconds[*count]
 }
 
 // sharesLimitedNodes reports whether a limit on nodes allows these, because each node counts once.
@@ -127,7 +136,8 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec, c *core.JobChanges) er
 			}
 		}
 	}
-	if !moves && next.TimeLimit == job.Spec.TimeLimit && next.Size() == job.Spec.Size() && c.Size == (core.SizeChanges{}) {
+	unreserves := job.Spec.On().Reservation != "" && e.classes.Of(e.rules, next).LacksReservation(next)
+	if !moves && !unreserves && next.TimeLimit == job.Spec.TimeLimit && next.Size() == job.Spec.Size() && c.Size == (core.SizeChanges{}) {
 		return nil
 	}
 	if !moves {

@@ -12,7 +12,7 @@ import (
 // why the rest waits. The plan was made from an older state, by a plugin nobody need trust.
 func (e *entry) applyPlan(plan core.Plan) core.Planned {
 	var planned core.Planned
-	defer func() { e.nodesInUse = nil }()
+	defer func() { e.nodesInUse, e.runSeconds = nil, nil }()
 	refuse := func(err error) {
 		if err != nil {
 			planned.Refused = append(planned.Refused, err.Error())
@@ -56,6 +56,9 @@ func (e *entry) applyPlan(plan core.Plan) core.Planned {
 	for _, id := range plan.Expired {
 		e.expire(id)
 	}
+	for _, accrual := range plan.Accruals {
+		e.accrue(accrual)
+	}
 	for _, wait := range plan.Waits {
 		e.wait(wait)
 	}
@@ -63,6 +66,15 @@ func (e *entry) applyPlan(plan core.Plan) core.Planned {
 		e.promise(&plan.Promises[i])
 	}
 	return planned
+}
+
+// accrue stops or starts the age of a record, if it is still pending.
+func (e *entry) accrue(a core.Accrual) {
+	if job := e.job(a.Job); job != nil && job.State == core.JobPending && job.Paused().NotAccruing != a.Stops {
+		pause := job.Paused()
+		pause.NotAccruing, pause.Accrues = a.Stops, e.at
+		e.editJob(a.Job).SetPause(pause)
+	}
 }
 
 // promise notes when and where a record is to start at the latest, if it still waits.
@@ -246,6 +258,9 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	e.account.take(e.takesOf(job))
 	if e.nodesInUse != nil {
 		e.nodesInUse.Add(e.classes.Of(e.rules, job.Spec), job.Placements)
+	}
+	if e.runSeconds != nil {
+		e.runSeconds.Add(e.classes.Of(e.rules, job.Spec), job, e.at)
 	}
 	e.charge(job, starts)
 	if job.Spec.On().ExclusiveUser {

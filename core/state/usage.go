@@ -1,8 +1,12 @@
 package state
 
 import (
+	"cmp"
 	"iter"
+	"maps"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -36,27 +40,38 @@ func (v *View) Used(c *cluster.Count) uint64 { return account{v.usage}.used(c) }
 // Usage yields all limited counts of which anything is taken.
 func (v *View) Usage() iter.Seq[*Usage] { return records(v.usage) }
 
-// LimitUsage is a limit and what jobs take of it at the moment.
+// LimitUsage is a limit and what jobs take of it at the moment, in the units of the specification.
 type LimitUsage struct {
 	cluster.Limit
 	Used uint64
 }
 
-// Limits returns every limit on what jobs take together.
-func (v *View) Limits() []LimitUsage {
+// Limits returns every limit on what jobs take together, at the time of the last entry.
+func (v *View) Limits() []LimitUsage { return v.LimitsAt(v.Time()) }
+
+// LimitsAt is Limits at a later time.
+func (v *View) LimitsAt(now time.Time) []LimitUsage {
 	var all []LimitUsage
 	inUse := sync.OnceValue(func() cluster.NodesInUse { return cluster.FindNodesInUse(v.rules, v.Allocated()) })
+	timed := v.rules.TimedUsage(v.Pending(), v.Allocated(), now)
+	counts := slices.SortedFunc(maps.Keys(timed), func(a, b cluster.Count) int { return cmp.Compare(usageKey(&a), usageKey(&b)) })
 	for _, limit := range v.rules.Limits(func(yield func(*cluster.Count) bool) {
 		for u := range v.Usage() {
 			if !yield(&u.Count) {
 				return
 			}
 		}
+		for i := range counts {
+			if !yield(&counts[i]) {
+				return
+			}
+		}
 	}) {
-		used := v.Used(&limit.Count)
+		used := limit.Shown(v.Used(&limit.Count) + timed[limit.Count])
 		if limit.Measure == cluster.Nodes && v.Level() >= cluster.SharesLevel {
 			used = inUse().With(limit.Count, nil)
 		}
+		limit.Most = limit.Shown(limit.Most)
 		all = append(all, LimitUsage{limit, used})
 	}
 	return all
@@ -121,8 +136,7 @@ func countUsage(jobs jobTable, rules *cluster.Rules) index[string, Usage] {
 			class := classes.Of(rules, job.Spec)
 			takes = class.Queued(takes[:0], elements(job))
 			if job.State.Allocated() {
-				held := cluster.Held(job.Spec, job.Placements)
-				takes = class.Takes(takes, &held)
+				takes = heldTakes(takes, class, job)
 			}
 			for _, take := range takes {
 				if at, found := places[take.Limit]; found {
@@ -139,8 +153,13 @@ func countUsage(jobs jobTable, rules *cluster.Rules) index[string, Usage] {
 
 // takesOf returns what a staged record that holds nodes takes of limits.
 func (e *entry) takesOf(job *core.Job) []cluster.Take {
+	return heldTakes(nil, e.classes.Of(e.rules, job.Spec), job)
+}
+
+// heldTakes appends what a job takes of limits for as long as it holds nodes. For minutes, see cluster.RunSeconds.
+func heldTakes(to []cluster.Take, class *cluster.Class, job *core.Job) []cluster.Take {
 	held := cluster.Held(job.Spec, job.Placements)
-	return e.classes.Of(e.rules, job.Spec).Takes(nil, &held)
+	return slices.DeleteFunc(class.Takes(to, &held), func(t cluster.Take) bool { return t.Measure == cluster.Minutes })
 }
 
 // queuedOf returns what a record takes of limits until it is over.

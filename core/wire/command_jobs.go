@@ -57,6 +57,9 @@ func fromApplyPlan(c core.ApplyPlan) *ApplyPlan {
 	for _, w := range c.Plan.Waits {
 		m.Waits = append(m.Waits, &Wait{Job: uint64(w.Job), Reason: string(w.Reason), Message: w.Message, Coded: FromMessage(w.Coded)})
 	}
+	for _, a := range c.Plan.Accruals {
+		m.Accruals = append(m.Accruals, &Accrual{Job: uint64(a.Job), Stops: a.Stops})
+	}
 	for _, id := range c.Plan.Expired {
 		m.Expired = append(m.Expired, uint64(id))
 	}
@@ -83,6 +86,9 @@ func toApplyPlan(m *ApplyPlan) (_ core.Command, err error) {
 		c.Plan.Waits = append(c.Plan.Waits, core.Wait{
 			Job: core.JobID(w.GetJob()), Reason: core.Reason(w.GetReason()), Message: w.GetMessage(), Coded: ToMessage(w.GetCoded()),
 		})
+	}
+	for _, a := range m.GetAccruals() {
+		c.Plan.Accruals = append(c.Plan.Accruals, core.Accrual{Job: core.JobID(a.GetJob()), Stops: a.GetStops()})
 	}
 	for _, id := range m.GetExpired() {
 		c.Plan.Expired = append(c.Plan.Expired, core.JobID(id))

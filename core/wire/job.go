@@ -66,6 +66,8 @@ func setJob(m *Job, j *core.Job, spec *JobSpec) *Job {
 		DelayedUntil:         FromTime(pause.Backoff.Until),
 		FreedAt:              FromTime(pause.Freed),
 		HeldEnd:              fromHeldEnd(pause.End),
+		NotAccruing:          pause.NotAccruing,
+		AccruesAt:            FromTime(pause.Accrues),
 	}
 	if j.Placed != nil {
 		m.Policy, m.Cycle = j.Placed.Policy, j.Placed.Cycle
@@ -201,7 +203,12 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 	if err != nil {
 		return err
 	}
+	accrues, err := ToTime(m.GetAccruesAt())
+	if err != nil {
+		return err
+	}
 	job.SetPause(core.Pause{
+		NotAccruing: m.GetNotAccruing(), Accrues: accrues,
 		Since: since, Earlier: time.Duration(m.GetSuspendedNanoseconds()), PreemptedBy: core.JobID(m.GetPreemptedBy()),
 		Released: released, Recovery: recovery, Freed: freed, End: end,
 		Backoff: core.Backoff{Requeues: m.GetQuickRequeues(), Until: delayed},

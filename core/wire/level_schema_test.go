@@ -26,6 +26,7 @@ func enumerations() map[string][]string {
 		"rowel.v1.Routine.on":        on,
 
 		"spec.partitions.state":                {core.PartitionUp, core.PartitionDown, core.PartitionDrain, core.PartitionInactive},
+		"spec.priority.billing_mode":           {core.BillingSum, core.BillingMax, core.BillingMaxPlusGres},
 		"spec.partitions.preempt":              preempt,
 		"spec.qos.preempt":                     preempt,
 		"spec.rights.others_jobs":              {core.OthersFull, core.OthersRedacted, core.OthersHidden},
@@ -124,6 +125,7 @@ func TestUnreleasedKeysAndValuesAreRefused(t *testing.T) {
 		"spec.slurm":                       {3, replace(core.ClusterSpec{Slurm: core.SlurmSettings{Strict: true}})},
 		"spec.lost_hardware":               {5, replace(core.ClusterSpec{LostHardware: core.LostHardware{Drain: new(true)}})},
 		"spec.priority.prorate_shards":     {5, replace(core.ClusterSpec{Priority: core.PriorityRules{ProrateShards: new(false)}})},
+		"spec.qos.limits.group.minutes":    {5, replace(core.ClusterSpec{QOS: []core.QOS{{Limits: core.Limits{Group: core.Bounds{Minutes: "cpu=0"}}}}})},
 		"spec.jobs.prefer_most_nodes":      {5, replace(core.ClusterSpec{Jobs: core.JobRules{PreferMostNodes: new(false)}})},
 		"spec.partitions.jobs.recovery_grace": {5, core.EditSpec{SpecEdit: core.SpecEdit{Blocks: core.ClusterSpec{
 			Partitions: []core.Partition{{Jobs: core.JobRules{RecoveryGrace: new(core.Duration(0))}}},

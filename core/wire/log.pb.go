@@ -2215,6 +2215,7 @@ type ApplyPlan struct {
 	Preempts      []*Preempt             `protobuf:"bytes,6,rep,name=preempts,proto3" json:"preempts,omitempty"`
 	Promises      []*Promise             `protobuf:"bytes,7,rep,name=promises,proto3" json:"promises,omitempty"` // backfill reservations that changed
 	State         []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"`      // of the policy
+	Accruals      []*Accrual             `protobuf:"bytes,30,rep,name=accruals,proto3" json:"accruals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2305,6 +2306,66 @@ func (x *ApplyPlan) GetState() []*StateChange {
 	return nil
 }
 
+func (x *ApplyPlan) GetAccruals() []*Accrual {
+	if x != nil {
+		return x.Accruals
+	}
+	return nil
+}
+
+// Stops the age priority of a pending job, or starts it from zero.
+type Accrual struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Stops         bool                   `protobuf:"varint,2,opt,name=stops,proto3" json:"stops,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Accrual) Reset() {
+	*x = Accrual{}
+	mi := &file_core_wire_log_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Accrual) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Accrual) ProtoMessage() {}
+
+func (x *Accrual) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Accrual.ProtoReflect.Descriptor instead.
+func (*Accrual) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Accrual) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *Accrual) GetStops() bool {
+	if x != nil {
+		return x.Stops
+	}
+	return false
+}
+
 // A backfill reservation: the latest start time and the nodes of a pending job.
 type Promise struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2319,7 +2380,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2392,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2405,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -2393,7 +2454,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2405,7 +2466,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2418,7 +2479,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -2449,7 +2510,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2522,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2535,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -2530,7 +2591,7 @@ type SharedGPU struct {
 
 func (x *SharedGPU) Reset() {
 	*x = SharedGPU{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2542,7 +2603,7 @@ func (x *SharedGPU) String() string {
 func (*SharedGPU) ProtoMessage() {}
 
 func (x *SharedGPU) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2555,7 +2616,7 @@ func (x *SharedGPU) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedGPU.ProtoReflect.Descriptor instead.
 func (*SharedGPU) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SharedGPU) GetType() string {
@@ -2583,7 +2644,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2595,7 +2656,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2608,7 +2669,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -2637,7 +2698,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2649,7 +2710,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2662,7 +2723,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -2702,7 +2763,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2714,7 +2775,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2727,7 +2788,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -2760,7 +2821,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2833,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2846,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -2903,7 +2964,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2915,7 +2976,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2928,7 +2989,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -2954,7 +3015,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2966,7 +3027,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2979,7 +3040,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -3002,7 +3063,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3014,7 +3075,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3027,7 +3088,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -3075,7 +3136,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3087,7 +3148,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3100,7 +3161,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -3176,7 +3237,7 @@ type JobAttempt struct {
 
 func (x *JobAttempt) Reset() {
 	*x = JobAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3188,7 +3249,7 @@ func (x *JobAttempt) String() string {
 func (*JobAttempt) ProtoMessage() {}
 
 func (x *JobAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3262,7 @@ func (x *JobAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
 func (*JobAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *JobAttempt) GetJob() uint64 {
@@ -3231,7 +3292,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3243,7 +3304,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3256,7 +3317,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DrainNode) GetName() string {
@@ -3303,7 +3364,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3315,7 +3376,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3328,7 +3389,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -3350,7 +3411,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3362,7 +3423,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3375,7 +3436,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NodeMark) GetName() string {
@@ -3415,7 +3476,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3427,7 +3488,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3440,7 +3501,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -3463,7 +3524,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3475,7 +3536,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3488,7 +3549,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Judgement) GetNode() string {
@@ -3536,7 +3597,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3548,7 +3609,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3561,7 +3622,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -3588,7 +3649,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3600,7 +3661,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3613,7 +3674,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -3639,7 +3700,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3651,7 +3712,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3664,7 +3725,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -3686,7 +3747,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3698,7 +3759,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3711,7 +3772,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -3754,7 +3815,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3766,7 +3827,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3779,7 +3840,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -3826,7 +3887,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +3899,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +3912,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -3949,7 +4010,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3961,7 +4022,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3974,7 +4035,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -4498,7 +4559,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4510,7 +4571,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4523,7 +4584,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -4590,7 +4651,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4602,7 +4663,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4615,7 +4676,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -4674,7 +4735,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4686,7 +4747,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4699,7 +4760,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -4748,7 +4809,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +4821,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +4834,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -4802,7 +4863,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +4875,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +4888,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -4864,7 +4925,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4876,7 +4937,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4889,7 +4950,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -4934,7 +4995,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4946,7 +5007,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4959,7 +5020,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -5009,7 +5070,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5021,7 +5082,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5034,7 +5095,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -5069,7 +5130,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5081,7 +5142,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5094,7 +5155,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -5129,7 +5190,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5141,7 +5202,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5154,7 +5215,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -5175,7 +5236,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5248,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5261,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -5237,7 +5298,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5249,7 +5310,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5262,7 +5323,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -5303,7 +5364,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5315,7 +5376,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5328,7 +5389,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -5523,7 +5584,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fgres_per_job\x18\r \x01(\tR\n" +
 	"gresPerJob\x12\x1a\n" +
 	"\blicenses\x18\x0e \x01(\tR\blicenses\x12\x1c\n" +
-	"\texclusive\x18\x0f \x01(\bR\texclusive\"\xad\x02\n" +
+	"\texclusive\x18\x0f \x01(\bR\texclusive\"\xdc\x02\n" +
 	"\tApplyPlan\x12\x16\n" +
 	"\x06policy\x18\x01 \x01(\tR\x06policy\x12\x14\n" +
 	"\x05cycle\x18\x02 \x01(\x04R\x05cycle\x12'\n" +
@@ -5532,7 +5593,11 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\aexpired\x18\x05 \x03(\x04R\aexpired\x12-\n" +
 	"\bpreempts\x18\x06 \x03(\v2\x11.rowel.v1.PreemptR\bpreempts\x12-\n" +
 	"\bpromises\x18\a \x03(\v2\x11.rowel.v1.PromiseR\bpromises\x12+\n" +
-	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"\xa8\x01\n" +
+	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\x12-\n" +
+	"\baccruals\x18\x1e \x03(\v2\x11.rowel.v1.AccrualR\baccruals\"1\n" +
+	"\aAccrual\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x14\n" +
+	"\x05stops\x18\x02 \x01(\bR\x05stops\"\xa8\x01\n" +
 	"\aPromise\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
@@ -5784,7 +5849,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -5809,101 +5874,102 @@ var (
 		(*UpdateJobs)(nil),            // 20: rowel.v1.UpdateJobs
 		(*JobSize)(nil),               // 21: rowel.v1.JobSize
 		(*ApplyPlan)(nil),             // 22: rowel.v1.ApplyPlan
-		(*Promise)(nil),               // 23: rowel.v1.Promise
-		(*Preempt)(nil),               // 24: rowel.v1.Preempt
-		(*Start)(nil),                 // 25: rowel.v1.Start
-		(*SharedGPU)(nil),             // 26: rowel.v1.SharedGPU
-		(*NodeShare)(nil),             // 27: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 28: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 29: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 30: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 31: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 32: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 33: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 34: rowel.v1.RegisterNode
-		(*JobAttempt)(nil),            // 35: rowel.v1.JobAttempt
-		(*DrainNode)(nil),             // 36: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 37: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 38: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 39: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 40: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 41: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 42: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 43: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 44: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 45: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 46: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 47: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 48: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 49: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 50: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 51: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 52: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 53: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 54: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 55: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 56: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 57: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 58: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 59: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 60: rowel.v1.ResetUsage
-		nil,                           // 61: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 62: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 63: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 64: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 65: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 66: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 67: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 68: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 69: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 70: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 71: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 72: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 73: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 74: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 75: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 76: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 77: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 78: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 79: rowel.v1.ControlRuns
-		(*AuditEvent)(nil),            // 80: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 81: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 82: rowel.v1.Token
-		(*Certificate)(nil),           // 83: rowel.v1.Certificate
-		(*Revocation)(nil),            // 84: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 85: rowel.v1.JobSpec
-		(*Payload)(nil),               // 86: rowel.v1.Payload
-		(*StateChange)(nil),           // 87: rowel.v1.StateChange
-		(*JobRef)(nil),                // 88: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 89: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 90: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 91: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 92: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 93: rowel.v1.CodedMessage
-		JobState(0),                   // 94: rowel.v1.JobState
-		(*Usage)(nil),                 // 95: rowel.v1.Usage
-		(*StepRecord)(nil),            // 96: rowel.v1.StepRecord
-		(*Resources)(nil),             // 97: rowel.v1.Resources
-		(*Member)(nil),                // 98: rowel.v1.Member
-		(*Node)(nil),                  // 99: rowel.v1.Node
-		(*Job)(nil),                   // 100: rowel.v1.Job
-		(*Plugin)(nil),                // 101: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 102: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 103: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 104: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 105: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 106: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 107: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 108: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 109: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 110: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 111: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 112: rowel.v1.Allowance
-		(*Outage)(nil),                // 113: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 114: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 115: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 116: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 117: rowel.v1.EditedBlock
+		(*Accrual)(nil),               // 23: rowel.v1.Accrual
+		(*Promise)(nil),               // 24: rowel.v1.Promise
+		(*Preempt)(nil),               // 25: rowel.v1.Preempt
+		(*Start)(nil),                 // 26: rowel.v1.Start
+		(*SharedGPU)(nil),             // 27: rowel.v1.SharedGPU
+		(*NodeShare)(nil),             // 28: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 29: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 30: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 31: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 32: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 33: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 34: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 35: rowel.v1.RegisterNode
+		(*JobAttempt)(nil),            // 36: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 37: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 38: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 39: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 40: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 41: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 42: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 43: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 44: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 45: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 46: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 47: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 48: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 49: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 50: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 51: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 52: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 53: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 54: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 55: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 56: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 57: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 58: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 59: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 60: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 61: rowel.v1.ResetUsage
+		nil,                           // 62: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 63: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 64: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 65: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 66: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 67: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 68: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 69: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 70: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 71: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 72: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 73: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 74: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 75: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 76: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 77: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 78: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 79: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 80: rowel.v1.ControlRuns
+		(*AuditEvent)(nil),            // 81: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 82: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 83: rowel.v1.Token
+		(*Certificate)(nil),           // 84: rowel.v1.Certificate
+		(*Revocation)(nil),            // 85: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 86: rowel.v1.JobSpec
+		(*Payload)(nil),               // 87: rowel.v1.Payload
+		(*StateChange)(nil),           // 88: rowel.v1.StateChange
+		(*JobRef)(nil),                // 89: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 90: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 91: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 92: rowel.v1.JobChanges
+		(*timestamppb.Timestamp)(nil), // 93: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 94: rowel.v1.CodedMessage
+		JobState(0),                   // 95: rowel.v1.JobState
+		(*Usage)(nil),                 // 96: rowel.v1.Usage
+		(*StepRecord)(nil),            // 97: rowel.v1.StepRecord
+		(*Resources)(nil),             // 98: rowel.v1.Resources
+		(*Member)(nil),                // 99: rowel.v1.Member
+		(*Node)(nil),                  // 100: rowel.v1.Node
+		(*Job)(nil),                   // 101: rowel.v1.Job
+		(*Plugin)(nil),                // 102: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 103: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 104: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 105: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 106: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 107: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 108: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 109: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 110: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 111: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 112: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 113: rowel.v1.Allowance
+		(*Outage)(nil),                // 114: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 115: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 116: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 117: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 118: rowel.v1.EditedBlock
 	}
 )
 
@@ -5911,149 +5977,150 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	12,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
 	14,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
 	22,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	29,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	34,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	36,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	37,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	42,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	43,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	30,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	35,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	37,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	38,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	43,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	44,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	15,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	16,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	17,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	20,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	62,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	63,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	64,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	65,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	66,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	67,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	68,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	69,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	70,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	71,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	72,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	73,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	44,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	45,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	63,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	64,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	65,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	66,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	67,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	68,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	69,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	70,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	71,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	72,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	73,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	74,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	45,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	46,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	18,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	19,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	39,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	41,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	40,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	42,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	10,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	32,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	31,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	33,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	32,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	6,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	74,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	75,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	76,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	77,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	58,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	60,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	78,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	79,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
-	80,  // 49: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	81,  // 50: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	75,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	76,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	77,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	78,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	59,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	61,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	79,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	80,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	81,  // 49: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	82,  // 50: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
 	2,   // 51: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
 	20,  // 52: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
 	11,  // 53: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	82,  // 54: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	83,  // 55: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	83,  // 56: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	83,  // 57: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	84,  // 58: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	80,  // 59: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	85,  // 60: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	86,  // 61: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	83,  // 54: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	84,  // 55: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	84,  // 56: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	84,  // 57: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	85,  // 58: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	81,  // 59: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	86,  // 60: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	87,  // 61: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	11,  // 62: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
 	13,  // 63: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	87,  // 64: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	88,  // 65: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	89,  // 66: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	90,  // 67: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	90,  // 68: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	90,  // 69: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	90,  // 70: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	90,  // 71: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	87,  // 72: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	90,  // 73: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 74: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	88,  // 64: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	89,  // 65: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	90,  // 66: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	91,  // 67: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 68: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 69: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 70: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	91,  // 71: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	88,  // 72: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	91,  // 73: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	92,  // 74: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
 	21,  // 75: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	25,  // 76: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	28,  // 77: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	24,  // 78: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	23,  // 79: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	87,  // 80: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	92,  // 81: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	27,  // 82: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	25,  // 83: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	27,  // 84: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	26,  // 85: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	93,  // 86: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	30,  // 87: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	94,  // 88: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	92,  // 89: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	95,  // 90: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	96,  // 91: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	33,  // 92: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	95,  // 93: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	61,  // 94: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	97,  // 95: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	35,  // 96: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	38,  // 97: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	92,  // 98: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	40,  // 99: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	92,  // 100: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	98,  // 101: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	48,  // 102: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	98,  // 103: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	49,  // 104: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	53,  // 105: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	99,  // 106: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	100, // 107: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	100, // 108: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	54,  // 109: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	56,  // 110: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	101, // 111: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	102, // 112: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	103, // 113: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	104, // 114: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	105, // 115: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	82,  // 116: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	80,  // 117: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	23,  // 118: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	106, // 119: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	107, // 120: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	108, // 121: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	52,  // 122: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	50,  // 123: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	84,  // 124: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	51,  // 125: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	109, // 126: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	110, // 127: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	111, // 128: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	112, // 129: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	59,  // 130: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	113, // 131: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	114, // 132: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	111, // 133: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	57,  // 134: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	83,  // 135: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	115, // 136: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	86,  // 137: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	55,  // 138: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	116, // 139: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	117, // 140: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	141, // [141:141] is the sub-list for method output_type
-	141, // [141:141] is the sub-list for method input_type
-	141, // [141:141] is the sub-list for extension type_name
-	141, // [141:141] is the sub-list for extension extendee
-	0,   // [0:141] is the sub-list for field type_name
+	26,  // 76: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	29,  // 77: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	25,  // 78: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	24,  // 79: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	88,  // 80: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	23,  // 81: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	93,  // 82: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	28,  // 83: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	26,  // 84: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	28,  // 85: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	27,  // 86: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	94,  // 87: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	31,  // 88: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	95,  // 89: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	93,  // 90: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	96,  // 91: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	97,  // 92: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	34,  // 93: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	96,  // 94: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	62,  // 95: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	98,  // 96: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	36,  // 97: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	39,  // 98: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	93,  // 99: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	41,  // 100: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	93,  // 101: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	99,  // 102: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	49,  // 103: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	99,  // 104: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	50,  // 105: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	54,  // 106: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	100, // 107: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	101, // 108: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	101, // 109: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	55,  // 110: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	57,  // 111: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	102, // 112: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	103, // 113: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	104, // 114: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	105, // 115: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	106, // 116: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	83,  // 117: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	81,  // 118: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	24,  // 119: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	107, // 120: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	108, // 121: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	109, // 122: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	53,  // 123: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	51,  // 124: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	85,  // 125: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	52,  // 126: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	110, // 127: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	111, // 128: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	112, // 129: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	113, // 130: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	60,  // 131: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	114, // 132: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	115, // 133: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	112, // 134: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	58,  // 135: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	84,  // 136: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	116, // 137: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	87,  // 138: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	56,  // 139: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	117, // 140: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	118, // 141: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	142, // [142:142] is the sub-list for method output_type
+	142, // [142:142] is the sub-list for method input_type
+	142, // [142:142] is the sub-list for extension type_name
+	142, // [142:142] is the sub-list for extension extendee
+	0,   // [0:142] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -6123,7 +6190,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_ControlRuns)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[14].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[47].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[48].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -6164,7 +6231,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   62,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1489,6 +1489,8 @@ type Job struct {
 	FreedAt              *timestamppb.Timestamp `protobuf:"bytes,71,opt,name=freed_at,json=freedAt,proto3" json:"freed_at,omitempty"`                    // when a job that it preempted last exited
 	Coded                *CodedMessage          `protobuf:"bytes,72,opt,name=coded,proto3" json:"coded,omitempty"`                                       // the message; not set: free text, or stored below feature level 6
 	HeldEnd              *HeldEnd               `protobuf:"bytes,73,opt,name=held_end,json=heldEnd,proto3" json:"held_end,omitempty"`
+	NotAccruing          bool                   `protobuf:"varint,90,opt,name=not_accruing,json=notAccruing,proto3" json:"not_accruing,omitempty"` // a limit on accruing jobs stops its age priority
+	AccruesAt            *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`        // when that last changed
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1813,6 +1815,20 @@ func (x *Job) GetCoded() *CodedMessage {
 func (x *Job) GetHeldEnd() *HeldEnd {
 	if x != nil {
 		return x.HeldEnd
+	}
+	return nil
+}
+
+func (x *Job) GetNotAccruing() bool {
+	if x != nil {
+		return x.NotAccruing
+	}
+	return false
+}
+
+func (x *Job) GetAccruesAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AccruesAt
 	}
 	return nil
 }
@@ -3880,7 +3896,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xec\f\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xca\r\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -3931,7 +3947,10 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\rdelayed_until\x18F \x01(\v2\x1a.google.protobuf.TimestampR\fdelayedUntil\x125\n" +
 	"\bfreed_at\x18G \x01(\v2\x1a.google.protobuf.TimestampR\afreedAt\x12,\n" +
 	"\x05coded\x18H \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\x12,\n" +
-	"\bheld_end\x18I \x01(\v2\x11.rowel.v1.HeldEndR\aheldEnd\"\x9d\x01\n" +
+	"\bheld_end\x18I \x01(\v2\x11.rowel.v1.HeldEndR\aheldEnd\x12!\n" +
+	"\fnot_accruing\x18Z \x01(\bR\vnotAccruing\x129\n" +
+	"\n" +
+	"accrues_at\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\taccruesAt\"\x9d\x01\n" +
 	"\aHeldEnd\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x127\n" +
 	"\texited_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bexitedAt\x12'\n" +
@@ -4283,43 +4302,44 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	38, // 28: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
 	39, // 29: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
 	14, // 30: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
-	38, // 31: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
-	38, // 32: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
-	16, // 33: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	35, // 34: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 35: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 36: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	38, // 37: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	38, // 38: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	21, // 39: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	22, // 40: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	18, // 41: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	38, // 42: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
-	38, // 43: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	19, // 44: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	38, // 45: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	38, // 46: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	38, // 47: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	40, // 48: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	40, // 49: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	24, // 50: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	36, // 51: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	25, // 52: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	37, // 53: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 54: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	27, // 55: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	28, // 56: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 57: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	30, // 58: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	32, // 59: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	38, // 60: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	38, // 61: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 62: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	63, // [63:63] is the sub-list for method output_type
-	63, // [63:63] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	38, // 31: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
+	38, // 32: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
+	38, // 33: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
+	16, // 34: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	35, // 35: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 36: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 37: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	38, // 38: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	38, // 39: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	21, // 40: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	22, // 41: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	18, // 42: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	38, // 43: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
+	38, // 44: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	19, // 45: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	38, // 46: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	38, // 47: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	38, // 48: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	40, // 49: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	40, // 50: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	24, // 51: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	36, // 52: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	25, // 53: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	37, // 54: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 55: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	27, // 56: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	28, // 57: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 58: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	30, // 59: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	32, // 60: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	38, // 61: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	38, // 62: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 63: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	64, // [64:64] is the sub-list for method output_type
+	64, // [64:64] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }

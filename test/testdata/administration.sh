@@ -28,7 +28,7 @@ refuses CPUs scontrol update JobId="$job" CPUsPerTask=99999999
 scancel "$job"
 refuses 'Nothing new added' sacctmgr -i add user ANN Account=LAB
 refuses 'Nothing deleted' sacctmgr -i delete user ann cluster=other
-refuses 'MaxTRESPerNode is not supported' sacctmgr -i modify user ann set MaxJobs=1 MaxTRESPerNode=cpu=1
+refuses 'raise its Fairshare' sacctmgr -i modify user ann set MaxJobs=1 Priority=5
 refuses 'plugin activate budget' sacctmgr -i modify account lab set GrpTRESMins=cpu=90
 prints 'Changes Discarded' sacctmgr delete user ann </dev/null
 

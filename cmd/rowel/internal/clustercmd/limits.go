@@ -24,8 +24,8 @@ type limitOutput struct {
 	Of      string  `json:"of"`      // scope: qos, account, member (one user in one account) or license
 	Name    string  `json:"name"`    // QOS, account or license name
 	User    *string `json:"user"`    // user that the limit applies to; null: all users
-	Measure string  `json:"measure"` // jobs, submitted, nodes, cpus, memory_mib, gpus, gres, licenses
-	Gres    *string `json:"gres"`    // resource name if measure is gres
+	Measure string  `json:"measure"` // jobs, submitted, nodes, cpus, memory_mib, gpus, gres, licenses, billing, run_minutes, accruing
+	Gres    *string `json:"gres"`    // resource name if measure is gres, licenses or run_minutes
 	Used    uint64  `json:"used"`    // current usage
 	Most    uint64  `json:"most"`    // the limit
 }
@@ -91,6 +91,12 @@ func writeLimits(w io.Writer, list []api.LimitUsage, header bool) error {
 			measure = "memory"
 		case cluster.Gres:
 			measure = l.Gres
+		case cluster.Minutes:
+			measure = "run_minutes/" + l.Gres
+		case cluster.Licenses:
+			if l.Gres != "" {
+				measure = "license/" + l.Gres
+			}
 		}
 		t.Add(string(l.Scope), l.Name, l.User, measure, amount(l.Used), amount(l.Most))
 	}

@@ -117,7 +117,8 @@ func TestQOSTable(t *testing.T) {
 		"  Name  Priority\n":                      `f:1: missing header with the column Name: use the output of "sacctmgr -P show qos"`,
 	} {
 		write(t, "f", text)
-		if got := show(ReadQOS("f")); got != want {
+		records, _, err := ReadQOS("f")
+		if got := show(records, err); got != want {
 			t.Errorf("%q:\n got %s\nwant %s", text, got, want)
 		}
 	}

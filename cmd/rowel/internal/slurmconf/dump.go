@@ -112,12 +112,11 @@ func unquotedEnd(text string) int {
 
 // ReadQOS reads the output of "sacctmgr -P show qos" as the records that newer versions of Slurm put into a dump.
 // Empty cells give no setting.
-func ReadQOS(path string) (records []Record, err error) {
+func ReadQOS(path string) (records []Record, header []string, err error) {
 	text, err := readText(path)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var header []string
 	name := -1
 	for l := range lines(path, text, uncommentDump) {
 		cells := strings.Split(l.text, "|")
@@ -132,10 +131,10 @@ func ReadQOS(path string) (records []Record, err error) {
 			continue
 		}
 		if len(cells) != len(header) {
-			return nil, l.first.Errorf("invalid row: expected %d columns, found %d", len(header), len(cells))
+			return nil, nil, l.first.Errorf("invalid row: expected %d columns, found %d", len(header), len(cells))
 		}
 		if cells[name] == "" {
-			return nil, l.first.Errorf("invalid row: missing name")
+			return nil, nil, l.first.Errorf("invalid row: missing name")
 		}
 		record := Record{{l.first, "QOS", cells[name]}}
 		for i, cell := range cells {
@@ -146,7 +145,7 @@ func ReadQOS(path string) (records []Record, err error) {
 		records = append(records, record)
 	}
 	if name < 0 {
-		return nil, Position{path, 1}.Errorf(`missing header with the column Name: use the output of "sacctmgr -P show qos"`)
+		return nil, nil, Position{path, 1}.Errorf(`missing header with the column Name: use the output of "sacctmgr -P show qos"`)
 	}
-	return records, nil
+	return records, header, nil
 }

@@ -45,7 +45,7 @@ func (im *importer) convertAccounting() {
 	for _, file := range []struct {
 		path string
 		read func(string) ([]slurmconf.Record, error)
-	}{{im.QOS, slurmconf.ReadQOS}, {im.Dump, slurmconf.ReadDump}} {
+	}{{im.QOS, im.readQOSFile}, {im.Dump, slurmconf.ReadDump}} {
 		if file.path == "" {
 			continue
 		}
@@ -150,6 +150,7 @@ func (im *importer) readAssociation(a *association, line settings) {
 	most := im.jobLimits(line)
 	im.count(most, limitJobs, im.take(line, "maxjobs"))
 	im.count(most, limitSubmitted, im.take(line, "maxsubmitjobs", "maxsubmit"))
+	im.count(most, limitAccruing, im.take(line, "maxjobsaccrue"))
 	a.limits = core.Limits{Group: im.bounds(im.groupLimits(line)), Max: im.bounds(most)}
 }
 

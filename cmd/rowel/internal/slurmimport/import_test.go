@@ -97,14 +97,14 @@ func TestImportedRulesAdmitTheJobsThatSlurmDid(t *testing.T) {
 		{core.JobSpec{User: "dora"}, "has no account"},
 		{core.JobSpec{User: "cy"}, "does not allow account guests"},
 		{core.JobSpec{User: "cy", Partition: "lab", Nodes: 2}, ""},
-		{core.JobSpec{User: "cy", Partition: "lab"}, "at least 2 CPUs"},
+		{core.JobSpec{User: "cy", Partition: "lab"}, "waits for QOSMinCpuNotSatisfied"},
 		{core.JobSpec{User: "cy", Partition: "lab", QOS: "normal"}, "is not allowed to use QOS normal"},
 		{core.JobSpec{User: "cy", Partition: "gpu"}, "allowed: physics"},
 		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 7 * day}, ""}, // her own limit replaces her account's
-		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 8 * day}, "maximum time limit of 168h"},
+		{core.JobSpec{User: "ann", Partition: "lab", TimeLimit: 8 * day}, "waits for AssocMaxWallDurationPerJobLimit"},
 		{core.JobSpec{User: "ann", Partition: "staff"}, "none of these groups: nobody-knows"},
 		{core.JobSpec{User: "ann", Partition: "admin"}, "allowed: root"},
-		{core.JobSpec{User: "ann", Nodes: 5}, "at most 4 nodes"},
+		{core.JobSpec{User: "ann", Nodes: 5}, "waits for AssocMaxNodePerJobLimit"},
 		{core.JobSpec{User: "bob"}, ""},
 		{core.JobSpec{User: "bob", Partition: "gpu"}, "cannot use account physics in partition gpu"},
 		{core.JobSpec{User: "bob", QOS: "short"}, ""},
@@ -114,7 +114,11 @@ func TestImportedRulesAdmitTheJobsThatSlurmDid(t *testing.T) {
 		job.Nodes, job.Tasks, job.CPUsPerTask = max(job.Nodes, 1), max(job.Nodes, 1), 1
 		job.UID, job.Terms = 1000, &core.Terms{Groups: "lab"}
 		rules.Assign(&job)
-		err := rules.Class(cluster.KeyOf(&job)).Admit(&job)
+		class := rules.Class(cluster.KeyOf(&job))
+		err := class.Admit(&job)
+		if waits := class.Standing(&job, job.Nodes); err == nil && waits != (cluster.Verdict{}) {
+			err = fmt.Errorf("waits for %s", waits.Reason)
+		}
 		if (err == nil) != (test.refusal == "") || err != nil && !strings.Contains(err.Error(), test.refusal) {
 			t.Errorf("%s in %s: got %v, want %q", job.User, job.Partition, err, test.refusal)
 		}
@@ -217,7 +221,13 @@ func TestConversions(t *testing.T) {
 			conf: partition, dump: "QOS - fast:MaxTRESPerUser=gres/gpu=0:MaxWallDurationPerJob=90\nUser - ann",
 			want: `qos "fast" { limits { per_user { gpus = 0 } per_job { wall = "1h30m" } } overrides_accounts = true }`,
 		},
-		{conf: partition, dump: "User - ann:GrpTRES=gres/gpu:a100=0", want: "restriction GrpTRES: gres/gpu:a100=0 is not enforced"},
+		{conf: partition, dump: "User - ann:GrpTRES=gres/gpu:a100=0", want: `group { tres = "gres/gpu:a100=0" }`},
+		{conf: partition, dump: "User - ann:GrpTRES=energy=5", want: "restriction GrpTRES: energy=5 is not enforced"},
+		{
+			conf: partition, dump: "User - ann:GrpTRESRunMins=cpu=0,mem=1G:GrpJobsAccrue=3:MaxTRESMinsPerJob=license/x=9:MaxJobsAccrue=2",
+			want: `group { minutes = "cpu=0,mem=1024" accruing = 3 } max { minutes = "license/x=9" accruing = 2 }`,
+		},
+		{conf: "PriorityFlags=MAX_TRES,FAIR_TREE" + partition, want: `billing_mode = "max"`},
 		{
 			conf: "SelectTypeParameters=CR_Core" + partition, dump: "User - ann:GrpTRES=mem=1G",
 			want: "restriction PartitionName: does not count memory",

@@ -26,6 +26,9 @@ func (im *importer) convertJobRules() {
 		rules.WholeNodes = new(true)
 	}
 	rules.ExclusiveMemory = new(false)
+	if im.Dump != "" || im.QOS != "" {
+		rules.DenyOnLimit = new(false) // Slurm's default
+	}
 	if !convertResources(&rules, lower(im.global["selecttypeparameters"])) {
 		convertResources(&rules, defaultResources)
 	}

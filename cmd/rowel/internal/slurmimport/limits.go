@@ -16,11 +16,16 @@ import (
 const (
 	limitJobs      = "jobs"
 	limitSubmitted = "submitted"
+	limitAccruing  = "accruing"
 	limitWall      = "wall" // seconds
 	limitCPUs      = "cpu"
 	limitMemory    = "mem" // MiB
 	limitNodes     = "node"
 	limitGPUs      = "gres/gpu"
+
+	// These precede the key of a resource.
+	limitMinutes = "minutes:"
+	limitPerNode = "per_node:"
 )
 
 type limit struct {
@@ -39,6 +44,9 @@ func (im *importer) groupLimits(line settings) limits {
 	im.count(l, limitNodes, im.take(line, "grpnodes"))
 	im.count(l, limitMemory, im.take(line, "grpmemory", "grpmem"))
 	im.tres(l, im.take(line, "grptres"))
+	im.count(l, limitAccruing, im.take(line, "grpjobsaccrue"))
+	im.count(l, limitMinutes+limitCPUs, im.take(line, "grpcpurunmins"))
+	im.tresAs(l, limitMinutes, im.take(line, "grptresrunmins"))
 	return l
 }
 
@@ -48,6 +56,9 @@ func (im *importer) jobLimits(line settings) limits {
 	im.count(l, limitCPUs, im.take(line, "maxcpusperjob", "maxcpus"))
 	im.count(l, limitNodes, im.take(line, "maxnodesperjob", "maxnodes"))
 	im.tres(l, im.take(line, "maxtresperjob", "maxtres", "maxtrespj"))
+	im.count(l, limitMinutes+limitCPUs, im.take(line, "maxcpuminsperjob", "maxcpumins"))
+	im.tresAs(l, limitMinutes, im.take(line, "maxtresminsperjob", "maxtresmins", "maxtresminspj"))
+	im.tresAs(l, limitPerNode, im.take(line, "maxtrespernode", "maxtrespn"))
 	if s := im.take(line, "maxwalldurationperjob", "maxwall"); s != nil && !isUnlimited(s.Value) {
 		// A limit of 0 admits no job, but means no limit in a specification.
 		l[limitWall] = limit{uint64(max(time.Duration(im.minutes(s))/time.Second, 1)), s}
@@ -97,35 +108,40 @@ func (im *importer) tres(to limits, s *setting) {
 		if name = strings.ToLower(name); typed {
 			name += ":" + kind
 		}
-		if inList("cpu mem node gres/*", name) {
+		if core.IsTRES(name) {
 			im.amount(to, name, item[at+1:], s)
 		} else if !isUnlimited(item[at+1:]) {
-			im.note(Restriction, s, "%s is not enforced: Rowel limits CPUs, memory, nodes and generic resources", item)
+			im.note(Restriction, s, "%s is not enforced: Rowel limits CPUs, memory, nodes, billing, licenses and generic resources", item)
 		}
 	}
 }
 
+// tresAs is tres with a prefix for the keys.
+func (im *importer) tresAs(to limits, prefix string, s *setting) {
+	own := limits{}
+	im.tres(own, s)
+	for key, l := range own {
+		to[prefix+key] = l
+	}
+}
+
 func (im *importer) bounds(l limits) (b core.Bounds) {
-	if len(l) == 0 {
-		return b
-	}
-	counts := map[string]**uint32{
-		limitJobs: &b.Jobs, limitSubmitted: &b.Submitted, limitCPUs: &b.CPUs, limitNodes: &b.Nodes, limitGPUs: &b.GPUs,
-	}
+	counts := map[string]**uint32{limitJobs: &b.Jobs, limitSubmitted: &b.Submitted, limitAccruing: &b.Accruing}
 	for _, key := range slices.Sorted(maps.Keys(l)) {
 		switch most := l[key].most; {
 		case counts[key] != nil:
-			n := uint32(min(most, math.MaxUint32))
-			*counts[key] = &n
-		case key == limitMemory:
-			b.MemoryMiB, im.memoryLimit = &most, cmp.Or(im.memoryLimit, l[key].at)
+			*counts[key] = new(uint32(min(most, math.MaxUint32)))
 		case key == limitWall:
 			b.Wall = core.Duration(time.Duration(most) * time.Second)
+		case strings.HasPrefix(key, limitMinutes):
+			b.Minutes = b.Minutes.With(key[len(limitMinutes):], &most)
+		case strings.HasPrefix(key, limitPerNode):
+			b.PerNode = b.PerNode.With(key[len(limitPerNode):], &most)
 		default:
-			gres, err := core.ParseGres(gresText(strings.TrimPrefix(key, "gres/"), "", most))
-			if b.Gres = b.Gres.Plus(gres); err != nil || most == 0 {
-				im.note(Restriction, l[key].at, "%s=%d is not enforced: such a limit must be from 1 to 1048576", key, most)
-			}
+			b.SetResource(key, &most)
+		}
+		if key == limitMemory || key == limitMinutes+limitMemory || key == limitPerNode+limitMemory {
+			im.memoryLimit = cmp.Or(im.memoryLimit, l[key].at)
 		}
 	}
 	return b

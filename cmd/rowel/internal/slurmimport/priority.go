@@ -1,6 +1,7 @@
 package slurmimport
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -33,6 +34,7 @@ func (im *importer) convertPriority() {
 	if rules.FairShare > 0 && im.sharedUsage != nil {
 		im.note(Changed, im.sharedUsage, "for this and all other users, fair share adds up the usage of an account in all partitions")
 	}
+	im.convertPriorityFlags(im.take(im.global, "priorityflags"))
 	rules.FavorSmall = im.yes(im.take(im.global, "priorityfavorsmall"))
 	for key, period := range map[string]*core.Duration{
 		"prioritymaxage": &rules.MaxAge, "prioritydecayhalflife": &rules.HalfLife,
@@ -41,6 +43,21 @@ func (im *importer) convertPriority() {
 		if *period = im.minutes(s); s != nil && *period == 0 {
 			*period = core.Duration(core.MaxTimeLimit)
 			im.note(Changed, s, "imported as ten years")
+		}
+	}
+}
+
+func (im *importer) convertPriorityFlags(s *setting) {
+	rules := &im.spec.Priority
+	for _, flag := range split(lower(s)) {
+		switch flag {
+		case "max_tres":
+			rules.BillingMode = cmp.Or(rules.BillingMode, core.BillingMax)
+		case "max_tres_gres":
+			rules.BillingMode = core.BillingMaxPlusGres
+		case "0", "none", "fair_tree":
+		default:
+			im.note(Unsupported, s, "%s is left out: of these flags, Rowel has FAIR_TREE, MAX_TRES and MAX_TRES_GRES", strings.ToUpper(flag))
 		}
 	}
 }

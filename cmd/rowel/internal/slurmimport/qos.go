@@ -1,12 +1,15 @@
 package slurmimport
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -16,6 +19,19 @@ const defaultQOS = "normal"
 type qos struct {
 	core.QOS
 	preempts, preemptMode *setting
+}
+
+// readQOSFile reads a table of QOS, and reports the limits for which it has no column.
+func (im *importer) readQOSFile(path string) ([]slurmconf.Record, error) {
+	records, header, err := slurmconf.ReadQOS(path)
+	absent := slices.DeleteFunc(strings.Fields("GrpJobsAccrue MaxJobsAccruePU MaxJobsAccruePA MinPrioThres LimitFactor"), func(column string) bool {
+		return slices.ContainsFunc(header, func(title string) bool { return strings.EqualFold(title, column) })
+	})
+	if len(absent) > 0 && len(records) > 0 {
+		im.note(Restriction, records[0][0], "any %s of this and the other QOS is lost, because the file has no such column: "+
+			"export it with the format= in docs/slurm.md", strings.Join(absent, ", "))
+	}
+	return records, err
 }
 
 func (im *importer) readQOS(first *setting, line settings) {
@@ -45,6 +61,10 @@ func (im *importer) readQOS(first *setting, line settings) {
 	im.count(perAccount, limitJobs, im.take(line, "maxjobsperaccount", "maxjobspa"))
 	im.count(perAccount, limitSubmitted, im.take(line, "maxsubmitjobsperaccount", "maxsubmitjobspa", "maxsubmitpa"))
 	im.tres(perAccount, im.take(line, "maxtresperaccount", "maxtrespa"))
+	im.count(perUser, limitAccruing, im.take(line, "maxjobsaccrueperuser", "maxjobsaccruepu"))
+	im.count(perAccount, limitAccruing, im.take(line, "maxjobsaccrueperaccount", "maxjobsaccruepa"))
+	im.tresAs(perUser, limitMinutes, im.take(line, "maxtresrunminsperuser", "maxtresrunminspu"))
+	im.tresAs(perAccount, limitMinutes, im.take(line, "maxtresrunminsperaccount", "maxtresrunminspa"))
 	im.count(least, limitCPUs, im.take(line, "mincpusperjob", "mincpus"))
 	im.tres(least, im.take(line, "mintresperjob", "mintres"))
 	q.Limits = core.Limits{
@@ -53,20 +73,14 @@ func (im *importer) readQOS(first *setting, line settings) {
 	}
 	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
 	q.MinRunTime = im.exemptTime(im.take(line, "preemptexempttime"))
-	if (q.Limits != core.Limits{} || im.Dump != "") && !strings.Contains(lower(line["flags"]), "denyonlimit") {
-		im.note(Changed, first, "a job that exceeds a limit by itself is refused, as with Flags=DenyOnLimit")
-	}
-	if s := im.take(line, "flags"); s != nil {
-		for _, flag := range split(s.Value) {
-			switch strings.ToLower(flag) {
-			case "denyonlimit": // Rowel always refuses such jobs
-			case "overpartqos":
-				q.OverridesPartition = true
-			case "requiresreservation", "relative":
-				im.note(Restriction, s, "the flag %s is not enforced", flag)
-			default:
-				im.note(Unsupported, s, "Rowel has no flag %s", flag)
-			}
+	flags := cmp.Or(im.take(line, "flags"), &setting{})
+	for _, flag := range split(flags.Value) {
+		switch name := strings.TrimPrefix(flag, "-"); {
+		case acctedit.SetFlag(&q.QOS, name, name == flag), strings.EqualFold(name, "PartQOS"): // Slurm derives that one
+		case inList("relative enforceusagethreshold usagefactorsafe", strings.ToLower(name)):
+			im.note(Restriction, flags, "the flag %s is not enforced: %s", flag, acctedit.Remedy(name))
+		default:
+			im.note(Unsupported, flags, "Rowel has no flag %s: %s", flag, acctedit.Remedy(name))
 		}
 	}
 	im.rest(line, associationRules(), Restriction)

@@ -1,5 +1,7 @@
 package slurmimport
 
+import "github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
+
 // The rules explain the keys that no converter takes. A key without a rule is reported as unknown.
 
 const (
@@ -100,13 +102,14 @@ func associationRules() []rule {
 	return []rule{
 		{Restriction, "grptresmins grpcpumins", "-1", "not enforced: only accounts have budgets, not users or QOS"},
 		{
-			Restriction, "grptresrunmins grpwall grpcpurunmins maxtresmins* maxtresrunmins* maxcpumins* usagethres*", "-1",
+			Restriction, "grpwall", "-1",
 			"not enforced: Rowel's only limit on usage over time is an account's budget, from GrpTRESMins",
 		},
-		{Restriction, "maxtrespernode maxtrespn", "-1", admissionReason},
-		{Restriction, "grpjobsaccrue maxjobsaccrue* minprio*", "-1", "not enforced: all pending jobs gain age priority"},
-		{Restriction, "limitfactor", "-1 1 1.000000", "not enforced: a QOS does not scale the limits of accounts"},
-		{Unsupported, "priority", "0 -1", "accounts and users have no priority factor but fair share"},
+		{Unneeded, "maxtresrunmins", "-1", "Slurm does not enforce it for an association"},
+		{Restriction, "usagethres*", "-1", "not enforced: " + acctedit.Remedy("UsageThres")},
+		{Restriction, "minprio*", "-1", "not enforced: " + acctedit.Remedy("MinPrioThres")},
+		{Restriction, "limitfactor", "-1 1 1.000000", "not enforced: " + acctedit.Remedy("LimitFactor")},
+		{Unsupported, "priority", "0 -1", "accounts and users have no priority factor: " + acctedit.Remedy("Priority")},
 		{Unsupported, "gracetime", "0 -1 00:00:00", "a preempted job has agent.kill_wait to end"},
 		{Unsupported, "wckey* defaultwckey", "", "a job may give any --wckey, and has no default"},
 		{Unsupported, "flags", "", "accounts have no flags"},

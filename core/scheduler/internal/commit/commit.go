@@ -74,6 +74,9 @@ func (c Committer) split(plan core.Plan) (parts []core.Plan) {
 		}
 		parts, preempts = append(parts, core.Plan{Preempts: preempts[:n]}), preempts[n:]
 	}
+	for some := range slices.Chunk(plan.Accruals, maxWeight/reasonWeight) {
+		parts = append(parts, core.Plan{Accruals: some})
+	}
 	for some := range slices.Chunk(plan.Promises, maxReservations) {
 		parts = append(parts, core.Plan{Promises: some})
 	}

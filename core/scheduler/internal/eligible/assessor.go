@@ -1,6 +1,7 @@
 package eligible
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -115,8 +116,9 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 	if shape.Nodes != variant.Nodes {
 		reason = class.Standing(variant, shape.Nodes)
 	}
+	var narrowed *cluster.Verdict
 	if !refused(reason) && a.limitedByNodes(variant, shape.Region) {
-		shape, reason = a.nodesWithinLimits(class, variant, shape)
+		shape, narrowed, reason = a.nodesWithinLimits(class, variant, shape)
 	}
 	if refused(reason) {
 		return Request{}, reason
@@ -127,29 +129,41 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 	if refused(reason) {
 		return Request{}, reason
 	}
+	r.Narrowed = cmp.Or(r.Narrowed, narrowed)
 	return r, reason
 }
 
-// nodesWithinLimits removes from a shape the nodes on which the job would exceed a limit.
-func (a *Assessor) nodesWithinLimits(class *cluster.Class, spec *core.JobSpec, s match.Shape) (match.Shape, cluster.Verdict) {
+// nodesWithinLimits removes from a shape the nodes on which the job would exceed a limit. It also returns that limit, if
+// the job would have room without it.
+func (a *Assessor) nodesWithinLimits(class *cluster.Class, spec *core.JobSpec, s match.Shape) (_ match.Shape, narrowed *cluster.Verdict, _ cluster.Verdict) {
 	nodes := make([]*core.Node, 0, s.Size)
 	for row := range a.Match.Sets.Nodes(s.Set).All() {
 		nodes = append(nodes, a.Nodes.List[row])
 	}
-	kept, reason := class.WithinLimits(spec, s.Nodes, nodes, a.currentUsage)
+	kept, by, reason := class.Narrow(spec, s.Nodes, nodes, a.currentUsage)
 	if !refused(reason) && len(kept) < len(nodes) {
+		withRoom := uint32(0)
+		for row := range a.Match.Sets.Nodes(s.Set).All() {
+			if a.Nodes.AvailableAt(row, s.Need, match.NeedsIdleNodes(spec)) == 0 {
+				withRoom++
+			}
+		}
+		if withRoom >= s.Nodes {
+			narrowed = &by
+		}
+		a.volatile = true
 		rows := make([]int, len(kept))
 		for i, node := range kept {
 			rows[i] = int(a.Nodes.Rows[node.Name])
 		}
 		s.Set, s.Size = a.Match.Sets.AddRows(rows), uint32(len(rows))
 	}
-	return s, reason
+	return s, narrowed, reason
 }
 
 func (a *Assessor) currentUsage(count *cluster.Count) uint64 {
 	a.volatile = true
-	return a.Source.Used(count)
+	return a.Limits.used(count)
 }
 
 func (a *Assessor) newRequest(spec *core.JobSpec, shape match.Shape) Request {

@@ -22,6 +22,9 @@ type Request struct {
 	Association uint32
 	Whole       bool // it needs idle nodes
 
+	// Narrowed is the limit that keeps the job off nodes with room. It is the job's reason if the other nodes have none.
+	Narrowed *cluster.Verdict
+
 	spareCPUs uint32         // the part of Need that only keeps other users away
 	reached   *cluster.Limit // the limit that makes Count 0
 

@@ -27,6 +27,9 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	if reason := assessed.reason(); r.Count == 0 && refused(reason) {
 		e.Reason, e.Message, e.Coded = reason.Reason, reason.Message, reason.Coded
 	}
+	if by := r.Narrowed; by != nil && r.Count > 0 && a.availableAt(r) > 0 {
+		e.Reason, e.Message, e.Coded = by.Reason, by.Message, by.Coded
+	}
 	if partition := a.Limits.class(job.Spec).Partition; partition != nil {
 		ground, _ := a.Limits.Rules.Ground(job.Spec, scope.Now)
 		region := a.Match.Region(partition, ground, job.Spec.On())

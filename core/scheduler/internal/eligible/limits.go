@@ -20,13 +20,17 @@ type Limits struct {
 	loaded  []bool             // by number of the limit: Usage is current
 	inUse   cluster.NodesInUse // nil until this cycle needs it
 	holders []licenseHolder    // likewise
+	running cluster.RunSeconds // likewise
 }
+
+// runMinutesInterval is how often the usage of limits on minutes falls. In between, time alone calls no policy.
+const runMinutesInterval = 5 * time.Second
 
 func (l *Limits) update(source Source, now time.Time) {
 	if l.Rules != source.Rules() {
 		l.Rules, l.HasLevels = source.Rules(), source.Rules().Levelled()
 	}
-	l.source, l.now, l.inUse, l.holders = source, now, nil, nil
+	l.source, l.now, l.inUse, l.holders, l.running = source, now, nil, nil, nil
 	clear(l.loaded)
 }
 
@@ -96,11 +100,21 @@ func (l *Limits) load(limit *cluster.Limit) {
 		l.loaded, l.Usage = append(l.loaded, false), append(l.Usage, 0)
 	}
 	if !l.loaded[limit.Number] {
-		l.loaded[limit.Number], l.Usage[limit.Number] = true, l.source.Used(&limit.Count)
+		l.loaded[limit.Number], l.Usage[limit.Number] = true, l.used(&limit.Count)
 		if limit.Measure == cluster.Nodes && !l.classes.RoundUp {
 			l.Usage[limit.Number] = l.nodesInUse().With(limit.Count, nil)
 		}
 	}
+}
+
+func (l *Limits) used(count *cluster.Count) uint64 {
+	if count.Measure != cluster.Minutes {
+		return l.source.Used(count)
+	}
+	if l.running == nil {
+		l.running = cluster.FindRunSeconds(l.Rules, l.source.Allocated(), l.now.Truncate(runMinutesInterval))
+	}
+	return l.running[*count]
 }
 
 func (l *Limits) nodesInUse() cluster.NodesInUse {

@@ -54,6 +54,9 @@ func (q *Queue) Update(scope Scope) {
 	q.licenses.removeDelaying(&q.Scope, &q.Table, q.freed.jobs)
 	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
 	q.Unchanged = q.Unchanged && len(q.claims.list)+len(q.freed.list) == 0
+	if len(q.Limits.running) > 0 && len(q.Entries) > q.records.gaps {
+		q.WakeAt(q.Now.Truncate(runMinutesInterval).Add(runMinutesInterval))
+	}
 	if q.baseSize == 0 {
 		q.baseSize = q.cacheSize()
 	}

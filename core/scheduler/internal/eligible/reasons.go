@@ -43,6 +43,8 @@ func (q *Queue) SetBacklogReasons(inWindow []uint32, usage Usage) (more bool) {
 				q.records.clearBacklog(record)
 			}
 		case !r.unexplained && q.HasComponents && r.job.HetLeader() != 0: // another policy may have given its reason
+		case c.request.Narrowed != nil:
+			q.SetReason(r.job, *c.request.Narrowed)
 		case r.unexplained || usage.Allows(c.request.Takes): // else it is at its limit again
 			q.SetReason(r.job, cluster.Verdict{Reason: core.ReasonPriority})
 		}

@@ -24,6 +24,7 @@ func (a *Assessor) onSharedNodes(r Request, spent map[cluster.Count]uint64) Requ
 			cmp.Compare(a.Nodes.Free[y].CPUs, a.Nodes.Free[x].CPUs))
 	})
 	var takes []cluster.Take
+	narrowed := r.Narrowed
 	for _, take := range r.Takes {
 		if inUse := a.Limits.nodesInUse()[take.Count]; take.Measure == cluster.Nodes {
 			left, others := take.Most-min(take.Most, uint64(len(inUse))+spent[take.Count]), uint64(0)
@@ -36,6 +37,9 @@ func (a *Assessor) onSharedNodes(r Request, spent map[cluster.Count]uint64) Requ
 					others++
 					return others > left
 				})
+				if others > left && left < take.Amount {
+					narrowed = new(take.Verdict())
+				}
 				take.Amount = min(left, others)
 			}
 		}
@@ -48,6 +52,7 @@ func (a *Assessor) onSharedNodes(r Request, spent map[cluster.Count]uint64) Requ
 	}
 	r.Set, r.Size, r.Takes, r.atNodeLimit = a.Match.Sets.AddRows(rows), uint32(len(rows)), takes, true
 	r.Count, r.reached = a.Limits.room(takes)
+	r.Narrowed = narrowed
 	return r
 }
 

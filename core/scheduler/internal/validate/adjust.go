@@ -42,7 +42,7 @@ func (v *Validator) deferOvertakers() {
 }
 
 // extendTimeLimit raises a start from its --time-min towards the job's full time limit, as far as that delays no
-// backfill reservation and overlaps no advance reservation.
+// backfill reservation, overlaps no advance reservation and exceeds no limit.
 func (v *Validator) extendTimeLimit(start *core.Start) {
 	c, now := v.jobs.flexible[choice{start.Job, start.Partition}], v.window.Queue.Now
 	if c == nil {
@@ -61,6 +61,7 @@ func (v *Validator) extendTimeLimit(start *core.Start) {
 			limit = left
 		}
 	}
+	limit = v.window.Queue.ExtendTime(&c.Request, start, limit, v.Usage)
 	extended, rules := *c.Spec, v.window.Queue.Limits.Rules
 	extended.TimeLimit = limit
 	ground, refusal := rules.Ground(&extended, now)

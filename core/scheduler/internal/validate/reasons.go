@@ -32,6 +32,8 @@ func (v *Validator) SetReasons(policy string, stranded []uint32) {
 			q.SetReason(c.Job, deferredBy(policy, v.jobs.texts[row]))
 		case isLimited:
 			q.SetReason(c.Job, limit)
+		case c.Narrowed != nil && (reason == core.ReasonResources || !v.nodes.enoughFit(c)):
+			q.SetReason(c.Job, *c.Narrowed)
 		case isStranded:
 			q.SetReason(c.Job, deferredBy(policy, "no reason given, although the job fits on idle nodes"))
 		case reason == core.ReasonResources:

@@ -14,7 +14,7 @@ import (
 
 // limit is the new maximum of one resource.
 type limit struct {
-	resource string  // a TRES, or jobs, submitted or wall
+	resource string  // a TRES, or jobs, submitted, accruing or wall
 	most     *uint64 // MiB of memory, minutes of wall; nil removes the limit
 }
 
@@ -44,6 +44,12 @@ var limitKeys = map[string]struct {
 
 	"MaxTRESPA": {perAccount, ""}, "MaxJobsPA": {perAccount, "jobs"}, "MaxSubmitPA": {perAccount, "submitted"},
 	"MinTRES": {minPerJob, ""}, "MinCPUs": {minPerJob, "cpu"},
+
+	"GrpJobsAccrue": {group, "accruing"}, "MaxJobsAccrue": {perUser, "accruing"},
+	"MaxJobsAccruePU": {perUser, "accruing"}, "MaxJobsAccruePA": {perAccount, "accruing"},
+
+	"GrpTRESRunMins": {group, ""}, "GrpCPURunMins": {group, "cpu"}, "MaxTRESRunMinsPU": {perUser, ""}, "MaxTRESRunMinsPA": {perAccount, ""},
+	"MaxTRESMins": {perJob, ""}, "MaxCPUMins": {perJob, "cpu"}, "MaxTRESPerNode": {perJob, ""},
 }
 
 func (s scope) in(l *core.Limits) *core.Bounds {
@@ -55,7 +61,7 @@ func setQOSLimit(to *core.Limits, s Setting) error {
 	if !known {
 		return s.unsupported("a QOS")
 	}
-	return s.eachLimit(key.resource, func(l limit) error { return l.setIn(key.scope.in(to)) })
+	return s.eachLimit(key.resource, func(l limit) error { return l.setIn(key.scope.in(to), s.Key) })
 }
 
 func setAssociationLimit(to *core.Limits, s Setting) error {
@@ -66,14 +72,14 @@ func setAssociationLimit(to *core.Limits, s Setting) error {
 	return s.eachLimit(key.resource, func(l limit) error {
 		own := key.scope.in(to)
 		if key.scope == group {
-			return l.setIn(own)
+			return l.setIn(own, s.Key)
 		}
 		// A per_user or per_job limit from a file is shown under the same key, and keeps its meaning.
 		before := *own
-		if _ = (limit{resource: l.resource}).setIn(own); *own == before { // removing cannot fail
-			return l.setIn(&to.Max)
+		if _ = (limit{resource: l.resource}).setIn(own, s.Key); *own == before { // removing cannot fail
+			return l.setIn(&to.Max, s.Key)
 		}
-		return errors.Join(l.setIn(own), limit{resource: l.resource}.setIn(&to.Max))
+		return errors.Join(l.setIn(own, s.Key), limit{resource: l.resource}.setIn(&to.Max, s.Key))
 	})
 }
 
@@ -129,42 +135,25 @@ func parseAmount(resource, text string) (*uint64, error) {
 	return new(n << shift), nil
 }
 
-func (l limit) setIn(b *core.Bounds) error {
-	count := map[string]**uint32{
-		"jobs": &b.Jobs, "submitted": &b.Submitted, "cpu": &b.CPUs, "node": &b.Nodes, "gres/gpu": &b.GPUs,
-	}[l.resource]
-	gres, isGres := strings.CutPrefix(l.resource, "gres/")
-	if isGres {
-		b.Gres = withoutGres(b.Gres, gres)
-	}
-	switch {
+// setIn changes the bound that a key names.
+func (l limit) setIn(b *core.Bounds, key string) error {
+	switch count := map[string]**uint32{"jobs": &b.Jobs, "submitted": &b.Submitted, "accruing": &b.Accruing}[l.resource]; {
 	case count != nil:
 		if *count = nil; l.most != nil {
 			*count = new(uint32(min(*l.most, math.MaxUint32)))
 		}
-	case l.resource == "mem":
-		b.MemoryMiB = l.most
 	case l.resource == "wall":
 		if b.Wall = 0; l.most != nil { // a limit of 0 admits no job, but means no limit in a specification
 			b.Wall = core.Duration(max(time.Duration(*l.most)*time.Minute, time.Second))
 		}
-	case l.most == nil:
-	case isGres:
-		item, err := core.ParseGres(fmt.Sprintf("%s:%d", gres, *l.most))
-		if b.Gres = b.Gres.Plus(item); err != nil || *l.most == 0 {
-			return expected("gres/NAME or gres/NAME:TYPE with a count from 1 to 1048576; only gres/gpu can be 0")
-		}
+	case l.most != nil && !core.IsTRES(l.resource):
+		return fmt.Errorf("a limit on %.80s is not supported: use cpu, mem, node, billing, gres/NAME[:TYPE] or license/NAME", l.resource)
+	case strings.Contains(key, "Mins"):
+		b.Minutes = b.Minutes.With(l.resource, l.most)
+	case key == "MaxTRESPerNode":
+		b.PerNode = b.PerNode.With(l.resource, l.most)
 	default:
-		return fmt.Errorf("a limit on %.80s is not supported: use cpu, mem, node or gres/NAME", l.resource)
+		b.SetResource(l.resource, l.most)
 	}
 	return nil
-}
-
-func withoutGres(list core.Gres, name string) (rest core.Gres) {
-	for _, item := range list.Items() {
-		if own := strings.TrimSuffix(item.Name+":"+item.Type, ":"); own != name {
-			rest = rest.Plus(core.Gres(fmt.Sprintf("%s:%d", own, item.Count)))
-		}
-	}
-	return rest
 }

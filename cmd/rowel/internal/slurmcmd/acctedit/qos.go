@@ -125,7 +125,7 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 		case "UsageFactor":
 			return e.setUsageFactor(q, s.Value)
 		case "Flags":
-			return setFlags(q, s.items())
+			return e.setFlags(q, s.items())
 		default:
 			return setQOSLimit(&q.Limits, s)
 		}
@@ -160,21 +160,6 @@ func (e *Editor) setUsageFactor(q *core.QOS, value string) error {
 	}
 	if percent != cmp.Or(q.UsageFactor, 100) {
 		q.UsageFactor = percent
-	}
-	return nil
-}
-
-func setFlags(q *core.QOS, items []string) error {
-	if len(items) == 0 || !strings.ContainsAny(items[0], "+-") {
-		q.OverridesPartition = false
-	}
-	for _, item := range items {
-		switch sign, name := cutSign(strings.ToLower(item)); {
-		case name == "overpartqos":
-			q.OverridesPartition = sign != "-"
-		case name != "denyonlimit" || sign == "-":
-			return fmt.Errorf("the flag %.80s is not supported: Rowel has OverPartQOS, and DenyOnLimit is always set", item)
-		}
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func (s Setting) unsupported(entity string) error {
 	if isZero || !slices.ContainsFunc(s.items(), limits) {
 		return nil
 	}
-	return fmt.Errorf("%s is not supported for %s: leave it out; docs/administration.md lists the settings", s.Key, entity)
+	return fmt.Errorf("%s is not supported for %s: %s", s.Key, entity, Remedy(s.Key))
 }
 
 // values points to what accounts and memberships have in common.

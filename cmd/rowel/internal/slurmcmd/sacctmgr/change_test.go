@@ -63,7 +63,9 @@ func TestSettingsOfAnAssociation(t *testing.T) {
 		"maxcpus=9 maxtres=cpu=-1,mem=1T":  "high|cpu=4,gres/nic=2,mem=1T",
 		"grpwall=-1 priority=0":            "high|cpu=4,gres/nic=2",
 		"grpwall=0":                        "grpwall=0: GrpWall is not supported",
-		"maxtres=billing=3":                "maxtres=billing=3: a limit on billing",
+		"maxtres=billing=3":                "high|billing=3,cpu=4,gres/nic=2",
+		"maxtres=gres/nic=0,license/x=1":   "high|cpu=4,gres/nic=0,license/x=1",
+		"maxtres=energy=3":                 "maxtres=energy=3: a limit on energy",
 		"maxtres=wall=3":                   "maxtres=wall=3: invalid value",
 		"maxjobs+=1":                       "maxjobs+=1: only lists",
 		"qos=high,+normal":                 "qos=high,+normal: invalid value",
@@ -83,9 +85,32 @@ func TestSettingsOfAnAssociation(t *testing.T) {
 	}
 }
 
+func TestLimitsAndFlagsSurviveLoadAndDump(t *testing.T) {
+	for _, line := range []string{
+		"QOS - 'a':Description='a':Flags='DenyOnLimit,PartitionMaxNodes,PartitionMinNodes,PartitionTimeLimit,RequiresReservation'",
+		"QOS - 'a':Description='a':Flags='OverPartQOS,-DenyOnLimit':GrpJobsAccrue=5:GrpTRES=billing=8:GrpTRESRunMins=cpu=0",
+		"QOS - 'a':Description='a':MaxJobsAccruePA=2:MaxJobsAccruePU=1:MaxTRESMinsPerJob=cpu=100:MaxTRESPerNode=gres/shard=2,mem=1G",
+		"QOS - 'a':Description='a':MaxTRESRunMinsPerAccount=gres/gpu:a100=9999999:MaxTRESRunMinsPerUser=license/x=1",
+		"Cluster - 'rowel':Fairshare=1:GrpTRESRunMins=cpu=600:GrpJobsAccrue=4:MaxTRESMinsPerJob=node=9:MaxTRESPerNode=cpu=4:MaxJobsAccrue=3",
+	} {
+		text := line + "\n"
+		if strings.HasPrefix(line, "QOS") {
+			text += "Cluster - 'rowel'\n"
+		}
+		spec, err := loaded(t, text)
+		if err != nil {
+			t.Fatalf("%s: %v", line, err)
+		}
+		if dump := string(formatDump(newDatabase(spec, nil, false))); !strings.Contains(dump, line) {
+			t.Errorf("%s\nbecomes\n%s", line, dump)
+		}
+	}
+}
+
 func FuzzDumpOfAnyChangeLoads(f *testing.F) {
 	f.Add("fairshare=parent maxwall=0 grptres=mem=1025,gres/gpu:A100=2 qos+=normal defaultqos=normal")
 	f.Add("qos-=high")
+	f.Add("grptresrunmins=cpu=0,mem=1G maxtresmins=billing=9 maxtrespernode=gres/gpu:a100=0 maxjobsaccrue=1 grpjobsaccrue=0")
 	f.Fuzz(func(t *testing.T, words string) {
 		spec, err := modifyAnn(t, words)
 		if err != nil {

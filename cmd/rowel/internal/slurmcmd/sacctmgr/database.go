@@ -2,7 +2,6 @@ package sacctmgr
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -182,24 +181,24 @@ func (a *association) below(account string) bool {
 
 // tighter returns the lower of each bound, because in Rowel both apply.
 func tighter(a, b core.Bounds) core.Bounds {
-	gres := a.Gres.Items()
-	for _, item := range b.Gres.Items() {
-		at := slices.IndexFunc(gres, func(own core.GresItem) bool { return own.Name == item.Name && own.Type == item.Type })
-		if at < 0 {
-			gres = append(gres, item)
-		} else {
-			gres[at].Count = min(gres[at].Count, item.Count)
-		}
+	if a == (core.Bounds{}) {
+		return b
 	}
-	var merged core.Gres
-	for _, item := range gres {
-		merged = merged.Plus(core.Gres(fmt.Sprintf("%s:%d", gresName(item), item.Count)))
+	both := core.Bounds{
+		Jobs: lower(a.Jobs, b.Jobs), Submitted: lower(a.Submitted, b.Submitted), Accruing: lower(a.Accruing, b.Accruing),
+		Wall: min(cmp.Or(a.Wall, b.Wall), cmp.Or(b.Wall, a.Wall)), Minutes: lowerEach(a.Minutes, b.Minutes), PerNode: lowerEach(a.PerNode, b.PerNode),
 	}
-	return core.Bounds{
-		Jobs: lower(a.Jobs, b.Jobs), Submitted: lower(a.Submitted, b.Submitted), Nodes: lower(a.Nodes, b.Nodes),
-		CPUs: lower(a.CPUs, b.CPUs), MemoryMiB: lower(a.MemoryMiB, b.MemoryMiB), GPUs: lower(a.GPUs, b.GPUs),
-		Gres: merged, Wall: min(cmp.Or(a.Wall, b.Wall), cmp.Or(b.Wall, a.Wall)),
+	for _, item := range lowerEach(a.Resources(), b.Resources()).Items() {
+		both.SetResource(item.Name, &item.Count)
 	}
+	return both
+}
+
+func lowerEach(a, b core.Amounts) core.Amounts {
+	for _, item := range b.Items() {
+		a = a.With(item.Name, lower(a.Get(item.Name), &item.Count))
+	}
+	return a
 }
 
 func lower[N uint32 | uint64](a, b *N) *N {

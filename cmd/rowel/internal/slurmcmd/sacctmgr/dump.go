@@ -2,6 +2,7 @@ package sacctmgr
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"strconv"
@@ -18,12 +19,14 @@ import (
 
 // The keys of each kind of line, in Slurm's order. A trailing apostrophe means that the value is quoted.
 const (
-	dumpedLimits = ` DefaultQOS' Fairshare GrpTRESMins GrpTRES GrpJobs GrpSubmitJobs MaxTRESPerJob MaxJobs MaxSubmitJobs
-		MaxWallDurationPerJob QOS'`
+	dumpedLimits = ` DefaultQOS' Fairshare GrpTRESMins GrpTRESRunMins GrpTRES GrpJobs GrpJobsAccrue GrpSubmitJobs
+		MaxTRESMinsPerJob MaxTRESPerJob MaxTRESPerNode MaxJobs MaxJobsAccrue MaxSubmitJobs MaxWallDurationPerJob QOS'`
 	dumpedAccount = `Description' Organization'` + dumpedLimits
 	dumpedUser    = `Partition' DefaultAccount' AdminLevel' Coordinator'` + dumpedLimits
-	dumpedQOS     = `Description' Flags' GrpJobs GrpSubmitJobs GrpTRES MaxJobsPA MaxJobsPU MaxSubmitJobsPA MaxSubmitJobsPU
-		MaxTRESPerAccount MaxTRESPerJob MaxTRESPerUser MaxWallDurationPerJob MinTRESPerJob
+	dumpedQOS     = `Description' Flags' GrpJobs GrpJobsAccrue GrpSubmitJobs GrpTRES GrpTRESRunMins
+		MaxJobsPA MaxJobsPU MaxJobsAccruePA MaxJobsAccruePU MaxSubmitJobsPA MaxSubmitJobsPU MaxTRESMinsPerJob
+		MaxTRESPerAccount MaxTRESPerJob MaxTRESPerNode MaxTRESPerUser MaxTRESRunMinsPerAccount MaxTRESRunMinsPerUser
+		MaxWallDurationPerJob MinTRESPerJob
 		Preempt' PreemptMode' PreemptExemptTime Priority UsageFactor`
 )
 
@@ -43,7 +46,7 @@ func (s *session) dump(args []string) error {
 			return err
 		}
 		for _, a := range spec.Accounts {
-			if limits := formatTRES(a.Limits.PerUser); limits != "" {
+			if limits := cmp.Or(formatTRES(a.Limits.PerUser), string(a.Limits.PerUser.Minutes)); limits != "" {
 				command.Warn(s.App.ErrWriter, fmt.Sprintf("the dump lacks account %s's limits.per_user (%s), which Slurm has no key for", a.Name, limits))
 			}
 		}
@@ -93,7 +96,11 @@ func lineWriter(b *bytes.Buffer, title, keys string) func(name string, r row) {
 		fmt.Fprintf(b, "%s - '%s'", title, name)
 		for i, column := range columns {
 			key, quoted := strings.CutSuffix(list[i], "'")
-			if value := dumpedValue(column.Name, column.Value(r)); value != "" && quoted {
+			value := dumpedValue(column.Name, column.Value(r))
+			if key == "Flags" && r.qos.DenyOnLimit != nil && !*r.qos.DenyOnLimit {
+				value = strings.TrimPrefix(value+",-"+acctedit.DenyOnLimit, ",")
+			}
+			if value != "" && quoted {
 				fmt.Fprintf(b, ":%s=%s", key, quote(value))
 			} else if value != "" {
 				fmt.Fprintf(b, ":%s=%s", key, value)

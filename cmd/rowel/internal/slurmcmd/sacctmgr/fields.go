@@ -134,7 +134,8 @@ func (r row) limits() core.Limits {
 	switch {
 	case r.association != nil:
 		l := r.association.limits
-		l.PerUser, l.PerJob = tighter(l.PerUser, core.Bounds{Jobs: l.Max.Jobs, Submitted: l.Max.Submitted}), tighter(l.PerJob, l.Max)
+		counts := core.Bounds{Jobs: l.Max.Jobs, Submitted: l.Max.Submitted, Accruing: l.Max.Accruing}
+		l.PerUser, l.PerJob = tighter(l.PerUser, counts), tighter(l.PerJob, l.Max)
 		return l
 	case r.qos != nil:
 		return r.qos.Limits
@@ -228,13 +229,25 @@ func rareFields() []Field {
 			return strings.TrimPrefix(joinTRES(slices.DeleteFunc(r.budget(), func(t tres) bool { return t.Type != "cpu" })), "cpu=")
 		},
 		"PreemptExemptTime": of(qosOf, func(q *core.QOS) string { return duration(q.MinRunTime) }),
-		"Flags":             of(qosOf, func(q *core.QOS) string { return map[bool]string{true: "OverPartQOS"}[q.OverridesPartition] }),
+		"Flags":             of(qosOf, func(q *core.QOS) string { return strings.Join(acctedit.Flags(q), ",") }),
 		"MaxTRESPA":         func(r row) string { return formatTRES(r.limits().PerAccount) },
 		"MaxJobsPA":         func(r row) string { return count(r.limits().PerAccount.Jobs) },
 		"MaxSubmitPA":       func(r row) string { return count(r.limits().PerAccount.Submitted) },
 		"MinTRES":           func(r row) string { return formatTRES(r.limits().MinPerJob) },
 		"MinCPUs":           func(r row) string { return count(r.limits().MinPerJob.CPUs) },
 		"Lineage":           of(associationOf, (*association).lineage),
+
+		"GrpTRESRunMins":   func(r row) string { return joinTRES(listTRES(r.limits().Group.Minutes)) },
+		"GrpCPURunMins":    func(r row) string { return count(r.limits().Group.Minutes.Get("cpu")) },
+		"MaxTRESRunMinsPU": func(r row) string { return joinTRES(listTRES(r.limits().PerUser.Minutes)) },
+		"MaxTRESRunMinsPA": func(r row) string { return joinTRES(listTRES(r.limits().PerAccount.Minutes)) },
+		"MaxTRESMins":      func(r row) string { return joinTRES(listTRES(r.limits().PerJob.Minutes)) },
+		"MaxCPUMins":       func(r row) string { return count(r.limits().PerJob.Minutes.Get("cpu")) },
+		"MaxTRESPerNode":   func(r row) string { return joinTRES(listTRES(r.limits().PerJob.PerNode)) },
+		"GrpJobsAccrue":    func(r row) string { return count(r.limits().Group.Accruing) },
+		"MaxJobsAccrue":    func(r row) string { return count(r.limits().PerUser.Accruing) },
+		"MaxJobsAccruePU":  func(r row) string { return count(r.limits().PerUser.Accruing) },
+		"MaxJobsAccruePA":  func(r row) string { return count(r.limits().PerAccount.Accruing) },
 	}
 	var list []Field
 	for item := range strings.SplitSeq(table, ",") {

@@ -110,16 +110,16 @@ func associationJSON(rows []row) object {
 			"per": object{"account": object{"wall_clock": slurmfmt.Infinite()}},
 			"jobs": object{
 				"active": boundJSON(limits.PerUser.Jobs), "total": boundJSON(limits.PerUser.Submitted),
-				"accruing": slurmfmt.Infinite(),
+				"accruing": boundJSON(limits.PerUser.Accruing),
 				"per": object{
 					"count": boundJSON(limits.Group.Jobs), "submitted": boundJSON(limits.Group.Submitted),
-					"accruing": slurmfmt.Infinite(), "wall_clock": slurmfmt.Limit(time.Duration(limits.PerJob.Wall)),
+					"accruing": boundJSON(limits.Group.Accruing), "wall_clock": slurmfmt.Limit(time.Duration(limits.PerJob.Wall)),
 				},
 			},
 			"tres": object{
-				"total": limitTRES(limits.Group), "per": object{"job": limitTRES(limits.PerJob), "node": []tres{}},
-				"group":   object{"minutes": rows[0].budget(), "active": []tres{}},
-				"minutes": object{"total": []tres{}, "per": object{"job": []tres{}}},
+				"total": limitTRES(limits.Group), "per": object{"job": limitTRES(limits.PerJob), "node": listTRES(limits.PerJob.PerNode)},
+				"group":   object{"minutes": rows[0].budget(), "active": listTRES(limits.Group.Minutes)},
+				"minutes": object{"total": []tres{}, "per": object{"job": listTRES(limits.PerJob.Minutes)}},
 			},
 		},
 	})
@@ -134,29 +134,43 @@ func qosJSON(rows []row) object {
 		exempt = slurmfmt.Number(uint32(time.Duration(q.MinRunTime) / time.Second))
 	}
 	least := object{"priority_threshold": unlimited, "tres": object{"per": object{"job": limitTRES(q.Limits.MinPerJob)}}}
-	minutes := object{"total": none, "per": object{"qos": none, "job": none, "account": none, "user": none}}
+	minutes := object{"total": none, "per": object{
+		"qos": listTRES(group.Minutes), "job": listTRES(perJob.Minutes),
+		"account": listTRES(q.Limits.PerAccount.Minutes), "user": listTRES(perUser.Minutes),
+	}}
 	return object{
 		"name": q.Name, "description": rows[0].description(), "id": 0, "usage_threshold": unlimited,
-		"flags":    slurmfmt.List(map[bool]string{true: "OVERRIDE_PARTITION_QOS"}[q.OverridesPartition]),
+		"flags":    flagsJSON(q),
 		"priority": slurmfmt.Number(q.Priority), "usage_factor": slurmfmt.Number(usageFactor(q)),
 		"preempt": object{
 			"list": slurmfmt.List(sortedList(q.Preempts)), "mode": []string{strings.ToUpper(cmp.Or(q.Preempt, "disabled"))},
 			"exempt_time": exempt,
 		},
 		"limits": object{"grace_time": 0, "factor": unlimited, "min": least, "max": object{
-			"accruing":    object{"per": object{"account": unlimited, "user": unlimited}},
-			"active_jobs": object{"count": boundJSON(group.Jobs), "accruing": unlimited},
+			"accruing":    object{"per": object{"account": boundJSON(q.Limits.PerAccount.Accruing), "user": boundJSON(perUser.Accruing)}},
+			"active_jobs": object{"count": boundJSON(group.Jobs), "accruing": boundJSON(group.Accruing)},
 			"jobs": object{
 				"count":       boundJSON(group.Submitted),
 				"active_jobs": object{"per": object{"account": boundJSON(q.Limits.PerAccount.Jobs), "user": boundJSON(perUser.Jobs)}},
 				"per":         object{"account": boundJSON(q.Limits.PerAccount.Submitted), "user": boundJSON(perUser.Submitted)},
 			},
 			"tres": object{"total": limitTRES(group), "minutes": minutes, "per": object{
-				"account": limitTRES(q.Limits.PerAccount), "job": limitTRES(perJob), "node": []tres{}, "user": limitTRES(perUser),
+				"account": limitTRES(q.Limits.PerAccount), "job": limitTRES(perJob), "node": listTRES(perJob.PerNode), "user": limitTRES(perUser),
 			}},
 			"wall_clock": object{"per": object{"qos": unlimited, "job": slurmfmt.Limit(time.Duration(perJob.Wall))}},
 		}},
 	}
+}
+
+func flagsJSON(q *core.QOS) []string {
+	names, flags := map[string]string{
+		"DenyOnLimit": "DENY_LIMIT", "OverPartQOS": "OVERRIDE_PARTITION_QOS", "RequiresReservation": "REQUIRED_RESERVATION",
+		"PartitionTimeLimit": "PARTITION_TIME_LIMIT", "PartitionMinNodes": "PARTITION_MINIMUM_NODE", "PartitionMaxNodes": "PARTITION_MAXIMUM_NODE",
+	}, []string{}
+	for _, flag := range acctedit.Flags(q) {
+		flags = append(flags, names[flag])
+	}
+	return flags
 }
 
 func clusterJSON(rows []row) object {

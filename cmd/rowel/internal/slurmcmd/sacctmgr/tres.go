@@ -1,8 +1,6 @@
 package sacctmgr
 
 import (
-	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -19,8 +17,6 @@ type tres struct {
 }
 
 func (t tres) key() string { return strings.TrimSuffix(t.Type+"/"+t.Name, "/") }
-
-func gresName(item core.GresItem) string { return strings.TrimSuffix(item.Name+":"+item.Type, ":") }
 
 // tresTypes returns Slurm's built-in types with their IDs, followed by the generic resources and licenses that the
 // nodes and the specification have.
@@ -45,29 +41,15 @@ func (d *database) capacity() slurmfmt.TRES {
 }
 
 // limitTRES returns the resource limits among bounds, sorted by name. It is never nil.
-func limitTRES(b core.Bounds) []tres {
+func limitTRES(b core.Bounds) []tres { return listTRES(b.Resources()) }
+
+// listTRES converts a list. The result is never nil.
+func listTRES(amounts core.Amounts) []tres {
 	list := []tres{}
-	if b.CPUs != nil {
-		list = append(list, tres{"cpu", "", 1, uint64(*b.CPUs)})
+	for _, item := range amounts.Items() {
+		kind, name, _ := strings.Cut(item.Name, "/")
+		list = append(list, tres{kind, name, map[string]int{"cpu": 1, "mem": 2, "node": 4, "billing": 5}[kind], item.Count})
 	}
-	if b.MemoryMiB != nil {
-		list = append(list, tres{"mem", "", 2, *b.MemoryMiB})
-	}
-	if b.Nodes != nil {
-		list = append(list, tres{"node", "", 4, uint64(*b.Nodes)})
-	}
-	gpus := b.GPUs
-	for _, item := range b.Gres.Items() {
-		if name := gresName(item); name == "gpu" {
-			gpus = lower(gpus, &item.Count)
-		} else {
-			list = append(list, tres{Type: "gres", Name: name, Count: uint64(item.Count)})
-		}
-	}
-	if gpus != nil {
-		list = append(list, tres{Type: "gres", Name: "gpu", Count: uint64(*gpus)})
-	}
-	slices.SortFunc(list, func(a, b tres) int { return cmp.Compare(a.key(), b.key()) })
 	return list
 }
 

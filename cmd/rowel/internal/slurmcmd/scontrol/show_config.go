@@ -45,7 +45,6 @@ KillOnBadExit = 0
 LaunchParameters = (null)
 LaunchType = launch/slurm
 OverTimeLimit = 0 min
-PriorityFlags = (null)
 PropagateResourceLimits = NONE
 ResumeRate = 0 nodes/min
 SchedulerParameters = (null)
@@ -92,6 +91,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 			"priority/multifactor", "priority/basic"),
 		"PriorityDecayHalfLife": notation.Duration(time.Duration(cmp.Or(weights.HalfLife, week))),
 		"PriorityMaxAge":        notation.Duration(time.Duration(cmp.Or(weights.MaxAge, week))),
+		"PriorityFlags":         cmp.Or(map[string]string{core.BillingMax: "MAX_TRES", core.BillingMaxPlusGres: "MAX_TRES_GRES"}[weights.BillingMode], "(null)"),
 		"PriorityFavorSmall":    either(weights.FavorSmall, "Yes", "No"),
 		"PriorityWeightAge":     weights.Age, "PriorityWeightFairShare": weights.FairShare, "PriorityWeightQOS": weights.QOS,
 		"PriorityWeightJobSize": weights.JobSize, "PriorityWeightPartition": weights.Partition,

@@ -85,7 +85,7 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 		{"DerivedExitCode", when(details, j.Derived)},
 		{"RunTime", notation.Duration(j.Ran(now)), "TimeLimit", notation.TimeLimit(spec.TimeLimit), "TimeMin", minTime},
 		{"SubmitTime", at(j.SubmittedAt), "EligibleTime", at(j.Eligible())},
-		{"AccrueTime", at(j.Eligible())},
+		{"AccrueTime", at(j.AccrueTime())},
 		{"StartTime", at(j.Start()), "EndTime", at(j.End()), "Deadline", timeOr(on.End, now, notAvailable)},
 		{"PreemptTime", ifSet(timeOr(j.Preempted(), now, ""))},
 		{

@@ -55,7 +55,7 @@ var refusals = map[Code][]core.Code{
 	{2003, "User's group not permitted to use this partition"}: {
 		"partition_denies_group", "partition_denies_user", "partition_lacks_group", "partition_lacks_user",
 	},
-	{2006, "Node count specification invalid"}:                 {"partition_max_nodes", "partition_min_nodes"},
+	{2006, "Node count specification invalid"}: {"partition_max_nodes", "partition_min_nodes"},
 	{2014, "Requested node configuration is not available"}: {
 		"infeasible_alternative", "infeasible_cpus", "infeasible_gres", "infeasible_memory", "infeasible_node_count",
 		"infeasible_resources", "infeasible_shards", "partition_memory_limit",
@@ -75,7 +75,8 @@ var refusals = map[Code][]core.Code{
 	{2048, "Invalid license specification"}: {"license_not_found", "licenses_in_use", "licenses_too_few"},
 	{2050, "Job violates accounting/QOS policy (job submit limit, user's size and/or time limits)"}: {
 		"job_size_limit", "job_size_limit_cores", "job_size_limit_exclusive", "job_size_limit_memory", "job_time_limit", "limit_reached",
-		"components_over_limit", "qos_minimum", "submit_limit_reached",
+		"components_over_limit", "qos_minimum", "submit_limit_reached", "job_minutes_limit", "job_minutes_need_time", "job_node_limit",
+		"limit_excludes_nodes", "run_minutes_reached",
 	},
 	{2051, "Requested time limit is invalid (missing or exceeds some limit)"}: {"deadline_too_early", "partition_time_limit"},
 	{2052, "Access denied to requested reservation"}:                          {"reservation_denied"},
@@ -83,6 +84,7 @@ var refusals = map[Code][]core.Code{
 	reservationInUse: {"reservation_in_use"},
 	{2066, "Invalid qos specification"}: {
 		"partition_denies_qos", "partition_lacks_qos", "qos_denied_to_account", "qos_denied_to_user", "qos_not_found",
+		"qos_requires_reservation",
 	},
 	{2070, "Required partition not available (inactive or drain)"}: {"partition_closed"},
 	{2072, "Invalid generic resource (gres) specification"}:        {"gpus_and_shards", "gres_count_invalid", "gres_invalid"},

@@ -187,6 +187,18 @@ func (j *Job) Eligible() time.Time {
 	return j.SubmittedAt
 }
 
+// AccrueTime returns when the job began to gain age priority, or zero if it does not.
+func (j *Job) AccrueTime() time.Time {
+	switch pause, eligible := j.Paused(), j.Eligible(); {
+	case pause.NotAccruing, eligible.IsZero():
+		return time.Time{}
+	case pause.Accrues.After(eligible):
+		return pause.Accrues
+	default:
+		return eligible
+	}
+}
+
 // Start returns the actual or expected start, or zero.
 func (j *Job) Start() time.Time {
 	switch {

@@ -123,7 +123,7 @@ func (j *Job) stateJSON() object {
 		"dependency": j.Dependency(), "requeue": j.Requeueable(), "restart_cnt": j.Restarts(),
 		"exit_code":         slurmfmt.ExitCode(j.State, j.ExitCode, j.Signal),
 		"derived_exit_code": slurmfmt.ExitCode(core.JobCompleted, j.Derived.Code, j.Derived.Signal),
-		"submit_time":       at(j.SubmittedAt), "eligible_time": at(j.Eligible()), "accrue_time": at(j.Eligible()),
+		"submit_time":       at(j.SubmittedAt), "eligible_time": at(j.Eligible()), "accrue_time": at(j.AccrueTime()),
 		"start_time": at(j.Start()), "end_time": at(j.End()), "deadline": at(j.Spec.On().End),
 		"last_sched_evaluation": at(cmp.Or(j.StartedAt, j.SubmittedAt)), "preempt_time": at(j.Preempted()),
 		"suspend_time": at(j.Paused().Since), "pre_sus_time": slurmfmt.Number(j.BeforeSuspension() / time.Second),

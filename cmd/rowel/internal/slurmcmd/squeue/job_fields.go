@@ -109,7 +109,7 @@ func timeFields(now time.Time) []jobField {
 		}),
 		timestamp("SubmitTime SUBMIT_TIME V", now, func(j job) time.Time { return j.SubmittedAt }),
 		timestamp("EligibleTime ELIGIBLE_TIME", now, job.Eligible),
-		timestamp("AccrueTime ACCRUE_TIME", now, job.Eligible),
+		timestamp("AccrueTime ACCRUE_TIME", now, job.AccrueTime),
 		timestamp("LastSchedEval LAST_SCHED_EVAL", now, func(j job) time.Time { return cmp.Or(j.StartedAt, j.SubmittedAt) }),
 		timestamp("StartTime START_TIME S", now, job.Start),
 		timestamp("EndTime END_TIME e", now, job.End),
