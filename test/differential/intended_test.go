@@ -98,7 +98,7 @@ var intended = []exception{
 	},
 	{
 		"early refusal",
-		"A job that could never start, because of a limit or the size of the nodes, is refused. Slurm often leaves it pending.",
+		"A job that could never start, because of the size of the nodes or a limit with `DenyOnLimit`, is refused. Slurm often leaves it pending.",
 		func(_ *scenario, d *difference) bool {
 			j := d.slurm.Jobs[d.job]
 			queued := slices.Contains([]string{"Resources", "Priority", "Licenses", "None"}, j.Reason)
