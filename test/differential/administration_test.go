@@ -16,7 +16,7 @@ import (
 // with -seeds the test confirms that, and with -record it writes them.
 func TestAdministration(t *testing.T) {
 	testenv.Slow(t)
-	for _, name := range []string{"accounts", "limits", "scontrol", "shards"} {
+	for _, name := range []string{"accounts", "limits", "minutes", "scontrol", "shards"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			path, err := filepath.Abs("testdata/admin/" + name + ".txt")
