@@ -23,6 +23,14 @@ func (c *Class) Exceeds(held *Demand) Verdict {
 	return Verdict{}
 }
 
+// ExceedsOn returns the limit per node that a job breaks on exactly so many nodes, or the zero Verdict.
+func (c *Class) ExceedsOn(job *core.JobSpec, nodes uint32) Verdict {
+	if !slices.ContainsFunc(c.perJob, func(l Limit) bool { return l.Measure == PerNode }) {
+		return Verdict{}
+	}
+	return c.Exceeds(new(c.Asked(job, nodes)))
+}
+
 // DependsOnNodes reports whether the choice of nodes decides if a job stays within the class's limits.
 func (c *Class) DependsOnNodes(job *core.JobSpec) bool {
 	depends := func(l Limit) bool { return l.dependsOnNodes(job) }

@@ -131,6 +131,7 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32, admits bool) Verdict {
 		for i := range limits {
 			switch l, asked := &limits[i], limits[i].amount(&demand); {
 			case asked <= l.Most:
+			case l.Measure == PerNode && !admits && nodes < job.MostNodes(): // more nodes may do; see ExceedsOn
 			case l.Measure != Jobs || !c.waitsForJobs:
 				return l.exceeded(asked)
 			case !admits:

@@ -1,6 +1,7 @@
 package scheduler_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -110,6 +111,37 @@ func TestRunMinutesCountTheTimeThatIsLeft(t *testing.T) {
 	c.end(first)
 	if used := c.store.View().LimitsAt(c.clock())[0].Used; used != 8 {
 		t.Errorf("%d minutes are used after a shorter time limit, want 8", used)
+	}
+}
+
+func TestLimitsPerNodeCountTheNodesThatAJobGets(t *testing.T) {
+	c := limitedSite(t, func(_ *core.ClusterSpec, qos, _, _ *core.Limits) { qos.PerJob.PerNode = "cpu=12" })
+	tasks := func(n uint32) func(*core.JobSpec) { return func(s *core.JobSpec) { s.Tasks, s.MaxNodes = n, n } }
+	packed, spread := c.submit(1, tasks(14)), c.submit(1, tasks(24))
+	if out := c.cycle(); out.Refused > 0 || len(c.nodesOf(spread)) != 2 {
+		t.Errorf("got %+v, want 24 tasks started on two nodes", out)
+	}
+	c.waitsFor(packed, "QOSMaxCpuPerNode", "at most cpu=12 per node, not 14")
+}
+
+func TestComponentsCountTogetherInMinutes(t *testing.T) {
+	for _, denies := range []bool{false, true} {
+		c := limitedSite(t, func(s *core.ClusterSpec, _, account, _ *core.Limits) {
+			s.Jobs.DenyOnLimit, account.Group.Minutes = &denies, "cpu=600"
+		})
+		var jobs []core.Submission
+		for offset := range uint32(2) {
+			jobs = append(jobs, core.Submission{Payload: core.Payload{Argv: []string{"true"}}, Spec: core.JobSpec{
+				Name: "job", User: "ada", Nodes: 1, Tasks: 1, CPUsPerTask: 8, TimeLimit: time.Hour, Terms: &core.Terms{HetOffset: offset, HetSize: 2},
+			}})
+		}
+		if _, err := c.apply(core.SubmitJobs{RequestKey: "key", Jobs: jobs}); (err != nil) != denies {
+			t.Fatalf("got %v, want a refusal: %v", err, denies)
+		}
+		plan := core.Plan{Starts: []core.Start{{Job: 1, Nodes: []string{"n1"}}, {Job: 2, Nodes: []string{"n2"}}}}
+		if planned := c.must(core.ApplyPlan{Plan: plan}).(core.Planned); !denies && !strings.Contains(strings.Join(planned.Refused, ""), "600 cpu-minutes") {
+			t.Errorf("got %+v, want both starts refused", planned)
+		}
 	}
 }
 

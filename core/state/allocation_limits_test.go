@@ -92,3 +92,14 @@ func TestAllocationLimitsBeginAtLevel4(t *testing.T) {
 		}
 	}
 }
+
+// Level 5 refused such a job in strict mode too, and its logs must replay to the same state.
+func TestStrictModeQueuesJobsOverALimitFromLevel6(t *testing.T) {
+	for level, queued := range map[uint32]bool{5: false, 6: true} {
+		r := atLevel(level, limitedCluster(t))
+		r.specify(func(s *core.ClusterSpec) { s.Slurm.Strict = true })
+		before := r.View().NextJob()
+		r.apply(submission("key", job(func(s *core.JobSpec) { s.Partition, s.TimeLimit = "small", 2*time.Hour })))
+		want(t, "the job is queued", r.View().NextJob() > before, queued)
+	}
+}

@@ -46,14 +46,19 @@ type LimitUsage struct {
 	Used uint64
 }
 
-// Limits returns every limit on what jobs take together, at the time of the last entry.
-func (v *View) Limits() []LimitUsage { return v.LimitsAt(v.Time()) }
+// Limits returns the limits on what jobs take together, except those whose usage depends on the time.
+func (v *View) Limits() []LimitUsage {
+	return slices.DeleteFunc(v.limits(nil), func(l LimitUsage) bool { return l.Measure == cluster.Minutes || l.Measure == cluster.Accruing })
+}
 
-// LimitsAt is Limits at a later time.
+// LimitsAt returns every limit on what jobs take together, with its usage at a time.
 func (v *View) LimitsAt(now time.Time) []LimitUsage {
+	return v.limits(v.rules.TimedUsage(v.Pending(), v.Allocated(), now))
+}
+
+func (v *View) limits(timed map[cluster.Count]uint64) []LimitUsage {
 	var all []LimitUsage
 	inUse := sync.OnceValue(func() cluster.NodesInUse { return cluster.FindNodesInUse(v.rules, v.Allocated()) })
-	timed := v.rules.TimedUsage(v.Pending(), v.Allocated(), now)
 	counts := slices.SortedFunc(maps.Keys(timed), func(a, b cluster.Count) int { return cmp.Compare(usageKey(&a), usageKey(&b)) })
 	for _, limit := range v.rules.Limits(func(yield func(*cluster.Count) bool) {
 		for u := range v.Usage() {

@@ -116,6 +116,7 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 	if shape.Nodes != variant.Nodes {
 		reason = class.Standing(variant, shape.Nodes)
 	}
+	reason = cmp.Or(reason, class.ExceedsOn(variant, shape.Nodes))
 	var narrowed *cluster.Verdict
 	if !refused(reason) && a.limitedByNodes(variant, shape.Region) {
 		shape, narrowed, reason = a.nodesWithinLimits(class, variant, shape)
