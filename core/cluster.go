@@ -65,6 +65,11 @@ type Partition struct {
 	Jobs         JobRules `json:"jobs,omitzero"`           // defaults and limits for requests
 	Billing      Billing  `json:"billing,omitzero"`        // fair-share weights; all 0: the cluster's
 
+	// These require feature level 6.
+	Hidden              bool   `json:"hidden,omitempty"`               // Slurm's commands list it to users only on request
+	RequiresReservation bool   `json:"requires_reservation,omitempty"` // it accepts only jobs that name a reservation
+	MaxCPUsPerNode      uint32 `json:"max_cpus_per_node,omitempty"`    // of all its jobs together; 0: no limit
+
 	Plugins []PluginUse `json:"plugins,omitempty" hcl:"plugin"` // its own policy, or none
 }
 
@@ -116,6 +121,8 @@ type QOS struct {
 	IgnoresMaxTime      bool  `json:"ignores_max_time,omitempty"`     // of partitions, as do the next two
 	IgnoresMinNodes     bool  `json:"ignores_min_nodes,omitempty"`
 	IgnoresMaxNodes     bool  `json:"ignores_max_nodes,omitempty"`
+
+	GraceTime Duration `json:"grace_time,omitempty"` // replaces JobRules.GraceTime; feature level 6
 }
 
 // Account is a group of users or sub-accounts that usage is charged to. Its limits apply to the total of its

@@ -164,6 +164,7 @@ func (c *specChecker) checkQOS(q *QOS) {
 	at := "qos." + q.Name
 	c.limits(at+".limits", &q.Limits)
 	c.duration(at+".min_run_time", q.MinRunTime)
+	c.duration(at+".grace_time", q.GraceTime)
 	c.text(at+".description", q.Description)
 	if q.Limits.Max != (Bounds{}) {
 		c.add(at+".limits.max", "spec_max_misplaced")

@@ -45,6 +45,9 @@ type JobRules struct {
 	MaxFailedStarts *uint32   `json:"max_failed_starts,omitempty"` // a job is held after so many starts of which nothing ran
 	MaxPeerRestarts *uint32   `json:"max_peer_restarts,omitempty"` // peers no longer preempt a job after so many restarts
 	RecoveryGrace   *Duration `json:"recovery_grace,omitempty"`    // a job keeps its nodes after a node failure, for automations
+	GraceTime       *Duration `json:"grace_time,omitempty"`        // a job runs on after it is preempted
+	OverTimeLimit   *Duration `json:"over_time_limit,omitempty"`   // a job runs on after its time limit
+	ExclusiveUser   *bool     `json:"exclusive_user,omitempty"`    // every job shares its nodes only with its user's
 }
 
 // Oversubscribe lets the jobs of a partition share CPUs. Memory and generic resources are never shared.
@@ -102,6 +105,9 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		MaxFailedStarts:         cmp.Or(own.MaxFailedStarts, all.MaxFailedStarts, new(uint32(3))),
 		MaxPeerRestarts:         cmp.Or(own.MaxPeerRestarts, all.MaxPeerRestarts, new(uint32(5))),
 		RecoveryGrace:           cmp.Or(own.RecoveryGrace, all.RecoveryGrace, new(Duration(2*time.Second))),
+		GraceTime:               cmp.Or(own.GraceTime, all.GraceTime, new(Duration)),
+		OverTimeLimit:           cmp.Or(own.OverTimeLimit, all.OverTimeLimit, new(Duration)),
+		ExclusiveUser:           cmp.Or(own.ExclusiveUser, all.ExclusiveUser, new(false)),
 	}
 }
 
@@ -124,9 +130,9 @@ func (c *specChecker) checkJobRules(at string, r *JobRules) {
 	c.duration(at+".max_requeue_delay", r.MaxRequeueDelay)
 	c.between(at+".max_failed_starts", r.MaxFailedStarts, 1, math.MaxUint8) // see Job.FailedStarts
 	c.between(at+".max_peer_restarts", r.MaxPeerRestarts, 1, AttemptsBetweenRestores/2)
-	if r.RecoveryGrace != nil {
-		c.duration(at+".recovery_grace", *r.RecoveryGrace)
-	}
+	c.duration(at+".recovery_grace", *cmp.Or(r.RecoveryGrace, new(Duration)))
+	c.duration(at+".grace_time", *cmp.Or(r.GraceTime, new(Duration)))
+	c.duration(at+".over_time_limit", *cmp.Or(r.OverTimeLimit, new(Duration)))
 	if r.CPUsPerGPU > MaxCPUsPerTask {
 		c.add(at+".cpus_per_gpu", "spec_above_node_maximum", r.CPUsPerGPU)
 	}

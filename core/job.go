@@ -232,10 +232,19 @@ type Pause struct {
 	Backoff Backoff
 	Freed   time.Time // when a job that it preempted last exited
 	End     HeldEnd
+	Grace   Grace
+	Next    NextAttempt
 
 	// A limit on accruing jobs stops a pending job's age, which then counts from Accrues. Set from feature level 6.
 	NotAccruing bool
 	Accrues     time.Time
+}
+
+// NextAttempt holds the changes to a started job that take effect when it is requeued.
+type NextAttempt struct {
+	Held   Hold
+	HeldBy string
+	Spec   *JobSpec // nil: unchanged
 }
 
 // Suspended reports whether the job has ever been suspended.

@@ -14,6 +14,8 @@ const (
 	OmittedRequeue
 	OmittedNodes // the node count follows from the tasks
 	OmittedTime  // only of a job with a partition list, from feature level 6
+
+	OmittedExclusiveUser // and its partition has added it; from feature level 6
 )
 
 // Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.
@@ -53,6 +55,11 @@ func (s *JobSpec) RestoreRequest() {
 	}
 	if s.Omits(OmittedRequeue) {
 		s.Requeue, s.NoRequeue = false, false
+	}
+	if s.Omits(OmittedExclusiveUser) {
+		s.SetOmitted(s.From().Omitted &^ OmittedExclusiveUser)
+		s.Terms = new(*s.On())
+		s.Terms.ExclusiveUser = false
 	}
 	size.Exclusive = size.Exclusive && !s.Omits(OmittedExclusive)
 	s.Resize(size)

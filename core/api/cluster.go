@@ -54,6 +54,7 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 func (s clusterService) callerStatus(id identity) *wire.StatusResponse {
 	view := s.server.config.View()
 	caller := &wire.CallerStatus{Uid: id.UID, Gid: id.GID, Coordinator: view.Rules().Coordinator(id.User)}
+	caller.HiddenPartitions = s.server.hiddenPartitions(view, id)
 	if id.Role < core.RoleOperator {
 		caller.OthersJobs = string(view.Rules().Spec().Rights.OthersJobs)
 	}

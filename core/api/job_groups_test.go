@@ -54,3 +54,23 @@ func TestPartitionsAdmitJobsByUnixGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestPartitionsAreHiddenFromUsersOnly(t *testing.T) {
+	r := alone(t, false)
+	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Partitions: []core.Partition{
+		{Name: "main", Default: true},
+		{Name: "secret", Hidden: true},
+		{Name: "theirs", Allow: core.Access{Groups: []string{"no-such-group"}}},
+	}}})
+	if hidden := r.server.hiddenPartitions(r.store.View(), identity{Role: core.RoleOperator}); hidden != nil {
+		t.Errorf("hidden from an operator: %v", hidden)
+	}
+	hidden := r.server.hiddenPartitions(r.store.View(), identity{Role: core.RoleUser, UID: 65534, GID: 65534})
+	if !slices.Equal(hidden, []string{"secret", "theirs"}) {
+		t.Errorf("hidden from a user: %v", hidden)
+	}
+	listed := &core.Job{State: core.JobPending, Spec: &core.JobSpec{Partition: "secret", Terms: &core.Terms{Partitions: "secret,main"}}}
+	if shown := withoutHidden([]*core.Job{{Spec: &core.JobSpec{Partition: "secret"}}, listed}, hidden); len(shown) != 1 || shown[0] != listed {
+		t.Errorf("shown: %v", shown)
+	}
+}

@@ -55,6 +55,9 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 			}
 		}
 	}
+	if q.GetOmitHidden() {
+		found = withoutHidden(found, s.server.hiddenPartitions(view, sight.identity))
+	}
 	if q.GetSummary() {
 		answer := summarize(sight, view.Priorities(time.Now()), found)
 		answer.Index = view.Index()

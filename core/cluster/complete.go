@@ -68,6 +68,9 @@ func (c *Class) Admit(job *core.JobSpec) error {
 		if state := c.Partition.State; state == core.PartitionDrain || state == core.PartitionInactive {
 			return core.Refuse(core.Conflict, "partition_closed", c.Partition.Name, state)
 		}
+		if c.Partition.RequiresReservation && job.On().Reservation == "" {
+			return core.Refuse(core.Denied, "partition_needs_reservation", c.Partition.Name)
+		}
 		if err := c.Partition.refusesGroups(job); err != nil {
 			return err
 		}

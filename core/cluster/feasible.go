@@ -70,10 +70,12 @@ func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 	if where := job.On().Where(); where != nil && r.missingNode(job, where.Listed(), nodes) != "" {
 		return false
 	}
+	most := r.partitions[job.Partition].MaxCPUsPerNode
 	able := func(count uint32) (found uint32) {
 		need := job.PerNode(count)
 		for node := range r.Candidates(job, nodes) {
-			if job.Rounded(need, node.ThreadsPerCore()).FitsIn(node.Capacity) {
+			here := job.Rounded(need, node.ThreadsPerCore())
+			if here.FitsIn(node.Capacity) && (most == 0 || job.Takes(here, node.Capacity).CPUs <= most) {
 				if found++; found == count {
 					break
 				}
@@ -93,7 +95,7 @@ func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 		count = found
 	}
 	split, flexible := SplitOf(job)
-	return flexible && split.FewestNodes(func(yield func(Room) bool) {
+	return flexible && most == 0 && split.FewestNodes(func(yield func(Room) bool) {
 		for node := range r.Candidates(job, nodes) {
 			if job.Rounded(split.Least(), node.ThreadsPerCore()).FitsIn(node.Capacity) &&
 				!yield(Room{node.Capacity, node.ThreadsPerCore()}) {
@@ -145,7 +147,9 @@ func (r *Rules) shortfall(job *core.JobSpec, members []*core.Node) core.Message 
 		cpus, memory = max(cpus, node.Capacity.CPUs), max(memory, node.Capacity.MemoryMiB)
 		hasGres = hasGres || core.Resources{Gres: need.Gres}.FitsIn(node.Capacity)
 	}
-	switch {
+	switch most := r.partitions[in].MaxCPUsPerNode; {
+	case most > 0 && most < cpus && (need.CPUs > most || job.Exclusive):
+		return core.NewMessage("infeasible_partition_cpus", in, most)
 	case !hasGres && need.Gres.Count(core.GresShard) > 0:
 		return core.NewMessage("infeasible_shards", in, need.Gres)
 	case !hasGres:

@@ -83,6 +83,10 @@ func giveMemory(job *core.JobSpec, m core.MemoryRule) {
 // restrict gives a job whole nodes or cores where all get them, and the CPUs that its memory requires.
 func (p *Partition) restrict(job *core.JobSpec) {
 	job.Exclusive = job.Exclusive || p.jobs.GivesWholeNodes()
+	if *p.jobs.ExclusiveUser && !job.Exclusive && !job.On().ExclusiveUser {
+		job.SetOmitted(job.From().Omitted | core.OmittedExclusiveUser)
+		editTerms(job).ExclusiveUser = true
+	}
 	if p.jobs.GivesWholeCores() {
 		editTerms(job).Layout.WholeCores = true
 	}

@@ -68,6 +68,14 @@ func (r *Rules) MakesWay(jobs, others Level) bool {
 // PreemptsByQOS reports whether a QOS lists others that its jobs may preempt.
 func (r *Rules) PreemptsByQOS(qos string) bool { return r.reaches[qos] != nil }
 
+// GraceTime returns how long a job runs on after it is preempted.
+func (r *Rules) GraceTime(job *core.JobSpec) time.Duration {
+	if q := r.qos[job.QOS]; q != nil && q.GraceTime > 0 {
+		return time.Duration(q.GraceTime)
+	}
+	return time.Duration(*r.JobRules(job.Partition).GraceTime)
+}
+
 // MaxRequeueDelay returns the longest wait of a partition's jobs after a requeue.
 func (r *Rules) MaxRequeueDelay(partition string) time.Duration {
 	return cmp.Or(time.Duration(r.JobRules(partition).MaxRequeueDelay), core.DefaultMaxRequeueDelay)

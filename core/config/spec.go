@@ -53,6 +53,11 @@ func ParseSections(filename string, src []byte, sections []string, current *core
 			value.Set(reflect.ValueOf(current).Elem().FieldByIndex(field.Index))
 		}
 	}
+	for i := range spec.Partitions {
+		if p := &spec.Partitions[i]; p.Nodes == core.AllNodes { // Apply would take it for the name of a node
+			p.Nodes, p.Select = "", ""
+		}
+	}
 	spec.Normalize()
 	told := slices.Clone(problems)
 	for _, p := range spec.Check() {

@@ -24,6 +24,8 @@ type told struct {
 
 	hasLimit bool // it was told the time limit in this session
 	limit    time.Duration
+	over     time.Duration
+	warned   bool // it was told that the grace time has begun
 }
 
 // ledger keeps what one agent and its controller told each other about jobs, so that

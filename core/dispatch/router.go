@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -19,6 +20,7 @@ type router struct {
 	restored uint64                  // when the state in it was restored from a backup
 	joined   map[string]*session     // by node; possibly over
 	holders  map[core.JobID]*session // whose ledger has the job; possibly over
+	rules    *cluster.Rules          // of the last view
 	checks   checkNews
 	losses   lossWatch
 }
@@ -55,12 +57,19 @@ func (r *router) follow(view *state.View) {
 		for job := range view.JobsModifiedSince(r.index) {
 			r.observe(view, job)
 		}
+		if r.rules != view.Rules() { // over_time_limit may have changed
+			for job := range view.Allocated() {
+				if s := r.joined[firstNode(job)]; s != nil {
+					r.tellTimeLimit(s, view, job)
+				}
+			}
+		}
 		r.followChecks(view)
 		if r.losses.changed(view) {
 			r.tenure.steps.jobs.followLosses(view)
 		}
 	}
-	r.index, r.restored = view.Index(), view.Restored()
+	r.index, r.restored, r.rules = view.Index(), view.Restored(), view.Rules()
 	r.tenure.routed.reach(r.index)
 }
 
@@ -107,7 +116,8 @@ func (r *router) observe(view *state.View, job *core.Job) {
 		return
 	}
 	standing := s.ledger.of(job)
-	r.tellTimeLimit(s, job)
+	r.tellTimeLimit(s, view, job)
+	r.tellGrace(s, job)
 	switch {
 	case job.State != core.JobCompleting && standing == 0 && wasRestored(view, job):
 		// It was launched before the state was saved, and the agent does not list it.
@@ -180,7 +190,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		return
 	}
 	r.note(s, job, launched)
-	s.ledger.setLimit(job)
+	s.ledger.setLimit(job, 0)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: &wire.Launch{
 		Job: launchedJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.tenure.steps.nodes.managed(view, job),
@@ -188,6 +198,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		Slurm:          wire.FromSlurmSettings(view.Rules().Spec().Slurm),
 		Components:     componentsOf(view, job),
 	}}})
+	r.tellTimeLimit(s, view, job)
 	r.tenure.steps.jobs.launched(job)
 }
 

@@ -3,9 +3,11 @@ package dispatch
 import (
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -32,24 +34,46 @@ func (d *Dispatch) CheckTimeLimitChange(job *core.Job) (note string, err error) 
 }
 
 // tellTimeLimit sends a launched job's time limit unless this session's agent already has it.
-func (r *router) tellTimeLimit(s *session, job *core.Job) {
-	if !s.setsTimeLimits || !s.ledger.setLimit(job) {
+func (r *router) tellTimeLimit(s *session, view *state.View, job *core.Job) {
+	over := time.Duration(*view.Rules().JobRules(job.Spec.Partition).OverTimeLimit)
+	if !s.setsTimeLimits || !s.ledger.setLimit(job, over) {
 		return
 	}
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_TimeLimit{TimeLimit: &wire.SetTimeLimit{
 		Job: uint64(job.ID), Attempt: job.Attempt, Seconds: uint64(job.Spec.TimeLimit / time.Second),
+		OverSeconds: uint64(over / time.Second),
 	}}})
 }
 
+// tellGrace sends SIGTERM to the steps of a job whose grace time has begun, once in a session.
+func (r *router) tellGrace(s *session, job *core.Job) {
+	entry := s.ledger.entry(job.ID)
+	if !job.InGrace() || s.ledger.of(job) != launched || entry.warned {
+		return
+	}
+	s.ledger.markWarned(job.ID)
+	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Signal{Signal: &wire.SignalJob{
+		Job: uint64(job.ID), Attempt: job.Attempt, Signal: int32(syscall.SIGTERM),
+	}}})
+}
+
+func (l *ledger) markWarned(job core.JobID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	entry := l.jobs[job]
+	entry.warned = true
+	l.jobs[job] = entry
+}
+
 // setLimit records that the agent has the time limit of a launched job, and reports whether that is new.
-func (l *ledger) setLimit(job *core.Job) bool {
+func (l *ledger) setLimit(job *core.Job, over time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	entry, limit := l.jobs[job.ID], job.Spec.TimeLimit
-	if entry.attempt != job.Attempt || entry.standing != launched || entry.hasLimit && entry.limit == limit {
+	if entry.attempt != job.Attempt || entry.standing != launched || entry.hasLimit && entry.limit == limit && entry.over == over {
 		return false
 	}
-	entry.hasLimit, entry.limit = true, limit
+	entry.hasLimit, entry.limit, entry.over = true, limit, over
 	l.jobs[job.ID] = entry
 	return true
 }

@@ -73,3 +73,23 @@ func TestRequeueIsToldAsTheCause(t *testing.T) {
 		}
 	})
 }
+
+func TestOverTimeLimitReachesRunningAndNewJobs(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		r.timeLimits = &wire.TimeLimitSupport{}
+		a := r.connect("n1", "a1")
+		defer a.hangUp()
+		r.start("n1")
+		a.launched()
+		r.apply(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Jobs: core.JobRules{OverTimeLimit: new(core.Duration(time.Minute))}}})
+		if order := a.next().GetTimeLimit(); order.GetOverSeconds() != 60 {
+			t.Errorf("for the running job, the agent is told %v", order)
+		}
+		r.start("n1")
+		a.launched()
+		if order := a.next().GetTimeLimit(); order.GetOverSeconds() != 60 {
+			t.Errorf("for a new job, the agent is told %v", order)
+		}
+		a.nothing()
+	})
+}

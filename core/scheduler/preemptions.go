@@ -32,7 +32,7 @@ func inheritPreemptions(view *state.View) (ps preemptions) {
 	byJob := map[core.JobID]*preemption{}
 	for victim := range view.Allocated() {
 		id := victim.Paused().PreemptedBy
-		if victim.State != core.JobCompleting || id == 0 || view.Job(id) == nil {
+		if !victim.Exiting() || id == 0 || view.Job(id) == nil {
 			continue
 		}
 		p := byJob[id]
@@ -59,7 +59,7 @@ func (ps *preemptions) prune(view *state.View) {
 	*ps = slices.DeleteFunc(*ps, func(p *preemption) bool {
 		p.awaited = slices.DeleteFunc(p.awaited, func(a attempt) bool {
 			job := view.Job(a.job)
-			return job == nil || job.State != core.JobCompleting || job.Attempt != a.number
+			return job == nil || !job.Exiting() || job.Attempt != a.number
 		})
 		job := view.Job(p.Job)
 		_, err := view.Rules().Partition(p.Spec.Partition)
@@ -114,7 +114,7 @@ func (ps *preemptions) follow(view *state.View, plan *core.Plan, policy string, 
 	}
 	ends := func(id core.JobID) bool {
 		job := view.Job(id)
-		return job == nil || job.State != core.JobRunning && job.State != core.JobSuspended
+		return job == nil || job.InGrace() || job.State != core.JobRunning && job.State != core.JobSuspended
 	}
 	var exiting []*core.Job
 	var last core.JobID // the last heterogeneous job that has victims who exit
@@ -142,7 +142,7 @@ func (ps *preemptions) follow(view *state.View, plan *core.Plan, policy string, 
 
 func completing(view *state.View) (jobs []*core.Job) {
 	for job := range view.Allocated() {
-		if job.State == core.JobCompleting {
+		if job.Exiting() {
 			jobs = append(jobs, job)
 		}
 	}

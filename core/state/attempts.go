@@ -53,6 +53,9 @@ func (e *entry) keepAttempt(job *core.Job, end ending) {
 	e.explain(&ended.Job, end.Reason, end.why)
 	ended.ExitCode, ended.Signal, ended.Usage = end.ExitCode, end.Signal, usageWith(end.Usage, job.Placements)
 	ended.Held, ended.RequeuedBy = core.NotHeld, cmp.Or(job.RequeuedBy, requeuedByController)
+	pause := ended.Paused()
+	pause.Next = core.NextAttempt{}
+	ended.SetPause(pause)
 	e.putAttempt(ended)
 }
 

@@ -13,7 +13,7 @@ type control struct {
 	// change does it, to a record that is not refused, and returns whether it did.
 	change func(*core.Job) bool
 	// begin, if set, is called with the records of each reference before any is refused or changed.
-	begin func([]*core.Job)
+	begin func(core.JobRef, []*core.Job)
 	// whole, if set, reports whether a reference to this component alone is refused.
 	whole func(*core.Job) bool
 }
@@ -69,7 +69,7 @@ func (e *entry) controlRef(s *core.JobSelection, ref core.JobRef, by string, pas
 		return 0, refusePart(jobs[0])
 	}
 	if do.begin != nil {
-		do.begin(jobs)
+		do.begin(ref, jobs)
 	}
 	done := false
 	for _, job := range jobs {

@@ -60,10 +60,9 @@ func TestHoldOfArrayLeavesItsRunningElementsAlone(t *testing.T) {
 	r.addNode("n1", 8, 0)
 	id := r.submit(job(array(t, "0-4")))[0]
 	r.mustStart(id, "n1")
-	done := one[core.Controlled](r, core.HoldJobs{JobSelection: these(whole(id), element(id, 0)), Hold: core.HeldByUser, By: "ann"})
+	done := one[core.Controlled](r, core.HoldJobs{JobSelection: these(whole(id)), Hold: core.HeldByUser, By: "ann"})
 	want(t, "changed", done.Changed, 4)
 	want(t, "array", done.Errors[0], nil)
-	want(t, "running element", core.KindOf(done.Errors[1]), core.Conflict)
 }
 
 func TestUsersTouchOnlyTheirOwnJobs(t *testing.T) {

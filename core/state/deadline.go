@@ -33,9 +33,12 @@ func (e *entry) limitByDeadline(job *core.Job) {
 	}
 }
 
-// expire removes a pending job that can no longer be over by its deadline.
+// expire removes a pending job that can no longer be over by its deadline, and stops one whose grace time is over.
 func (e *entry) expire(id core.JobID) {
 	job := e.job(id)
+	if job != nil && job.InGrace() && !e.at.Before(job.Paused().Grace.Until) {
+		e.stopVictim(e.editJob(id))
+	}
 	if job == nil || job.State != core.JobPending {
 		return
 	}

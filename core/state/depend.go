@@ -21,7 +21,7 @@ func (e *entry) awaitable(spec *core.JobSpec) error {
 			continue
 		}
 		on, err := e.firstReferred(d.On)
-		if err == nil && d.Kind == core.AfterCorr && spec.Array != nil && on.ArrayID != 0 {
+		if err == nil && d.Kind == core.AfterCorr && spec.Array != nil && on.ArrayID != 0 && e.level < levelOfElementDependencies {
 			err = e.corresponds(spec.Array.Indices, on.ArrayID)
 		}
 		if err != nil {
@@ -181,9 +181,12 @@ func (e *entry) review(id core.JobID) {
 			}
 			if a.Kind == core.AfterCorr && job.ArrayID != 0 && e.tables.jobs.isArray(ref.ID) {
 				if job.ArrayMaster() {
-					return a, open
+					return a, e.judgeUnmatched(job, ref.ID)
 				}
 				ref.Index = &job.ArrayIndex
+				if _, err := e.tables.jobs.resolveFirst(ref); err != nil && e.level >= levelOfElementDependencies {
+					return a, e.judgeUnmatched(job, ref.ID)
+				}
 			}
 		}
 		on, err := e.tables.jobs.resolveFirst(ref)

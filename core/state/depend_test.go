@@ -168,8 +168,6 @@ func TestCorrespondingElementsStartOneByOne(t *testing.T) {
 	for record := range r.View().ArrayJobs(late) {
 		want(t, record.DisplayID(), standing(r, record.ID), "free")
 	}
-	err = r.refused(core.NotFound, submission("more", job(array(t, "0-9"), after(dependency(core.AfterCorr, whole(first))))))
-	want(t, "sentence", err.Error(), "dependency aftercorr:1: job 1_4 not found: it does not exist, or has finished and is only in the job history")
 	checkInvariants(t, r.View())
 }
 

@@ -29,6 +29,10 @@ func (e *entry) end(job *core.Job, state core.JobState) {
 	job.ArrayRunning = 0
 	job.Held = core.NotHeld
 	job.Awaits = nil
+	if pause := job.Paused(); pause.Next != (core.NextAttempt{}) {
+		pause.Next = core.NextAttempt{}
+		job.SetPause(pause)
+	}
 	e.happened = append(e.happened, job.ID)
 	e.finish(job)
 }

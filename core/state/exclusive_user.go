@@ -52,6 +52,6 @@ func (e *entry) sharesNodes(job *core.Job, nodes []string) error {
 // sharesAfter reports whether --exclusive=user lets a job onto a node once the victims are preempted.
 func (e *entry) sharesAfter(job *core.Job, node string, victims []core.JobID) bool {
 	return e.conflictingJob(job.Spec, node, func(other *core.Job) bool {
-		return other.State == core.JobCompleting || slices.Contains(victims, other.ID) && e.fate(other) != core.PreemptSuspend
+		return other.Exiting() || slices.Contains(victims, other.ID) && e.fate(other) != core.PreemptSuspend
 	}) == nil
 }

@@ -13,9 +13,15 @@ func (e *entry) holdJobs(c core.HoldJobs) (core.Controlled, error) {
 		return core.Controlled{}, core.Refuse(core.Invalid, "hold_kind_missing")
 	}
 	by := shorten(c.By, core.MaxNameBytes)
+	var scope holdScope
 	return e.controlJobs(c.JobSelection, by, control{
-		refuse: func(job *core.Job) error { return onlyPending(job, "held") },
+		begin:  scope.begin,
+		refuse: func(job *core.Job) error { return e.holdable(job, scope, "held") },
 		change: func(job *core.Job) bool {
+			if job.State != core.JobPending {
+				e.editNext(job.ID, func(next *core.NextAttempt) { next.Held, next.HeldBy = max(next.Held, c.Hold), by })
+				return true
+			}
 			if job.Held >= c.Hold {
 				return false
 			}
@@ -27,14 +33,19 @@ func (e *entry) holdJobs(c core.HoldJobs) (core.Controlled, error) {
 
 // releaseJobs undoes holds.
 func (e *entry) releaseJobs(c core.ReleaseJobs) (core.Controlled, error) {
+	var scope holdScope
 	return e.controlJobs(c.JobSelection, c.By, control{
+		begin: scope.begin,
 		refuse: func(job *core.Job) error {
-			if job.Held == core.HeldByOperator && c.Owner != nil {
+			if max(job.Held, job.Paused().Next.Held) == core.HeldByOperator && c.Owner != nil {
 				return core.Refuse(core.Denied, "job_held_by_operator", job.DisplayID())
 			}
-			return onlyPending(job, "released")
+			return e.holdable(job, scope, "released")
 		},
 		change: func(job *core.Job) bool {
+			if job.State != core.JobPending {
+				return e.releaseNext(job)
+			}
 			if job.Held == core.NotHeld {
 				return false
 			}
@@ -77,8 +88,30 @@ func holderOf(job *core.Job) string {
 	return by
 }
 
-func onlyPending(job *core.Job, what string) error {
-	if job.State == core.JobPending {
+// releaseNext removes the holds on the next attempt of a started job, and reports whether it had any.
+func (e *entry) releaseNext(job *core.Job) bool {
+	requeuedHeld := job.State == core.JobCompleting && job.Held != core.NotHeld // in other states, that is a suspension
+	if !requeuedHeld && job.Paused().Next.Held == core.NotHeld {
+		return false
+	}
+	e.editNext(job.ID, func(next *core.NextAttempt) { next.Held, next.HeldBy = core.NotHeld, "" })
+	if requeuedHeld {
+		e.editJob(job.ID).Held = core.NotHeld
+	}
+	return true
+}
+
+// holdScope says whether a reference also means running jobs. That of a whole array does not, nor does a filter.
+type holdScope struct{ running bool }
+
+func (s *holdScope) begin(ref core.JobRef, jobs []*core.Job) {
+	s.running = ref.Index != nil || jobs[0].ArrayID != ref.ID
+}
+
+// holdable returns why a job cannot be held or released, or nil.
+func (e *entry) holdable(job *core.Job, scope holdScope, what string) error {
+	named := e.level >= levelOfNextAttempts && hasProcesses(job) && scope.running
+	if job.State == core.JobPending || named || requeuing(job, e.level, e.job) {
 		return nil
 	}
 	return core.Refuse(core.Conflict, "job_not_pending", job.DisplayID(), job.State, what)

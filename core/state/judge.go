@@ -17,7 +17,7 @@ func (e *entry) judge(job *core.Job, a core.Awaited, on *core.Job) (core.Awaited
 	all := wholeArray(a, on)
 	if a.Kind == core.AfterCorr && job.ArrayID != 0 && on.ArrayID != 0 {
 		if job.ArrayMaster() || !covers(on, job.ArrayIndex) {
-			return a, open
+			return a, e.judgeUnmatched(job, on.ArrayID)
 		}
 		all = false
 	}

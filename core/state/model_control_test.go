@@ -55,7 +55,10 @@ func (m *model) controlRef(s core.JobSelection, ref core.JobRef, v verb) (refuse
 		if !filtered(s, e) {
 			continue
 		}
-		if !v.may(e) {
+		e.namedAlone = ref.Index != nil || e.spec.Array == nil || name.id != ref.ID
+		may := v.may(e)
+		e.namedAlone = false
+		if !may {
 			refused = true
 			continue
 		}
@@ -81,20 +84,32 @@ func filtered(s core.JobSelection, e *modelElement) bool {
 
 func (m *model) verb(command core.Command) (core.JobSelection, string, verb) {
 	pending := func(e *modelElement) bool { return e.state == core.JobPending }
+	changeable := func(e *modelElement) bool { return pending(e) || e.state == core.JobCompleting && e.again }
+	holdable := func(e *modelElement) bool {
+		return changeable(e) || e.namedAlone && (e.state == core.JobRunning || e.state == core.JobSuspended)
+	}
 	switch c := command.(type) {
 	case core.CancelJobs:
 		return c.JobSelection, c.By, verb{func(*modelElement) bool { return true }, m.cancel}
 	case core.HoldJobs:
-		return c.JobSelection, c.By, verb{pending, func(e *modelElement) bool {
+		return c.JobSelection, c.By, verb{holdable, func(e *modelElement) bool {
+			if !pending(e) {
+				e.nextHeld = max(e.nextHeld, c.Hold)
+				return true
+			}
 			before := e.held
 			e.held = max(e.held, c.Hold)
 			return e.held != before
 		}}
 	case core.ReleaseJobs:
-		may := func(e *modelElement) bool { return pending(e) && (c.Owner == nil || e.held != core.HeldByOperator) }
+		may := func(e *modelElement) bool {
+			return holdable(e) && (c.Owner == nil || max(e.held, e.nextHeld) != core.HeldByOperator)
+		}
 		return c.JobSelection, c.By, verb{may, func(e *modelElement) bool {
-			before := e.held
-			e.held = core.NotHeld
+			before := e.nextHeld
+			if e.nextHeld = core.NotHeld; changeable(e) {
+				before, e.held = max(before, e.held), core.NotHeld
+			}
 			return before != core.NotHeld
 		}}
 	case core.RequeueJobs:
@@ -121,7 +136,7 @@ func (m *model) verb(command core.Command) (core.JobSelection, string, verb) {
 			return before != core.NotHeld
 		}}
 	case core.UpdateJobs:
-		return c.JobSelection, c.By, verb{pending, func(*modelElement) bool { return true }}
+		return c.JobSelection, c.By, verb{changeable, func(*modelElement) bool { return true }}
 	}
 	panic("no command about jobs")
 }

@@ -61,6 +61,9 @@ type modelElement struct {
 	awaits   []expected
 	never    bool       // can they be met
 	original []expected // as submitted
+
+	nextHeld   core.Hold // once it is requeued
+	namedAlone bool      // by the reference that is being applied
 }
 
 type modelNode struct {
@@ -319,6 +322,7 @@ func (m *model) takeLateResult(report core.JobReport) *modelElement {
 func (m *model) queueAgain(e *modelElement) {
 	m.exit(e)
 	e.state, e.again, e.makesWay, e.stopped, e.freed = core.JobPending, false, false, false, time.Time{}
+	e.held, e.nextHeld = max(e.held, e.nextHeld), core.NotHeld
 	e.onRequest, e.lostNode = false, false
 	if e.ran >= time.Minute {
 		e.delay = 0

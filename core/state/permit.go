@@ -130,6 +130,9 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec, c *core.JobChanges) er
 	moves := cluster.KeyOf(next) != cluster.KeyOf(job.Spec)
 	if e.level >= levelOfAllocationLimits {
 		moves = moves || next.On().Partitions != "" && next.On().Partitions != job.Spec.On().Partitions
+		if p, err := e.rules.Partition(next.Partition); err == nil && p.RequiresReservation {
+			moves = moves || next.On().Reservation != job.Spec.On().Reservation
+		}
 		if next.Account != job.Spec.Account || next.On().Reservation != job.Spec.On().Reservation {
 			if v := e.rules.Reserved(next, e.at); v != (cluster.Verdict{}) {
 				return v.Error(core.Denied)

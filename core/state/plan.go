@@ -111,6 +111,9 @@ func (e *entry) admits(start core.Start) error {
 	if err := e.permits(job, start); err != nil {
 		return core.Refuse(core.KindOf(err), "in_job", job.DisplayID(), err)
 	}
+	if err := e.exceedsPartitionCPUs(job, start); err != nil {
+		return core.Refuse(core.Conflict, "in_job", job.DisplayID(), err)
+	}
 	return e.sharesNodes(job, start.Nodes)
 }
 

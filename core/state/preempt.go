@@ -83,7 +83,7 @@ func (e *entry) reclaimedLicenses(job *core.Job, victims []core.JobID) (takes []
 		return nil
 	}
 	for holder := range e.tables.jobs.in(phaseAllocated) {
-		if holder.State == core.JobCompleting || slices.Contains(victims, holder.ID) && e.fate(holder) != core.PreemptSuspend {
+		if holder.Exiting() || slices.Contains(victims, holder.ID) && e.fate(holder) != core.PreemptSuspend {
 			takes = append(takes, e.classes.Of(e.rules, holder.Spec).LicenseTakes(holder.Spec)...)
 		}
 	}
@@ -96,7 +96,7 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 	switch {
 	case victim == nil:
 		return core.Refuse(core.NotFound, "job_unknown", id)
-	case victim.State != core.JobRunning && victim.State != core.JobSuspended:
+	case !hasProcesses(victim) || victim.InGrace():
 		return core.Refuse(core.Conflict, "victim_state", victim.DisplayID(), victim.State, job.DisplayID())
 	}
 	switch own, exempt := e.classes.AsVictim(e.rules, victim, e.job); {
@@ -135,7 +135,7 @@ func (e *entry) suffices(name string, victims []core.JobID, need core.Resources,
 	held, left := node.Allocated, node.Jobs
 	for on := range e.tables.jobs.on(name) {
 		isVictim := slices.Contains(victims, on.ID)
-		if !isVictim && on.State != core.JobCompleting {
+		if !isVictim && !on.Exiting() {
 			continue
 		}
 		for _, placement := range on.Placements {
@@ -177,8 +177,7 @@ func (e *entry) makeWay(victim, job *core.Job) {
 		}
 		return
 	}
-	e.transition(victim, core.JobCompleting)
-	if fate == core.PreemptRequeue {
-		victim.RequeuedBy = "job " + job.ID.String()
+	if !e.beginGrace(victim) {
+		e.stopVictim(victim)
 	}
 }

@@ -52,7 +52,7 @@ func (e *entry) waitingPreemptors(allocated []*core.Job) map[core.JobID]bool {
 			continue
 		}
 		if job := e.job(id); job != nil && job.State == core.JobPending && job.Held == core.NotHeld &&
-			(victim.State == core.JobCompleting || e.at.Before(job.Paused().Freed.Add(startGrace))) {
+			(victim.Exiting() || e.at.Before(job.Paused().Freed.Add(startGrace))) {
 			waiting[id] = true
 		}
 	}

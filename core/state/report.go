@@ -27,6 +27,10 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 		if job.EndHeld() { // told already
 			continue
 		}
+		if job.InGrace() { // the signal may have ended it
+			job = e.editJob(job.ID)
+			e.stopVictim(job)
+		}
 		if report.Completing {
 			e.complete(job, report)
 			continue
@@ -136,6 +140,7 @@ func (e *entry) endAsReported(job *core.Job, report ending) {
 	notePlacementUsage(job, report.JobReport)
 	// A preempted script often saves a checkpoint and exits 0. An agent that measures the run tells that from a success.
 	unprompted := job.Paused().PreemptedBy == 0 || report.Ran > 0 || job.Result != 0
+	unprompted = unprompted && (job.Paused().PreemptedBy == 0 || job.Paused().Grace.Until.IsZero())
 	unprompted = unprompted && job.Spec.On().HetOffset == 0 // such a component has no script
 	succeeded := e.level >= ResultsLevel && report.State == core.JobCompleted && unprompted && !requeuedOnRequest(job)
 	switch {

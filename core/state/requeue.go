@@ -13,7 +13,7 @@ func (e *entry) requeueJobs(c core.RequeueJobs) (core.Controlled, error) {
 	by := shorten(c.By, core.MaxNameBytes)
 	finished := false // whether the finished records of the current reference are meant
 	return e.controlJobs(c.JobSelection, by, control{
-		begin: func(jobs []*core.Job) {
+		begin: func(_ core.JobRef, jobs []*core.Job) {
 			active := func(job *core.Job) bool { return !job.State.Terminal() && job.Spec.On().HetOffset == 0 }
 			finished = c.Finished && (*e.rules.JobRules(jobs[0].Spec.Partition).RequeueFinishedElements || !slices.ContainsFunc(jobs, active))
 		},
@@ -62,7 +62,7 @@ func refuseRequeue(job *core.Job) error {
 // requeue frees what a staged record held and makes it wait again. Its payload was kept
 // for it, and the next start is another attempt; this one ended as end says.
 func (e *entry) requeue(job *core.Job, end ending) {
-	backoff := e.backoffAfter(job, cmp.Or(end.EndedAt, e.at))
+	backoff, next := e.backoffAfter(job, cmp.Or(end.EndedAt, e.at)), job.Paused().Next
 	e.keepAttempt(job, end)
 	e.free(job)
 	e.transition(job, core.JobPending)
@@ -73,7 +73,12 @@ func (e *entry) requeue(job *core.Job, end ending) {
 		reason, why := job.TooEarly()
 		e.explain(job, reason, why)
 	}
-	if job.Held != core.NotHeld {
+	if next.Spec != nil {
+		e.takeNextSpec(job, next.Spec)
+	}
+	if next.Held > job.Held {
+		e.hold(job, next.Held, next.HeldBy)
+	} else if job.Held != core.NotHeld {
 		e.hold(job, job.Held, job.RequeuedBy)
 	}
 	job.RequeuedBy = ""

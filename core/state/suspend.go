@@ -118,7 +118,7 @@ func (e *entry) resume(job *core.Job) {
 	e.charge(job, starts)
 	clearReason(job)
 	pause := job.Paused()
-	job.SetPause(core.Pause{Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff})
+	job.SetPause(core.Pause{Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff, Next: pause.Next})
 }
 
 // awaken notes that a staged record is not suspended any more.

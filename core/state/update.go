@@ -1,7 +1,6 @@
 package state
 
 import (
-	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -19,8 +18,19 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 	}
 	changed := map[original]*core.JobSpec{}
 	return e.controlJobs(c.JobSelection, c.By, control{
-		refuse: func(job *core.Job) error { return e.refuseUpdate(job, &c) },
+		refuse: func(job *core.Job) error {
+			if requeuing(job, e.level, e.job) {
+				return e.updateNext(job, &c, true)
+			}
+			return e.refuseUpdate(job, &c)
+		},
 		change: func(job *core.Job) bool {
+			if requeuing(job, e.level, e.job) {
+				_ = e.updateNext(job, &c, false) // which was not refused
+				if updatable(job, &c) != nil {
+					return true
+				}
+			}
 			key := original{job.Spec, c.Running && job.State != core.JobPending}
 			spec := changed[key]
 			if spec == nil {
@@ -48,15 +58,17 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 			if c.Changes.Dependencies != nil || c.Changes.Begin != nil {
 				e.tell(job)
 			}
-			if c.Changes.Nice != nil {
-				job.Priority = spec.Priority()
-			}
-			if c.Changes.Priority != nil {
-				job.Priority = *c.Changes.Priority
-			}
+			setPriority(job, spec, &c.Changes)
 			return true
 		},
 	})
+}
+
+func setPriority(job *core.Job, spec *core.JobSpec, c *core.JobChanges) {
+	if c.Nice != nil {
+		job.Priority = spec.Priority()
+	}
+	set(&job.Priority, c.Priority)
 }
 
 func validateChanges(c *core.JobChanges) error {
@@ -94,7 +106,11 @@ func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 	if err := updatable(job, c); err != nil {
 		return err
 	}
-	next := updated(c, job.Spec)
+	return e.refuseSpec(job, updated(c, job.Spec), c)
+}
+
+// refuseSpec returns why an update may not give a record the next spec, or completes that.
+func (e *entry) refuseSpec(job *core.Job, next *core.JobSpec, c *core.UpdateJobs) error {
 	if err := next.ValidateAt(e.level); err != nil {
 		return err
 	}
@@ -102,7 +118,7 @@ func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 		if err := e.awaitable(next); err != nil {
 			return err
 		}
-		if e.leadsTo(next.On().Dependencies, job, map[core.JobID]bool{}) {
+		if e.leadsTo(next.On().Dependencies, job, c, map[core.JobID]bool{}) {
 			return core.Refuse(core.Conflict, "dependency_circular", job.DisplayID())
 		}
 	}
@@ -110,17 +126,20 @@ func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 }
 
 // leadsTo reports whether one of the dependencies is on a job, or on one that waits for it.
-func (e *entry) leadsTo(list []core.Dependency, job *core.Job, seen map[core.JobID]bool) bool {
+func (e *entry) leadsTo(list []core.Dependency, job *core.Job, c *core.UpdateJobs, seen map[core.JobID]bool) bool {
 	for _, d := range list {
-		if d.On.ID == job.ID || d.On.ID == job.PayloadID() || slices.Contains(slices.Collect(job.Components()), d.On.ID) {
+		if e.isUpdated(d.On, job, c) {
 			return true
 		}
 		on := e.job(d.On.ID)
+		if d.On.Index != nil && e.level >= levelOfElementDependencies {
+			on, _ = e.firstReferred(d.On) // nil if it is forgotten
+		}
 		if on == nil || on.Awaits == nil || seen[on.ID] {
 			continue
 		}
 		seen[on.ID] = true
-		if e.leadsTo(on.Spec.On().Dependencies, job, seen) {
+		if e.leadsTo(on.Spec.On().Dependencies, job, c, seen) {
 			return true
 		}
 	}

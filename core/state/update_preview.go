@@ -47,7 +47,11 @@ func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef, passes func(*core
 	}
 	preview, possible, seen := UpdatePreview{Ref: ref}, false, map[*core.JobSpec]bool{}
 	for _, job := range jobs {
-		if passes(job) {
+		selected := passes(job)
+		if requeuing(job, v.Level(), v.Job) {
+			job = asPending(job)
+		}
+		if selected {
 			refused := updatable(job, c)
 			err, possible = cmp.Or(err, refused), possible || refused == nil
 			if refused == nil && job.State.Allocated() {

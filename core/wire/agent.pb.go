@@ -1730,7 +1730,8 @@ type SetTimeLimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Seconds       uint64                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"` // of run time since the start, without suspensions; 0: unlimited
+	Seconds       uint64                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`                            // of run time since the start, without suspensions; 0: unlimited
+	OverSeconds   uint64                 `protobuf:"varint,4,opt,name=over_seconds,json=overSeconds,proto3" json:"over_seconds,omitempty"` // how long the job may run past the limit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1782,6 +1783,13 @@ func (x *SetTimeLimit) GetAttempt() uint32 {
 func (x *SetTimeLimit) GetSeconds() uint64 {
 	if x != nil {
 		return x.Seconds
+	}
+	return 0
+}
+
+func (x *SetTimeLimit) GetOverSeconds() uint64 {
+	if x != nil {
+		return x.OverSeconds
 	}
 	return 0
 }
@@ -2345,11 +2353,12 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\tR\x03why\x12)\n" +
 	"\x05cause\x18\x04 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\x12\x18\n" +
-	"\aconfirm\x18\x05 \x01(\bR\aconfirm\"T\n" +
+	"\aconfirm\x18\x05 \x01(\bR\aconfirm\"w\n" +
 	"\fSetTimeLimit\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
-	"\aseconds\x18\x03 \x01(\x04R\aseconds\"@\n" +
+	"\aseconds\x18\x03 \x01(\x04R\aseconds\x12!\n" +
+	"\fover_seconds\x18\x04 \x01(\x04R\voverSeconds\"@\n" +
 	"\x10TimeLimitSupport\x12,\n" +
 	"\x06except\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x06except\"V\n" +
 	"\n" +

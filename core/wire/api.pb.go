@@ -368,9 +368,10 @@ type ListJobsRequest struct {
 	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`                                 // read this controller's replica, which may lag
 	States        []JobState             `protobuf:"varint,2,rep,packed,name=states,proto3,enum=rowel.v1.JobState" json:"states,omitempty"` // none: all unfinished states
 	Users         []string               `protobuf:"bytes,3,rep,name=users,proto3" json:"users,omitempty"`
-	Ids           []uint64               `protobuf:"varint,4,rep,packed,name=ids,proto3" json:"ids,omitempty"`  // an array's ID gives all its records
-	All           bool                   `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`         // include finished jobs that are still retained
-	Summary       bool                   `protobuf:"varint,6,opt,name=summary,proto3" json:"summary,omitempty"` // allow a response with rows, which is much smaller for a long queue
+	Ids           []uint64               `protobuf:"varint,4,rep,packed,name=ids,proto3" json:"ids,omitempty"`                          // an array's ID gives all its records
+	All           bool                   `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`                                 // include finished jobs that are still retained
+	Summary       bool                   `protobuf:"varint,6,opt,name=summary,proto3" json:"summary,omitempty"`                         // allow a response with rows, which is much smaller for a long queue
+	OmitHidden    bool                   `protobuf:"varint,7,opt,name=omit_hidden,json=omitHidden,proto3" json:"omit_hidden,omitempty"` // omit the jobs of the partitions in CallerStatus.hidden_partitions
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -443,6 +444,13 @@ func (x *ListJobsRequest) GetAll() bool {
 func (x *ListJobsRequest) GetSummary() bool {
 	if x != nil {
 		return x.Summary
+	}
+	return false
+}
+
+func (x *ListJobsRequest) GetOmitHidden() bool {
+	if x != nil {
+		return x.OmitHidden
 	}
 	return false
 }
@@ -4179,13 +4187,14 @@ func (x *StatusRequest) GetCallerOnly() bool {
 }
 
 type CallerStatus struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Uid           uint32                 `protobuf:"varint,1,opt,name=uid,proto3" json:"uid,omitempty"` // 4294967295: the controller has no such account
-	Gid           uint32                 `protobuf:"varint,2,opt,name=gid,proto3" json:"gid,omitempty"`
-	OthersJobs    string                 `protobuf:"bytes,3,opt,name=others_jobs,json=othersJobs,proto3" json:"others_jobs,omitempty"` // what the caller sees of other users' jobs: redacted or hidden; empty: everything
-	Coordinator   bool                   `protobuf:"varint,4,opt,name=coordinator,proto3" json:"coordinator,omitempty"`                // of any account
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Uid              uint32                 `protobuf:"varint,1,opt,name=uid,proto3" json:"uid,omitempty"` // 4294967295: the controller has no such account
+	Gid              uint32                 `protobuf:"varint,2,opt,name=gid,proto3" json:"gid,omitempty"`
+	OthersJobs       string                 `protobuf:"bytes,3,opt,name=others_jobs,json=othersJobs,proto3" json:"others_jobs,omitempty"`                   // what the caller sees of other users' jobs: redacted or hidden; empty: everything
+	Coordinator      bool                   `protobuf:"varint,4,opt,name=coordinator,proto3" json:"coordinator,omitempty"`                                  // of any account
+	HiddenPartitions []string               `protobuf:"bytes,5,rep,name=hidden_partitions,json=hiddenPartitions,proto3" json:"hidden_partitions,omitempty"` // those that Slurm's commands list for the caller only on request
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CallerStatus) Reset() {
@@ -4244,6 +4253,13 @@ func (x *CallerStatus) GetCoordinator() bool {
 		return x.Coordinator
 	}
 	return false
+}
+
+func (x *CallerStatus) GetHiddenPartitions() []string {
+	if x != nil {
+		return x.HiddenPartitions
+	}
+	return nil
 }
 
 type StatusResponse struct {
@@ -5117,14 +5133,16 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bresponse\x18\x01 \x01(\v2\x18.rowel.v1.SubmitResponseR\bresponse\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x12\n" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12,\n" +
-	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xa7\x01\n" +
+	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xc8\x01\n" +
 	"\x0fListJobsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12*\n" +
 	"\x06states\x18\x02 \x03(\x0e2\x12.rowel.v1.JobStateR\x06states\x12\x14\n" +
 	"\x05users\x18\x03 \x03(\tR\x05users\x12\x10\n" +
 	"\x03ids\x18\x04 \x03(\x04R\x03ids\x12\x10\n" +
 	"\x03all\x18\x05 \x01(\bR\x03all\x12\x18\n" +
-	"\asummary\x18\x06 \x01(\bR\asummary\"r\n" +
+	"\asummary\x18\x06 \x01(\bR\asummary\x12\x1f\n" +
+	"\vomit_hidden\x18\a \x01(\bR\n" +
+	"omitHidden\"r\n" +
 	"\x10ListJobsResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12%\n" +
@@ -5414,13 +5432,14 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"statistics\x18\x01 \x01(\bR\n" +
 	"statistics\x12\x1f\n" +
 	"\vcaller_only\x18\x02 \x01(\bR\n" +
-	"callerOnly\"u\n" +
+	"callerOnly\"\xa2\x01\n" +
 	"\fCallerStatus\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\rR\x03uid\x12\x10\n" +
 	"\x03gid\x18\x02 \x01(\rR\x03gid\x12\x1f\n" +
 	"\vothers_jobs\x18\x03 \x01(\tR\n" +
 	"othersJobs\x12 \n" +
-	"\vcoordinator\x18\x04 \x01(\bR\vcoordinator\"\xc6\t\n" +
+	"\vcoordinator\x18\x04 \x01(\bR\vcoordinator\x12+\n" +
+	"\x11hidden_partitions\x18\x05 \x03(\tR\x10hiddenPartitions\"\xc6\t\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1d\n" +
 	"\n" +

@@ -68,6 +68,13 @@ func setJob(m *Job, j *core.Job, spec *JobSpec) *Job {
 		HeldEnd:              fromHeldEnd(pause.End),
 		NotAccruing:          pause.NotAccruing,
 		AccruesAt:            FromTime(pause.Accrues),
+		GraceSince:           FromTime(pause.Grace.Since),
+		GraceUntil:           FromTime(pause.Grace.Until),
+		NextHeld:             uint32(pause.Next.Held),
+		NextHeldBy:           pause.Next.HeldBy,
+	}
+	if pause.Next.Spec != nil {
+		m.NextSpec = FromSpec(pause.Next.Spec)
 	}
 	if j.Placed != nil {
 		m.Policy, m.Cycle = j.Placed.Policy, j.Placed.Cycle
@@ -172,6 +179,14 @@ func toHold(number uint32) (core.Hold, error) {
 	return core.Hold(number), nil
 }
 
+func toNextAttempt(m *Job) (next core.NextAttempt, err error) {
+	next.HeldBy = m.GetNextHeldBy()
+	if next.Held, err = toHold(m.GetNextHeld()); err == nil && m.GetNextSpec() != nil {
+		next.Spec, err = ToSpec(m.GetNextSpec())
+	}
+	return next, err
+}
+
 func setJobTimes(job *core.Job, m *Job) (err error) {
 	if job.SubmittedAt, err = ToTime(m.GetSubmittedAt()); err != nil {
 		return err
@@ -203,6 +218,17 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 	if err != nil {
 		return err
 	}
+	var grace core.Grace
+	if grace.Since, err = ToTime(m.GetGraceSince()); err != nil {
+		return err
+	}
+	if grace.Until, err = ToTime(m.GetGraceUntil()); err != nil {
+		return err
+	}
+	next, err := toNextAttempt(m)
+	if err != nil {
+		return err
+	}
 	accrues, err := ToTime(m.GetAccruesAt())
 	if err != nil {
 		return err
@@ -210,7 +236,7 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 	job.SetPause(core.Pause{
 		NotAccruing: m.GetNotAccruing(), Accrues: accrues,
 		Since: since, Earlier: time.Duration(m.GetSuspendedNanoseconds()), PreemptedBy: core.JobID(m.GetPreemptedBy()),
-		Released: released, Recovery: recovery, Freed: freed, End: end,
+		Released: released, Recovery: recovery, Freed: freed, End: end, Grace: grace, Next: next,
 		Backoff: core.Backoff{Requeues: m.GetQuickRequeues(), Until: delayed},
 	})
 	job.EndedAt, err = ToTime(m.GetEndedAt())

@@ -1489,6 +1489,11 @@ type Job struct {
 	FreedAt              *timestamppb.Timestamp `protobuf:"bytes,71,opt,name=freed_at,json=freedAt,proto3" json:"freed_at,omitempty"`                    // when a job that it preempted last exited
 	Coded                *CodedMessage          `protobuf:"bytes,72,opt,name=coded,proto3" json:"coded,omitempty"`                                       // the message; not set: free text, or stored below feature level 6
 	HeldEnd              *HeldEnd               `protobuf:"bytes,73,opt,name=held_end,json=heldEnd,proto3" json:"held_end,omitempty"`
+	GraceSince           *timestamppb.Timestamp `protobuf:"bytes,80,opt,name=grace_since,json=graceSince,proto3" json:"grace_since,omitempty"` // when it was preempted, if it had a grace time
+	GraceUntil           *timestamppb.Timestamp `protobuf:"bytes,81,opt,name=grace_until,json=graceUntil,proto3" json:"grace_until,omitempty"`
+	NextHeld             uint32                 `protobuf:"varint,82,opt,name=next_held,json=nextHeld,proto3" json:"next_held,omitempty"` // these take effect when it is requeued
+	NextHeldBy           string                 `protobuf:"bytes,83,opt,name=next_held_by,json=nextHeldBy,proto3" json:"next_held_by,omitempty"`
+	NextSpec             *JobSpec               `protobuf:"bytes,84,opt,name=next_spec,json=nextSpec,proto3" json:"next_spec,omitempty"`           // not set: unchanged
 	NotAccruing          bool                   `protobuf:"varint,90,opt,name=not_accruing,json=notAccruing,proto3" json:"not_accruing,omitempty"` // a limit on accruing jobs stops its age priority
 	AccruesAt            *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`        // when that last changed
 	unknownFields        protoimpl.UnknownFields
@@ -1815,6 +1820,41 @@ func (x *Job) GetCoded() *CodedMessage {
 func (x *Job) GetHeldEnd() *HeldEnd {
 	if x != nil {
 		return x.HeldEnd
+	}
+	return nil
+}
+
+func (x *Job) GetGraceSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.GraceSince
+	}
+	return nil
+}
+
+func (x *Job) GetGraceUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.GraceUntil
+	}
+	return nil
+}
+
+func (x *Job) GetNextHeld() uint32 {
+	if x != nil {
+		return x.NextHeld
+	}
+	return 0
+}
+
+func (x *Job) GetNextHeldBy() string {
+	if x != nil {
+		return x.NextHeldBy
+	}
+	return ""
+}
+
+func (x *Job) GetNextSpec() *JobSpec {
+	if x != nil {
+		return x.NextSpec
 	}
 	return nil
 }
@@ -3896,7 +3936,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xca\r\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xb3\x0f\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -3947,7 +3987,15 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\rdelayed_until\x18F \x01(\v2\x1a.google.protobuf.TimestampR\fdelayedUntil\x125\n" +
 	"\bfreed_at\x18G \x01(\v2\x1a.google.protobuf.TimestampR\afreedAt\x12,\n" +
 	"\x05coded\x18H \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\x12,\n" +
-	"\bheld_end\x18I \x01(\v2\x11.rowel.v1.HeldEndR\aheldEnd\x12!\n" +
+	"\bheld_end\x18I \x01(\v2\x11.rowel.v1.HeldEndR\aheldEnd\x12;\n" +
+	"\vgrace_since\x18P \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"graceSince\x12;\n" +
+	"\vgrace_until\x18Q \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"graceUntil\x12\x1b\n" +
+	"\tnext_held\x18R \x01(\rR\bnextHeld\x12 \n" +
+	"\fnext_held_by\x18S \x01(\tR\n" +
+	"nextHeldBy\x12.\n" +
+	"\tnext_spec\x18T \x01(\v2\x11.rowel.v1.JobSpecR\bnextSpec\x12!\n" +
 	"\fnot_accruing\x18Z \x01(\bR\vnotAccruing\x129\n" +
 	"\n" +
 	"accrues_at\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\taccruesAt\"\x9d\x01\n" +
@@ -4302,44 +4350,47 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	38, // 28: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
 	39, // 29: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
 	14, // 30: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
-	38, // 31: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
-	38, // 32: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
-	38, // 33: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
-	16, // 34: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	35, // 35: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 36: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 37: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	38, // 38: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	38, // 39: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	21, // 40: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	22, // 41: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	18, // 42: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	38, // 43: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
-	38, // 44: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	19, // 45: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	38, // 46: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	38, // 47: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	38, // 48: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	40, // 49: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	40, // 50: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	24, // 51: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	36, // 52: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	25, // 53: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	37, // 54: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 55: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	27, // 56: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	28, // 57: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 58: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	30, // 59: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	32, // 60: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	38, // 61: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	38, // 62: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 63: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	64, // [64:64] is the sub-list for method output_type
-	64, // [64:64] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	38, // 31: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
+	38, // 32: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
+	4,  // 33: rowel.v1.Job.next_spec:type_name -> rowel.v1.JobSpec
+	38, // 34: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
+	38, // 35: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
+	38, // 36: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
+	16, // 37: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	35, // 38: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 39: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 40: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	38, // 41: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	38, // 42: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	21, // 43: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	22, // 44: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	18, // 45: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	38, // 46: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
+	38, // 47: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	19, // 48: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	38, // 49: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	38, // 50: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	38, // 51: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	40, // 52: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	40, // 53: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	24, // 54: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	36, // 55: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	25, // 56: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	37, // 57: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 58: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	27, // 59: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	28, // 60: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 61: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	30, // 62: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	32, // 63: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	38, // 64: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	38, // 65: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 66: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	67, // [67:67] is the sub-list for method output_type
+	67, // [67:67] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }

@@ -166,7 +166,11 @@ func (c *conversation) receive(ctx context.Context) error {
 		case *wire.ControllerMessage_Terminate:
 			n.tracker.terminate(attemptIn(kind.Terminate), n.name, kind.Terminate.GetWhy())
 		case *wire.ControllerMessage_TimeLimit:
-			n.tracker.setTimeLimit(attemptIn(kind.TimeLimit), time.Duration(kind.TimeLimit.GetSeconds())*time.Second)
+			seconds := kind.TimeLimit.GetSeconds()
+			if seconds > 0 {
+				seconds += kind.TimeLimit.GetOverSeconds()
+			}
+			n.tracker.setTimeLimit(attemptIn(kind.TimeLimit), time.Duration(seconds)*time.Second)
 		case *wire.ControllerMessage_Ack:
 			for _, job := range kind.Ack.GetJobs() {
 				n.tracker.acknowledge(attemptIn(job), n.name)

@@ -220,6 +220,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 		}
 	case *wire.ShimRequest_TimeLimit:
 		if j := s.job; j != nil && j.is(kind.TimeLimit.GetJob(), kind.TimeLimit.GetAttempt()) {
+			j.clock.setOver(time.Duration(kind.TimeLimit.GetOverSeconds()) * time.Second)
 			j.clock.setLimit(time.Duration(kind.TimeLimit.GetSeconds()) * time.Second)
 		}
 	case *wire.ShimRequest_Signal:

@@ -24,7 +24,8 @@ type limitClock struct {
 
 	mu        sync.Mutex // guards all below
 	limit     time.Duration
-	running   bool // the job has processes
+	over      time.Duration // added to grace
+	running   bool          // the job has processes
 	suspended bool
 	warned    bool
 	elapsed   time.Duration // until since
@@ -58,6 +59,8 @@ func (c *limitClock) setRunning(running bool) { c.update(func() { c.running = ru
 
 func (c *limitClock) setSuspended(suspended bool) { c.update(func() { c.suspended = suspended }) }
 
+func (c *limitClock) setOver(over time.Duration) { c.update(func() { c.over = over }) }
+
 // setLimit replaces the limit. A job that was warned is warned again if the new time for that lies ahead.
 func (c *limitClock) setLimit(limit time.Duration) {
 	c.update(func() {
@@ -80,7 +83,7 @@ func (c *limitClock) update(change func()) {
 		c.timer.Stop()
 	}
 	if c.counting() && c.limit != core.Unlimited {
-		next := c.limit + c.grace
+		next := c.limit + c.grace + c.over
 		if c.warn != nil && !c.warned {
 			next = c.limit - c.notice
 		}
@@ -96,7 +99,7 @@ func (c *limitClock) tick() {
 	c.update(func() {
 		switch limit := c.limit; {
 		case !c.counting() || limit == core.Unlimited:
-		case c.elapsed >= limit+c.grace && (c.warn == nil || c.warned || c.notice > 0):
+		case c.elapsed >= limit+c.grace+c.over && (c.warn == nil || c.warned || c.notice > 0):
 			c.running, act = false, func() { c.expire(limit) }
 		case c.warn != nil && !c.warned && c.elapsed >= limit-c.notice:
 			c.warned, act = true, c.warn

@@ -65,3 +65,13 @@ func (c *Client) Identity(ctx context.Context) (id Identity, err error) {
 		Coordinator: caller.GetCoordinator(), Leader: m.GetLeader(), Index: m.GetAppliedIndex(),
 	}, nil
 }
+
+// HiddenPartitions returns the partitions that Slurm's commands list for the caller only on request.
+func (c *Client) HiddenPartitions(ctx context.Context) (names []string, err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
+		m, err := message(e.Cluster().Status(ctx, connect.NewRequest(&wire.StatusRequest{CallerOnly: true})))
+		names = m.GetCaller().GetHiddenPartitions()
+		return err
+	})
+	return names, err
+}

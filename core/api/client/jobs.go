@@ -70,6 +70,8 @@ type JobFilter struct {
 	States []core.JobState
 	All    bool // include finished jobs that are still in the replicated state
 	Stale  bool // allow a stale read
+
+	OmitHidden bool // omit the jobs of [Client.HiddenPartitions]
 }
 
 // Jobs lists jobs: running first, then pending by priority, then the rest.
@@ -87,6 +89,7 @@ func (c *Client) JobSummaries(ctx context.Context, f JobFilter) ([]*core.Job, er
 func (c *Client) listJobs(ctx context.Context, f JobFilter, summary bool) ([]*core.Job, error) {
 	request := &wire.ListJobsRequest{
 		Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: states(f.States), Summary: summary,
+		OmitHidden: f.OmitHidden,
 	}
 	var jobs []*core.Job
 	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {

@@ -135,7 +135,6 @@ func TestPartitionIsClosedIfItsRuleCannotBeExpressed(t *testing.T) {
 		{"DenyAccounts=a"},
 		{"AllowQos=high"},
 		{"DenyQos=normal"},
-		{"ReqResv=YES"},
 		{"MaxNodes=0"},
 		{"MaxTime=0"},
 		{"AllowAccounts=a", dump},

@@ -98,6 +98,13 @@ const resourceParameters = "cr_cpu cr_core cr_socket cr_memory cr_cpu_memory cr_
 func (im *importer) sharedJobRules(line settings) (rules core.JobRules) {
 	rules.CPUsPerGPU = im.number(im.take(line, "defcpupergpu"))
 	rules.DefaultMemory.PerGPU = im.memory(im.take(line, "defmempergpu"))
+	if s := im.take(line, "overtimelimit"); s != nil && isUnlimited(s.Value) {
+		rules.OverTimeLimit = new(core.Duration(core.MaxTimeLimit))
+	} else if s != nil && lower(s) != "none" {
+		if over := im.minutes(s); over > 0 || im.spec.Jobs.OverTimeLimit != nil {
+			rules.OverTimeLimit = &over
+		}
+	}
 	perNode := im.take(line, "maxmempernode")
 	if rules.MaxMemory.PerCPU = im.memory(im.take(line, "maxmempercpu")); rules.MaxMemory.PerCPU == 0 {
 		rules.MaxMemory.PerNode = im.memory(perNode)
@@ -105,6 +112,14 @@ func (im *importer) sharedJobRules(line settings) (rules core.JobRules) {
 		im.note(Restriction, perNode, "conflicts with MaxMemPerCPU, which is used")
 	}
 	return rules
+}
+
+// graceTime converts a GraceTime, which is in seconds, or with colons as sacctmgr shows it.
+func (im *importer) graceTime(s *setting) core.Duration {
+	if strings.Contains(lower(s), ":") {
+		return im.exemptTime(s)
+	}
+	return core.Duration(min(time.Duration(im.number(s))*time.Second, core.MaxTimeLimit))
 }
 
 // exemptTime converts PreemptExemptTime, which counts seconds.
@@ -120,6 +135,9 @@ func (im *importer) exemptTime(s *setting) core.Duration {
 
 func (im *importer) partitionJobRules(p *partition, line settings, defaults partitionDefaults) {
 	p.Jobs = im.sharedJobRules(line)
+	if im.yes(im.take(line, "exclusiveuser")) {
+		p.Jobs.ExclusiveUser = new(true)
+	}
 	im.convertOversubscribe(&p.Jobs, im.take(line, "oversubscribe"))
 	perCPU, perNode := im.take(line, "defmempercpu"), im.take(line, "defmempernode")
 	if im.memory(perCPU) == 0 && im.memory(perNode) == 0 {

@@ -56,6 +56,12 @@ func (im *importer) convertPartitions() {
 		} else if mode != nil && lower(mode) != "off" {
 			im.note(Unneeded, mode, "has no effect without PreemptType=%s", preemptByPartition)
 		}
+		s := im.take(line, "gracetime")
+		if grace := im.graceTime(s); grace > 0 && lower(preemptType) == preemptByPartition {
+			p.Jobs.GraceTime = &grace
+		} else if grace > 0 {
+			im.note(Unneeded, s, "has no effect without PreemptType=%s", preemptByPartition)
+		}
 		im.partitionPower = append(im.partitionPower, im.takePowerTimes(p.Name, line))
 		im.rest(line, partitionRules(), Restriction)
 		all = append(all, p)
@@ -118,6 +124,7 @@ func (im *importer) partitionLimits(p *partition, line settings) {
 			im.closePartition(p, s, "a limit of 0 admits no job")
 		}
 	}
+	p.MaxCPUsPerNode = im.number(im.take(line, "maxcpuspernode"))
 	defaultTime := im.take(line, "defaulttime")
 	if p.TimeLimit = im.minutes(defaultTime); p.MaxTime > 0 && p.TimeLimit > p.MaxTime {
 		p.TimeLimit = 0

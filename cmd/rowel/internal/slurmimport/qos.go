@@ -72,6 +72,7 @@ func (im *importer) readQOS(first *setting, line settings) {
 		PerAccount: im.bounds(perAccount), MinPerJob: im.bounds(least),
 	}
 	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
+	q.GraceTime = im.graceTime(im.take(line, "gracetime"))
 	q.MinRunTime = im.exemptTime(im.take(line, "preemptexempttime"))
 	flags := cmp.Or(im.take(line, "flags"), &setting{})
 	for _, flag := range split(flags.Value) {

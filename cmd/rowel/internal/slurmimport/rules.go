@@ -14,7 +14,6 @@ const (
 // jobRules apply both to the cluster and to a partition.
 func jobRules() []rule {
 	return []rule{
-		{Unsupported, "overtimelimit", "0", "jobs end at their time limit"},
 		{Unsupported, "suspendrate resumerate", unset, powerRateReason},
 		{Unsupported, "suspend* resume* rebootprogram power*", unset, "the automation power has no such setting"},
 	}
@@ -84,13 +83,10 @@ func nodeRules() []rule {
 
 func partitionRules() []rule {
 	return append(jobRules(), []rule{
-		{Restriction, "allocnodes", "all", "not enforced: jobs can be submitted from any machine"},
-		{Restriction, "maxcpuspernode maxcpuspersocket", "unlimited infinite -1", "not enforced: the partition's jobs " +
-			"can use all CPUs of its nodes"},
-		{Restriction, "exclusiveuser exclusivetopo", unset, "not enforced: jobs of different users share nodes"},
-		{Restriction, "hidden", unset, "not enforced: all users see the partition"},
-		{Unsupported, "alternate", "", "jobs for a closed partition are refused, not redirected"},
-		{Unsupported, "gracetime", unset, "a preempted job has agent.kill_wait to end"},
+		{Restriction, "allocnodes", "all", "not enforced: every node in rights.login_nodes can submit to the partition"},
+		{Restriction, "maxcpuspersocket", "unlimited infinite -1", "not enforced: set max_cpus_per_node instead"},
+		{Restriction, "exclusivetopo", unset, "not enforced: jobs of different users share switches"},
+		{Unsupported, "alternate", "", "jobs for a closed partition are refused; submit to a list such as --partition=a,b"},
 		{Unsupported, "lln selecttypeparameters topology", unset, "give the partition its own policy; see " +
 			"docs/plugins/policies.md"},
 		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},
@@ -110,7 +106,6 @@ func associationRules() []rule {
 		{Restriction, "minprio*", "-1", "not enforced: " + acctedit.Remedy("MinPrioThres")},
 		{Restriction, "limitfactor", "-1 1 1.000000", "not enforced: " + acctedit.Remedy("LimitFactor")},
 		{Unsupported, "priority", "0 -1", "accounts and users have no priority factor: " + acctedit.Remedy("Priority")},
-		{Unsupported, "gracetime", "0 -1 00:00:00", "a preempted job has agent.kill_wait to end"},
 		{Unsupported, "wckey* defaultwckey", "", "a job may give any --wckey, and has no default"},
 		{Unsupported, "flags", "", "accounts have no flags"},
 		{Unneeded, "description organization comment classification id", "", "only accounts and QOS have descriptions"},

@@ -30,7 +30,7 @@ type route struct {
 func routes() []route {
 	const get, post = http.MethodGet, http.MethodPost
 	since := []parameter{{"update_time", point}}
-	// Every answer has the details, and Rowel has no hidden partitions, future nodes or federations.
+	// Every answer has the details and the hidden partitions, and Rowel has no future nodes or federations.
 	show := append(since, parameter{"flags", flags("ALL DETAIL MIXED LOCAL SIBLING FEDERATION FUTURE")})
 	// Airflow and FirecREST send these filters, which slurmrestd does not have.
 	queue := slices.Concat(show, parameters(list, "job_id account"))

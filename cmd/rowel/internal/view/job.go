@@ -23,7 +23,10 @@ func EndTime(j *core.Job) time.Time {
 	if !j.EndedAt.IsZero() {
 		return j.EndedAt
 	}
-	end, _ := j.ExpectedEnd()
+	end, limited := j.ExpectedEnd()
+	if until := j.Paused().Grace.Until; j.InGrace() && (!limited || until.Before(end)) {
+		return until
+	}
 	return end
 }
 

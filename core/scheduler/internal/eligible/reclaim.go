@@ -92,7 +92,7 @@ func (c *Reclaimed) Victims(l *Limits, r *Request, victims []core.JobID, prefere
 	var candidates []licenseHolder
 	for _, h := range l.licenseHolders() {
 		switch {
-		case h.State == core.JobCompleting:
+		case h.Exiting():
 		case h.level.Preempt == core.PreemptSuspend:
 			continue
 		case slices.Contains(victims, h.ID) || slices.Contains(c.victims, h.ID):

@@ -53,6 +53,7 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 	p.Cycle, p.Now, p.Seed = cycle, q.Now.UnixMilli(), seedOf(cycle)
 	b.levels.reset()
 	b.addNodes(&q.Nodes)
+	b.addCPULimits(&q.Nodes)
 	b.addJobs(w)
 	b.addRunning(q)
 	b.levels.write(&p.Levels, q.Limits.Rules)
@@ -97,7 +98,7 @@ func (b *Builder) addNodes(t *inventory.Table) {
 		for row, node := range t.List {
 			c.Name[row] = b.strings.addPermanent(node.Name)
 		}
-		b.gres.setKinds(&b.Picture.Gres, t.List, &b.strings)
+		b.gres.setKinds(&b.Picture.Gres, t.List, t.CPULimits(), &b.strings)
 	}
 	b.strings.nextCycle()
 	b.devices.begin(&b.Picture, t.List, &b.gres, rebuilt)
@@ -137,7 +138,7 @@ func (b *Builder) addJobs(w *window.Window) {
 		c.Nodes[i], c.CPUs[i], c.Memory[i] = job.Nodes, job.Need.CPUs, eligible.MiB(job.Need.MemoryMiB)
 		c.Limit[i], c.Set[i], c.Count[i] = job.TimeLimit, b.sets[job.Set]-1, job.Count
 		c.User[i], c.Level[i] = shared.user, shared.level
-		c.Demand[i] = b.gres.demandRow(&p.Demands, demand{job.Need.Gres, job.Whole})
+		c.Demand[i] = b.gres.demandRow(&p.Demands, b.gres.withCPUs(demand{gres: job.Need.Gres, whole: job.Whole}, job.Spec.Partition, job.Allocation().CPUs))
 		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
 		if job.Missing != nil {
 			p.Reclaims.Job = append(p.Reclaims.Job, uint32(i))
@@ -155,6 +156,9 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 	for job := range q.Source.Allocated() {
 		b.timeLimits = mix(b.timeLimits, uint64(job.Spec.TimeLimit))
 		current, until := q.Limits.RunningLevel(job)
+		if job.InGrace() {
+			until = q.ExpireGrace(job)
+		}
 		if until.After(q.Now) && (b.until.IsZero() || until.Before(b.until)) {
 			b.until = until
 			q.WakeAt(until)
@@ -169,6 +173,8 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 		}
 		if job.State == core.JobCompleting {
 			end, ending = soon, 1
+		} else if job.InGrace() {
+			end, ending = min(end, max(job.Paused().Grace.Until.UnixMilli(), soon)), 1
 		}
 		first := c.Len()
 		for i, row := range b.placed.of(job) {
@@ -179,7 +185,8 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 			c.Job, c.Node = append(c.Job, uint64(job.ID)), append(c.Node, row)
 			c.CPUs, c.Memory = append(c.CPUs, held.CPUs), append(c.Memory, eligible.MiB(held.MemoryMiB))
 			c.End, c.Priority = append(c.End, end), append(c.Priority, priority)
-			c.Demand = append(c.Demand, b.gres.demandRow(&b.Picture.Demands, demand{gres: held.Gres}))
+			holds := b.gres.withCPUs(demand{gres: held.Gres}, job.Spec.Partition, job.Placements[i].CPUs)
+			c.Demand = append(c.Demand, b.gres.demandRow(&b.Picture.Demands, holds))
 			c.Level, c.Ending = append(c.Level, level), append(c.Ending, ending)
 			b.devices.add(&b.Picture, row, &job.Placements[i].Resources, &b.gres)
 		}

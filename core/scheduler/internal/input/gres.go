@@ -13,6 +13,9 @@ import (
 type demand struct {
 	gres  core.Gres
 	whole bool
+
+	partition string // see withCPUs
+	cpus      uint32
 }
 
 // gresTable writes generic resources and demands. It parses each distinct list once.
@@ -20,11 +23,15 @@ type gresTable struct {
 	kinds   []core.GresItem // without counts, sorted
 	counts  map[core.Gres][]uint32
 	demands map[demand]uint32
+	limited []*core.Partition // those that have a kind for their CPUs
 }
 
 // setKinds lists the kinds that the nodes have: each type, and each name for all its types together.
-func (t *gresTable) setKinds(c *abi.GresColumns, nodes []*core.Node, strings *dictionary) {
-	*t = gresTable{counts: map[core.Gres][]uint32{}, demands: map[demand]uint32{}}
+func (t *gresTable) setKinds(c *abi.GresColumns, nodes []*core.Node, limited []*core.Partition, strings *dictionary) {
+	*t = gresTable{counts: map[core.Gres][]uint32{}, demands: map[demand]uint32{}, limited: limited}
+	for _, p := range limited {
+		t.kinds = append(t.kinds, cpuKind(p.Name))
+	}
 	seen := map[core.Gres]bool{}
 	for _, node := range nodes {
 		if list := node.Capacity.Gres; list != "" && !seen[list] {
@@ -69,6 +76,9 @@ func (t *gresTable) demandRow(c *abi.DemandColumns, d demand) uint32 {
 	row, isNew := buffer.Number(t.demands, d)
 	if isNew {
 		c.Whole, c.Gres = append(c.Whole, 0), append(c.Gres, t.count(d.gres)...)
+		if kind, limited := t.find(cpuKind(d.partition).Name, ""); limited {
+			c.Gres[int(row)*len(t.kinds)+kind] = d.cpus
+		}
 		if d.whole {
 			c.Whole[row] = 1
 		}

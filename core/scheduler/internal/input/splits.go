@@ -43,7 +43,7 @@ func (b *Builder) splitOf(job *eligible.Candidate) abi.Split {
 	}
 	cost := abi.ShareCost{
 		MinCPUs: s.Split.Least().CPUs, UnitCPUs: on.CPUsPerGPU * unit.Count("gpu"),
-		Demand:     b.gres.demandRow(&b.Picture.Demands, demand{spec.Gres, job.Whole}),
+		Demand:     b.gres.demandRow(&b.Picture.Demands, demand{gres: spec.Gres, whole: job.Whole}),
 		UnitDemand: b.gres.demandRow(&b.Picture.Demands, demand{gres: unit}),
 	}
 	if !on.Overcommit {

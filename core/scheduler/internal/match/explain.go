@@ -16,6 +16,7 @@ const (
 	bySize
 	byService
 	byJobs
+	byCPULimit
 	noRule
 )
 
@@ -32,6 +33,11 @@ func (m *Matcher) CountNodes(e *core.Explanation, region uint32) {
 		bySize:        {Rule: "are too small for " + e.Need.String()},
 		byService:     {Rule: "are drained or down"},
 		byJobs:        {Rule: "have too few free resources"},
+		byCPULimit:    {Rule: "are at the partition's limit on CPUs per node"},
+	}
+	var left []uint32
+	if in.partition.MaxCPUsPerNode > 0 {
+		left = m.nodes.CPUsLeft(in.partition.Partition)
 	}
 	for row, node := range m.nodes.List {
 		cause := m.regions.excludedBy(in, row)
@@ -43,6 +49,8 @@ func (m *Matcher) CountNodes(e *core.Explanation, region uint32) {
 			cause = byService
 		case !e.Need.FitsIn(m.nodes.Free[row]), NeedsIdleNodes(spec) && node.Jobs > 0:
 			cause = byJobs
+		case left != nil && (e.Need.CPUs > left[row] || spec.Exclusive && node.Capacity.CPUs > left[row]):
+			cause = byCPULimit
 		default:
 			e.Free++
 			continue

@@ -23,6 +23,8 @@ type Shape struct {
 
 	Split  *Split // nil: it takes only even shares
 	Uneven bool   // the set may be too small for even shares
+
+	overCPULimit bool // only the partition's limit on CPUs per node makes it impossible
 }
 
 // Possible reports whether the set has enough nodes.
@@ -101,7 +103,7 @@ func (m *Matcher) OnCount(spec *core.JobSpec, region, nodes uint32) Shape {
 	} else {
 		s.Set, s.Size = m.Sets.find(request{size, region})
 	}
-	return s
+	return m.withinCPULimit(spec, s)
 }
 
 // OnNodes returns the shape of a request on exactly the named nodes, if they can hold it.
@@ -122,7 +124,8 @@ func (m *Matcher) OnNodes(spec *core.JobSpec, region uint32, names []string) (_ 
 	if slices.ContainsFunc(rows, func(row int) bool { return !need.FitsIn(m.nodes.List[row].Capacity) }) {
 		return Shape{}, false
 	}
-	return Shape{Need: spec.Counted(need), Nodes: count, Region: region, Set: m.Sets.AddRows(rows), Size: count}, true
+	s := m.withinCPULimit(spec, Shape{Need: spec.Counted(need), Nodes: count, Region: region, Set: m.Sets.AddRows(rows), Size: count})
+	return s, s.Possible()
 }
 
 // DependsOnLoad reports whether the shapes of a request in a region change as jobs start and end.

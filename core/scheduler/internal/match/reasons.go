@@ -38,6 +38,9 @@ func newReasons(nodes *inventory.Table, regions *regions) reasons {
 
 // WhyImpossible returns the pending reason for a shape that is not Possible.
 func (m *Matcher) WhyImpossible(s Shape) cluster.Verdict {
+	if p := m.regions.all[s.Region].partition; s.overCPULimit {
+		return cluster.Why(core.ReasonPartitionConfig, "partition_cpus_per_node", p.Name, p.MaxCPUsPerNode)
+	}
 	q := query{request: request{s.Need, s.Region}, nodes: s.Nodes}
 	reason, known := m.reasons.known[q]
 	if !known {

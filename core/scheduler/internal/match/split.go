@@ -47,7 +47,7 @@ func (m *Matcher) Splits() int { return len(m.splits) }
 // result has the fewest nodes that hold unequal shares. It returns the even shape if those add nothing.
 func (m *Matcher) WithSplit(spec *core.JobSpec, even Shape) Shape {
 	choice, flexible := cluster.SplitOf(spec)
-	if !flexible || even.Possible() && even.Nodes > choice.MaxNodes {
+	if !flexible || m.regions.all[even.Region].partition.MaxCPUsPerNode > 0 || even.Possible() && even.Nodes > choice.MaxNodes {
 		return even
 	}
 	s, threads := even, m.ChargedThreads(spec.On().Layout, even.Region)

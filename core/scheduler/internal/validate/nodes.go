@@ -13,11 +13,19 @@ type nodeAccounts struct {
 	closed []bool   // a start of the plan takes the whole node
 	listed []uint32 // the last list that named the node
 	lists  uint32   // counts calls of checkAllowed
+
+	cpusLeft map[string][]uint32 // by partition, of those with a limit on CPUs per node
 }
 
 func (n *nodeAccounts) reset(q *eligible.Queue) {
 	rows := len(q.Nodes.List)
-	*n = nodeAccounts{q, append(n.free[:0], q.Nodes.Free...), buffer.Zeroed(n.closed, rows), buffer.Zeroed(n.listed, rows), 0}
+	*n = nodeAccounts{q, append(n.free[:0], q.Nodes.Free...), buffer.Zeroed(n.closed, rows), buffer.Zeroed(n.listed, rows), 0, nil}
+	for _, p := range q.Nodes.CPULimits() {
+		if n.cpusLeft == nil {
+			n.cpusLeft = map[string][]uint32{}
+		}
+		n.cpusLeft[p.Name] = q.Nodes.CPUsLeft(p)
+	}
 }
 
 // checkAllowed checks that the nodes exist, are distinct and are in the job's set.
@@ -52,6 +60,9 @@ func (n *nodeAccounts) checkCapacity(a *allocation) error {
 // fits reports whether a node still has everything that a job needs.
 func (n *nodeAccounts) fits(c *eligible.Candidate, need core.Resources, row int) bool {
 	node, free := n.queue.Nodes.List[row], n.free[row]
+	if left := n.cpusLeft[c.Spec.Partition]; left != nil && c.Allocation().CPUs > left[row] {
+		return false
+	}
 	return !n.closed[row] && (!c.Whole || node.Jobs == 0 && free == node.Capacity) && need.FitsIn(free)
 }
 
@@ -81,5 +92,8 @@ func (n *nodeAccounts) allocate(a *allocation) {
 	for i, row := range a.rows {
 		held, _ := a.need(i).OnGPU(a.gpu(i), n.free[row])
 		n.free[row], n.closed[row] = n.free[row].Minus(held), a.Whole
+		if left := n.cpusLeft[a.Spec.Partition]; left != nil {
+			left[row] -= a.Allocation().CPUs
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -122,6 +123,8 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 			if q.MinRunTime = core.Duration(d); !clears(s.Value) {
 				return err
 			}
+		case "GraceTime":
+			q.GraceTime, err = graceTime(s)
 		case "UsageFactor":
 			return e.setUsageFactor(q, s.Value)
 		case "Flags":
@@ -202,4 +205,14 @@ func (e *Editor) DeleteQOS(name string) (err error) {
 	}
 	delete(e.qos.byName, name)
 	return cmp.Or(err, e.forget("QOS", map[string]bool{name: true}, func(a *core.Access) *[]string { return &a.QOS }))
+}
+
+// graceTime reads seconds, or the form with colons that sacctmgr shows.
+func graceTime(s Setting) (core.Duration, error) {
+	if strings.Contains(s.Value, ":") {
+		d, err := notation.ParseTimeLimit(s.Value)
+		return core.Duration(d), err
+	}
+	seconds, err := s.number()
+	return core.Duration(time.Duration(seconds) * time.Second), err
 }

@@ -66,7 +66,7 @@ func (s Setting) number() (uint32, error) {
 
 // unsupported accepts a setting that Rowel lacks only if it has the value that Rowel behaves by.
 func (s Setting) unsupported(entity string) error {
-	isZero := strings.Trim(s.Value, "0:.") == "" && slices.Contains([]string{"GraceTime", "Priority", "UsageThres"}, s.Key)
+	isZero := strings.Trim(s.Value, "0:.") == "" && slices.Contains([]string{"Priority", "UsageThres"}, s.Key)
 	limits := func(item string) bool { return !clears(item[strings.LastIndex(item, "=")+1:]) }
 	if isZero || !slices.ContainsFunc(s.items(), limits) {
 		return nil

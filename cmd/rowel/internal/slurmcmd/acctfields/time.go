@@ -83,8 +83,7 @@ func (o *Options) allocatedTime(r view.Record) time.Duration {
 	return o.elapsed(r) * time.Duration(view.CPUCount(r.Job))
 }
 
-// Eligible returns the time from which a job could start, or zero while it is held or has open dependencies. Rowel
-// does not record when a job was released or its dependencies were met.
+// Eligible returns the time from which a job could start, or zero while it is held or has open dependencies.
 func (o *Options) Eligible(j *core.Job) time.Time {
 	eligible := slurmjob.Of(j).Eligible()
 	if !eligible.IsZero() && eligible.Before(o.Since) {

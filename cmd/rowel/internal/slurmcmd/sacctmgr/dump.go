@@ -23,7 +23,7 @@ const (
 		MaxTRESMinsPerJob MaxTRESPerJob MaxTRESPerNode MaxJobs MaxJobsAccrue MaxSubmitJobs MaxWallDurationPerJob QOS'`
 	dumpedAccount = `Description' Organization'` + dumpedLimits
 	dumpedUser    = `Partition' DefaultAccount' AdminLevel' Coordinator'` + dumpedLimits
-	dumpedQOS     = `Description' Flags' GrpJobs GrpJobsAccrue GrpSubmitJobs GrpTRES GrpTRESRunMins
+	dumpedQOS     = `Description' Flags' GraceTime GrpJobs GrpJobsAccrue GrpSubmitJobs GrpTRES GrpTRESRunMins
 		MaxJobsPA MaxJobsPU MaxJobsAccruePA MaxJobsAccruePU MaxSubmitJobsPA MaxSubmitJobsPU MaxTRESMinsPerJob
 		MaxTRESPerAccount MaxTRESPerJob MaxTRESPerNode MaxTRESPerUser MaxTRESRunMinsPerAccount MaxTRESRunMinsPerUser
 		MaxWallDurationPerJob MinTRESPerJob
@@ -113,10 +113,14 @@ func lineWriter(b *bytes.Buffer, title, keys string) func(name string, r row) {
 // dumpedValue returns a field's value as a dump has it, or nothing for a default.
 func dumpedValue(field, shown string) string {
 	switch field + "=" + shown {
-	case "Admin=None", "PreemptMode=cluster", "Priority=0", "UsageFactor=1.000000":
+	case "Admin=None", "GraceTime=00:00:00", "PreemptMode=cluster", "Priority=0", "UsageFactor=1.000000":
 		return ""
 	case "Share=parent":
 		return strconv.Itoa(acctedit.ParentShares)
+	}
+	if field == "GraceTime" {
+		d, _ := notation.ParseTimeLimit(shown) // the field has formatted it
+		return strconv.Itoa(int(d / time.Second))
 	}
 	if field == "MaxWall" && shown != "" {
 		d, _ := notation.ParseTimeLimit(shown) // the field has formatted it

@@ -193,7 +193,7 @@ func qosFields() []Field {
 		field("Preempt", 10, of(qosOf, func(q qos) string { return sortedList(q.Preempts) })),
 		field("PreemptMode", 11, of(qosOf, func(q qos) string { return cmp.Or(q.Preempt, "cluster") })),
 		field("UsageFactor", 11, of(qosOf, func(q qos) string { return view.Fraction(usageFactor(q)) })),
-		field("GraceTime", 10, of(qosOf, func(qos) string { return notation.Duration(0) })),
+		field("GraceTime", 10, of(qosOf, func(q qos) string { return notation.Duration(time.Duration(q.GraceTime)) })),
 	}
 }
 

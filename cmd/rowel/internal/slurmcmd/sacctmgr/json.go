@@ -146,7 +146,7 @@ func qosJSON(rows []row) object {
 			"list": slurmfmt.List(sortedList(q.Preempts)), "mode": []string{strings.ToUpper(cmp.Or(q.Preempt, "disabled"))},
 			"exempt_time": exempt,
 		},
-		"limits": object{"grace_time": 0, "factor": unlimited, "min": least, "max": object{
+		"limits": object{"grace_time": slurmfmt.Seconds(q.GraceTime), "factor": unlimited, "min": least, "max": object{
 			"accruing":    object{"per": object{"account": boundJSON(q.Limits.PerAccount.Accruing), "user": boundJSON(perUser.Accruing)}},
 			"active_jobs": object{"count": boundJSON(group.Jobs), "accruing": boundJSON(group.Accruing)},
 			"jobs": object{

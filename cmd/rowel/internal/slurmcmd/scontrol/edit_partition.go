@@ -117,8 +117,7 @@ func (v *inventory) partitionSetters(p *core.Partition) []setter {
 		{"OverSubscribe", sharing},
 		{"Shared", sharing},
 		{"TRESBillingWeights", parsed(&p.Billing, parseBilling)},
-	}, fixed(`AllocNodes=ALL Alternate=NONE DisableRootJobs=NO ExclusiveUser=NO GraceTime=0 Hidden=NO LLN=NO
-		MaxCPUsPerNode=UNLIMITED OverTimeLimit=NONE ReqResv=NO RootOnly=NO`)...)
+	}, v.partitionOptions(p)...)
 }
 
 // allowList is nameList for a list that admits everyone if it is empty.

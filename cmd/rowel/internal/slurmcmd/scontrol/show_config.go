@@ -44,7 +44,6 @@ JobFileAppend = 0
 KillOnBadExit = 0
 LaunchParameters = (null)
 LaunchType = launch/slurm
-OverTimeLimit = 0 min
 PropagateResourceLimits = NONE
 ResumeRate = 0 nodes/min
 SchedulerParameters = (null)
@@ -79,6 +78,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"MaxJobCount":       cmp.Or(status.GetMaxQueuedJobs(), math.MaxInt32), // scripts calculate with it
 		"JobRequeue":        either(rules.Requeue != nil && *rules.Requeue, "1", "0"),
 		"MaxBatchRequeue":   *rules.MaxFailedStarts,
+		"OverTimeLimit":     overTimeLimit(spec),
 		"PreemptExemptTime": notation.Duration(time.Duration(spec.Jobs.MinRunTime)),
 		// Older controllers do not report it: assume its default.
 		"SlurmdTimeout": fmt.Sprintf("%d sec", cmp.Or(status.GetNodeDownAfterSeconds(), 60)),
@@ -204,4 +204,12 @@ func ping(s *session, _ []string) error {
 		}
 		return err
 	})
+}
+
+func overTimeLimit(spec *core.ClusterSpec) string {
+	minutes := slurmfmt.OverTimeLimit(spec.JobRulesOf(&core.Partition{}).OverTimeLimit)
+	if minutes == unlimited {
+		return minutes
+	}
+	return minutes + " min"
 }

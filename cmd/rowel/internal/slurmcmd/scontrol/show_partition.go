@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -17,9 +18,15 @@ import (
 )
 
 func showPartitions(s *session, args []string) error {
-	return s.withInventory(func(_ *client.Client, v *inventory) error {
+	return s.withInventory(func(from *client.Client, v *inventory) (err error) {
+		shown, names := v.spec.Partitions, command.SplitList(identifiers(args))
+		if len(names) == 0 && !slurmcli.ShowsHidden(s.Context, "SCONTROL_ALL") {
+			if shown, err = slurmcli.VisiblePartitions(s.Context, from, shown); err != nil {
+				return err
+			}
+		}
 		nameOf := func(p core.Partition) string { return p.Name }
-		return showNamed(s, "Partition", v.spec.Partitions, nameOf, command.SplitList(identifiers(args)),
+		return showNamed(s, "Partition", shown, nameOf, names,
 			func(list []core.Partition) error {
 				return writeList(s, v.cluster, "partitions", list, v.partitionRecord, v.partitionJSON)
 			})
@@ -54,17 +61,21 @@ func (v *inventory) partitionRecord(p core.Partition) record {
 			"AllowUsers", ifSet(join(p.Allow.Users)), "DenyUsers", ifSet(join(p.Deny.Users)),
 		},
 		{"AllocNodes", "ALL", "Default", isDefault, "QoS", cmp.Or(p.QOS, notAvailable)},
-		{"DefaultTime", defaultTime, "DisableRootJobs", "NO", "ExclusiveUser", "NO", "GraceTime", 0, "Hidden", "NO"},
+		{
+			"DefaultTime", defaultTime, "DisableRootJobs", slurmfmt.YesNo(slices.Contains(p.Deny.Users, "root")),
+			"ExclusiveUser", slurmfmt.YesNo(*rules.ExclusiveUser), "GraceTime", slurmfmt.Seconds(*rules.GraceTime),
+			"Hidden", slurmfmt.YesNo(p.Hidden),
+		},
 		{
 			"MaxNodes", cmp.Or[any](ifSet(p.MaxNodes), unlimited), "MaxTime", notation.TimeLimit(time.Duration(p.MaxTime)),
-			"MinNodes", p.MinNodes, "LLN", "NO", "MaxCPUsPerNode", unlimited,
+			"MinNodes", p.MinNodes, "LLN", "NO", "MaxCPUsPerNode", slurmfmt.MaxCPUsPerNode(&p),
 		},
 		{"Nodes", orNull(slurmfmt.NodeList(nodes))},
 		{
-			"PriorityJobFactor", p.Priority, "PriorityTier", p.Tier, "RootOnly", "NO", "ReqResv", "NO",
-			"OverSubscribe", slurmfmt.OverSubscribe(rules),
+			"PriorityJobFactor", p.Priority, "PriorityTier", p.Tier, "RootOnly", slurmfmt.YesNo(slurmfmt.RootOnly(&p)),
+			"ReqResv", slurmfmt.YesNo(p.RequiresReservation), "OverSubscribe", slurmfmt.OverSubscribe(rules),
 		},
-		{"OverTimeLimit", "NONE", "PreemptMode", strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))},
+		{"OverTimeLimit", slurmfmt.OverTimeLimit(p.Jobs.OverTimeLimit), "PreemptMode", strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))},
 		{
 			"State", strings.ToUpper(cmp.Or(p.State, core.PartitionUp)), "TotalCPUs", total.CPUs, "TotalNodes", total.Nodes,
 			"SelectTypeParameters", "NONE",

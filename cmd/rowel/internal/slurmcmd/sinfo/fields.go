@@ -137,10 +137,10 @@ func partitionFields() []definition {
 		{"M", "PreemptMode", "PREEMPT_MODE", equal, of(func(p partition) string {
 			return strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))
 		})},
-		{"B", "MaxCPUsPerNode", "MAX_CPUS_PER_NODE", equal, constant("UNLIMITED")},
+		{"B", "MaxCPUsPerNode", "MAX_CPUS_PER_NODE", equal, of(slurmfmt.MaxCPUsPerNode)},
 		{"g", "Groups", "GROUPS", equal, of(func(p partition) string { return cmp.Or(strings.Join(p.Allow.Groups, ","), "all") })},
 		{"h", "OverSubscribe", "OVERSUBSCRIBE", equal, of(func(p partition) string { return slurmfmt.OverSubscribe(p.Jobs) })},
-		{"r", "Root", "ROOT", equal, constant("no")},
+		{"r", "Root", "ROOT", equal, of(func(p partition) string { return strings.ToLower(slurmfmt.YesNo(slurmfmt.RootOnly(p))) })},
 		{"S", "AllocNodes", "ALLOCNODES", equal, constant("all")},
 	}
 }

@@ -61,6 +61,13 @@ func load(c *cli.Context, r *request, now time.Time) (*site, error) {
 			return err
 		}
 		s = newSite(spec, nodes, now)
+		if !slurmcli.ShowsHidden(c, "SINFO_ALL") {
+			shown := *spec // the rules keep all partitions
+			s.spec = &shown
+			if shown.Partitions, err = slurmcli.VisiblePartitions(c, from, spec.Partitions); err != nil {
+				return err
+			}
+		}
 		return s.addDetails(c, from, r)
 	})
 	return s, err

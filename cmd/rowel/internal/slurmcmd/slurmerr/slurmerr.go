@@ -47,7 +47,7 @@ var refusals = map[Code][]core.Code{
 		"call_not_for_agents", "edit_denied", "feed_denied", "feed_writer_needed", "grant_missing", "job_held_by_operator",
 		"job_history_private", "job_of_other_user", "join_token_needs_admin", "join_token_scope", "login_token_too_long",
 		"node_not_for_admins", "output_denied", "owner_unverifiable", "permission_denied", "hint_reserved", "priority_needs_operator",
-		"priority_raise_denied", "renewal_forward_denied", "role_required", "step_history_private", "steps_denied",
+		"partition_needs_reservation", "priority_raise_denied", "renewal_forward_denied", "role_required", "step_history_private", "steps_denied",
 		"submit_for_other_needs_admin", "submit_for_superuser", "submit_group_denied", "submit_uid_denied",
 		"suspend_needs_operator", "time_extension_denied", "token_for_other_needs_admin", "token_from_token",
 		"token_through_node",
@@ -59,6 +59,7 @@ var refusals = map[Code][]core.Code{
 	{2014, "Requested node configuration is not available"}: {
 		"infeasible_alternative", "infeasible_cpus", "infeasible_gres", "infeasible_memory", "infeasible_node_count",
 		"infeasible_resources", "infeasible_shards", "partition_memory_limit",
+		"infeasible_partition_cpus", "partition_cpus_per_node",
 	},
 	InvalidJob: {
 		"array_element_not_found", "job_has_no_steps", "job_not_array", "job_not_found", "job_private", "step_not_running",

@@ -39,13 +39,19 @@ func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node
 	if p.TimeLimit > 0 {
 		defaultTime = Limit(time.Duration(p.TimeLimit))
 	}
+	overTime := Unset()
+	if over := p.Jobs.OverTimeLimit; over != nil && time.Duration(*over) == core.MaxTimeLimit {
+		overTime = Infinite()
+	} else if over != nil {
+		overTime = Number(Seconds(*over) / 60)
+	}
 	jobs := max(rules.Oversubscribe.Jobs, 1)
 	shares, flags := jobs, []string{}
 	if rules.Oversubscribe.Force {
 		shares, flags = jobs|1<<15, []string{"force"}
 	}
 	return Object{
-		"name": p.Name, "alternate": "", "cluster": "", "node_sets": "", "grace_time": 0, "select_type": []string{},
+		"name": p.Name, "alternate": "", "cluster": "", "node_sets": "", "grace_time": Seconds(*rules.GraceTime), "select_type": []string{},
 		"nodes":    Object{"allowed_allocation": "", "configured": NodeList(nodes), "total": len(nodes)},
 		"accounts": Object{"allowed": join(p.Allow.Accounts), "deny": join(p.Deny.Accounts)},
 		"groups":   Object{"allowed": join(p.Allow.Groups)},
@@ -57,10 +63,10 @@ func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node
 			"partition_memory_per_node": NumberOr(standard.PerNode, Unset()), "time": defaultTime, "job": JobDefaults(rules),
 		},
 		"maximums": Object{
-			"cpus_per_node": Infinite(), "cpus_per_socket": Infinite(), "memory_per_cpu": most.PerCPU,
+			"cpus_per_node": NumberOr(p.MaxCPUsPerNode, Infinite()), "cpus_per_socket": Infinite(), "memory_per_cpu": most.PerCPU,
 			"partition_memory_per_cpu": NumberOr(most.PerCPU, Unset()), "partition_memory_per_node": Number(most.PerNode),
 			"nodes": NumberOr(p.MaxNodes, Infinite()), "time": Limit(time.Duration(p.MaxTime)),
-			"shares": shares, "oversubscribe": Object{"jobs": jobs, "flags": flags}, "over_time_limit": Unset(),
+			"shares": shares, "oversubscribe": Object{"jobs": jobs, "flags": flags}, "over_time_limit": overTime,
 		},
 		"minimums":     Object{"nodes": p.MinNodes},
 		"priority":     Object{"job_factor": p.Priority, "tier": p.Tier},
@@ -105,4 +111,37 @@ func OverSubscribe(rules core.JobRules) string {
 		return fmt.Sprint("YES:", shared.Jobs)
 	}
 	return "NO"
+}
+
+// Seconds returns a duration in whole seconds.
+func Seconds(d core.Duration) uint64 { return uint64(time.Duration(d) / time.Second) }
+
+// YesNo returns a flag as scontrol shows it.
+func YesNo(set bool) string {
+	if set {
+		return "YES"
+	}
+	return "NO"
+}
+
+// RootOnly reports whether a partition allows no user but root.
+func RootOnly(p *core.Partition) bool { return len(p.Allow.Users) == 1 && p.Allow.Users[0] == "root" }
+
+// MaxCPUsPerNode returns a partition's limit, or UNLIMITED.
+func MaxCPUsPerNode(p *core.Partition) string {
+	if p.MaxCPUsPerNode == 0 {
+		return "UNLIMITED"
+	}
+	return fmt.Sprint(p.MaxCPUsPerNode)
+}
+
+// OverTimeLimit returns the value of jobs.over_time_limit in minutes, UNLIMITED, or NONE if it is unset.
+func OverTimeLimit(over *core.Duration) string {
+	switch {
+	case over == nil:
+		return "NONE"
+	case time.Duration(*over) == core.MaxTimeLimit:
+		return "UNLIMITED"
+	}
+	return fmt.Sprint(Seconds(*over) / 60)
 }

@@ -178,6 +178,9 @@ func (j *Job) OverSubscribe() string {
 // Eligible returns the time from which the job may start, or zero while it is held or has dependencies.
 func (j *Job) Eligible() time.Time {
 	from, known := j.Earliest()
+	if released := j.Paused().Released; released.After(from) {
+		from = released
+	}
 	switch {
 	case !known, j.State == core.JobPending && j.Held != core.NotHeld:
 		return time.Time{}
@@ -226,7 +229,7 @@ func (j *Job) Preempted() time.Time {
 	if j.Paused().PreemptedBy == 0 {
 		return time.Time{}
 	}
-	return cmp.Or(j.Paused().Since, j.EndedAt)
+	return cmp.Or(j.Paused().Grace.Since, j.Paused().Since, j.EndedAt)
 }
 
 // BeforeSuspension returns the run time up to the present suspension, or 0.

@@ -46,8 +46,8 @@ func filterFlags() []cli.Flag {
 		},
 		&cli.StringFlag{Name: "running-over", Usage: "`TIME` only jobs that have run at least this long (default: no filter)"},
 		&cli.StringFlag{Name: "running-under", Usage: "`TIME` only started jobs that have run less than this (default: no filter)"},
-		&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "include hidden partitions (Rowel has none)"},
-		&cli.BoolFlag{Name: "hide", Usage: "omit hidden partitions (Rowel has none)"},
+		&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "include hidden partitions"},
+		&cli.BoolFlag{Name: "hide", Usage: "omit hidden partitions, unless you are an operator"},
 		&cli.BoolFlag{Name: "sibling", Usage: "include the sibling jobs of a federation (Rowel has none)"},
 	}
 }
@@ -224,6 +224,7 @@ func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*co
 		list = from.JobSummaries
 	}
 	request := client.JobFilter{IDs: slices.Sorted(maps.Keys(f.refs)), Users: f.owners.Names(), States: f.states}
+	request.OmitHidden = f.refs == nil && !slurmcli.ShowsHidden(c, "SQUEUE_ALL")
 	jobs, err := list(c.Context, request)
 	expired := false
 	if f.single && err == nil && !slices.ContainsFunc(jobs, f.passes) { // Cromwell takes a job for alive until squeue fails
