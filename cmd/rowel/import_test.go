@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-const smallSlurmConf = "SlurmctldHost=ctl\nNodeName=n[1-2] CPUs=4\nPartitionName=p Nodes=ALL Default=YES Hidden=YES\n"
+const smallSlurmConf = "SlurmctldHost=ctl\nNodeName=n[1-2] CPUs=4\nPartitionName=p Nodes=ALL Default=YES AllocNodes=login1\n"
 
 func TestImportSlurmWritesFilesOnce(t *testing.T) {
 	t.Parallel()
@@ -19,7 +19,7 @@ func TestImportSlurmWritesFilesOnce(t *testing.T) {
 	agent := filepath.Join(out, "agent-n1.hcl")
 	text := rowel(t, "import", "slurm", dir, "-o", out).ok(t)
 	saved, _ := os.ReadFile(filepath.Join(out, "report.txt"))
-	if note := conf + ":3: Hidden=YES: not enforced"; !strings.Contains(text, note) || !strings.Contains(string(saved), note) ||
+	if note := conf + ":3: AllocNodes=login1: not enforced"; !strings.Contains(text, note) || !strings.Contains(string(saved), note) ||
 		!strings.Contains(text, agent+" for n[1-2]\n") || !strings.Contains(text, conf+": ReturnToService=0 (Slurm's default): ") {
 		t.Errorf("output:\n%s\nreport.txt:\n%s", text, saved)
 	}

@@ -37,6 +37,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sstat"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/speccmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core/agent/container"
 	"github.com/rowelhq/rowel/core/buildinfo"
 	"github.com/rowelhq/rowel/core/config"
@@ -46,6 +47,7 @@ import (
 var version string
 
 func main() {
+	time.Local = notation.Zone(os.Getenv("TZ"))
 	os.Exit(run(time.Now, slurmcmd.ExpandProgramName(os.Args), os.Stdin, os.Stdout, os.Stderr))
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/gpu"
+	"github.com/rowelhq/rowel/core/agent/internal/layout"
 	"github.com/rowelhq/rowel/core/agent/internal/topology"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
@@ -29,17 +30,19 @@ func newShares(m *machine) *shares { return &shares{machine: m, held: map[spool.
 // demand is what a job was granted on this node, and how it wants that arranged.
 type demand struct {
 	core.Resources
-	layout      core.CPULayout
-	cpusPerTask uint32
-	strict      bool
-	remote      bool // the job's first node is another
-	shared      bool // other jobs may have the same CPUs
+	layout       core.CPULayout
+	cpusPerTask  uint32
+	strict       bool
+	remote       bool   // the job's first node is another
+	shared       bool   // other jobs may have the same CPUs
+	shardsOfGPUs uint32 // see layout.ShardsOfGPUs
 }
 
 func demandOf(job *core.Job, node string) demand {
 	return demand{
 		Resources: job.ShareOf(node), layout: job.Spec.On().Layout, cpusPerTask: job.Spec.CPUsPerTask,
 		remote: len(job.Placements) > 0 && job.Placements[0].Node != node, shared: job.PlacedBy().JobsPerCPU > 0,
+		shardsOfGPUs: layout.ShardsOfGPUs(job.Spec, job.ShareOf(node)).Count(core.GresShard),
 	}
 }
 
@@ -51,7 +54,7 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 	share = &wire.Share{
 		Devices: s.pickDevices(d), HidesGpus: s.capacity.Gres.Count("gpu") > 0, GpuVendors: s.devices.Vendors,
 		Confined: s.confined || s.simulated, Simulated: s.simulated, Strict: d.strict, Isolated: s.IsolateGPUs,
-		Remote: d.remote, SharesCpus: d.shared,
+		Remote: d.remote, SharesCpus: d.shared, Shards: d.shardsOfGPUs,
 	}
 	for _, held := range d.Shards.Items() {
 		share.Shards, share.SharedGpu = uint32(held.Count), uint32(held.Device)

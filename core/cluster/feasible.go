@@ -70,16 +70,26 @@ func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 	if where := job.On().Where(); where != nil && r.missingNode(job, where.Listed(), nodes) != "" {
 		return false
 	}
-	most := r.partitions[job.Partition].MaxCPUsPerNode
+	most, listed := r.partitions[job.Partition].MaxCPUsPerNode, setOf(job.On().Where().Listed())
+	fits := func(need core.Resources, node *core.Node) bool {
+		here := job.Rounded(need, node.ThreadsPerCore())
+		return here.FitsIn(node.Capacity) && (most == 0 || job.Takes(here, node.Capacity).CPUs <= most)
+	}
 	able := func(count uint32) (found uint32) {
-		need := job.PerNode(count)
+		need, missing := job.PerNode(count), len(listed)
 		for node := range r.Candidates(job, nodes) {
-			here := job.Rounded(need, node.ThreadsPerCore())
-			if here.FitsIn(node.Capacity) && (most == 0 || job.Takes(here, node.Capacity).CPUs <= most) {
-				if found++; found == count {
-					break
-				}
+			if !fits(need, node) {
+				continue
 			}
+			if _, required := listed[node.Name]; required {
+				missing--
+			}
+			if found++; found >= count && missing == 0 {
+				return count
+			}
+		}
+		if missing > 0 {
+			return 0
 		}
 		return found
 	}
@@ -95,14 +105,27 @@ func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 		count = found
 	}
 	split, flexible := SplitOf(job)
-	return flexible && most == 0 && split.FewestNodes(func(yield func(Room) bool) {
-		for node := range r.Candidates(job, nodes) {
-			if job.Rounded(split.Least(), node.ThreadsPerCore()).FitsIn(node.Capacity) &&
-				!yield(Room{node.Capacity, node.ThreadsPerCore()}) {
-				return
-			}
+	if !flexible || most > 0 {
+		return false
+	}
+	var required, others []Room
+	for node := range r.Candidates(job, nodes) {
+		if _, named := listed[node.Name]; named && fits(split.Least(), node) {
+			required = append(required, Room{node.Capacity, node.ThreadsPerCore()})
+		} else if fits(split.Least(), node) {
+			others = append(others, Room{node.Capacity, node.ThreadsPerCore()})
 		}
-	}) > 0
+	}
+	if len(listed) > 0 { // they count toward the most nodes, however small they are
+		slices.SortStableFunc(others, func(a, b Room) int {
+			if split.Least().Gres != "" && a.Free.Gres.Count(core.GresGPU) != b.Free.Gres.Count(core.GresGPU) {
+				return cmp.Compare(b.Free.Gres.Count(core.GresGPU), a.Free.Gres.Count(core.GresGPU))
+			}
+			return cmp.Compare(b.Free.CPUs, a.Free.CPUs)
+		})
+		others = others[:max(0, min(len(others), int(split.MaxNodes)-len(listed)))]
+	}
+	return len(required) == len(listed) && split.FewestNodes(slices.Values(append(required, others...))) > 0
 }
 
 // missingNode returns a required node that the job's partition does not have, or "".

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
@@ -103,7 +104,11 @@ func (s *Scheduler) decide(ctx context.Context, p *pipeline, r pass, out *Outcom
 	}
 	out.Policy = result.Policy
 	plan := p.planOf(result, &s.config)
-	s.preemptions.protect(r.view, &plan)
+	for _, id := range s.preemptions.protect(r.view, &plan) {
+		if job := r.view.Job(id); !s.config.SkipReasons && !eligible.HasQueueReason(job) {
+			p.queue.SetReason(job, cluster.Verdict{Reason: core.ReasonPriority})
+		}
+	}
 	if !result.FellBack { // the state is not the fallback's
 		plan.State = plugindata.Changes(r.view, pluginName(r.policy), result.Plan.State)
 	}

@@ -79,10 +79,10 @@ func (ps preemptions) claims() (claims []eligible.Preemption) {
 }
 
 // protect takes out of a plan the starts of other jobs on the nodes of preemptions, and further victims for a job that
-// has enough.
-func (ps preemptions) protect(view *state.View, plan *core.Plan) {
+// has enough. It returns the jobs of those starts.
+func (ps preemptions) protect(view *state.View, plan *core.Plan) (deferred []core.JobID) {
 	if len(ps) == 0 {
-		return
+		return nil
 	}
 	owners, counts := map[string][]core.JobID{}, map[core.JobID]uint32{}
 	for _, p := range ps {
@@ -92,14 +92,19 @@ func (ps preemptions) protect(view *state.View, plan *core.Plan) {
 		}
 	}
 	plan.Starts = slices.DeleteFunc(slices.Clone(plan.Starts), func(start core.Start) bool {
-		return slices.ContainsFunc(start.Nodes, func(name string) bool {
+		taken := slices.ContainsFunc(start.Nodes, func(name string) bool {
 			return owners[name] != nil && !slices.Contains(owners[name], start.Job)
 		})
+		if taken {
+			deferred = append(deferred, start.Job)
+		}
+		return taken
 	})
 	plan.Preempts = slices.DeleteFunc(slices.Clone(plan.Preempts), func(p core.Preempt) bool {
 		counts[p.Job]++
 		return counts[p.Job] > view.Job(p.Job).Startable()
 	})
+	return deferred
 }
 
 // follow notes the starts and the preemptions of a plan that was proposed. view is the state after it.

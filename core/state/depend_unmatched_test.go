@@ -22,7 +22,7 @@ func TestElementsWithoutACounterpartWaitForTheWholeArray(t *testing.T) {
 		if awaits(3) == nil {
 			t.Error("element 3 does not wait")
 		}
-		r.accepted(core.ReportJobs{Reports: []core.JobReport{
+		r.apply(core.ReportJobs{Reports: []core.JobReport{
 			{Job: second, Attempt: 1, State: last}, {Job: first, Attempt: 1, State: core.JobCompleted},
 		}})
 		for index, met := range map[uint32]bool{1: true, 2: last == core.JobCompleted, 4: last == core.JobCompleted} {

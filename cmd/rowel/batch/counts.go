@@ -19,9 +19,14 @@ func (r *Request) count(spec *core.JobSpec, terms *core.Terms) (notes []string, 
 	if tasks == 0 {
 		tasks = r.tasksOfGPUs()
 	}
+	forGPUs := over(r.gpus.Count("gpu"), cmp.Or(r.spec.Gres.Count("gpu"), r.gpusPerNode.Count("gpu")))
 	if nodes == 0 {
-		nodes = max(1, uint32(len(listed)), over(tasks, r.tasksPerNode), over(r.gpus.Count("gpu"), r.gpusPerNode.Count("gpu")))
+		nodes = max(1, uint32(len(listed)), over(tasks, r.tasksPerNode), forGPUs)
 		most = max(nodes, tasks, r.gpus.Count("gpu"))
+	}
+	if forGPUs > 0 { // no other count gives that total
+		nodes = min(max(nodes, forGPUs), most)
+		most = nodes
 	}
 	switch {
 	case tasks == 0:
@@ -100,6 +105,9 @@ func (r *Request) countGPUs(spec *core.JobSpec, terms *core.Terms) error {
 		return fmt.Errorf("%d GPUs are too few for %d nodes: request at least one GPU per node", gpus, spec.Nodes)
 	case r.gpusPerTask != "" && r.gpus != "" && r.gpus.Count("gpu") < r.gpusPerTask.Count("gpu")*spec.Tasks:
 		return fmt.Errorf("conflicting GPU counts: %d tasks with %d GPUs per task exceed the job's %d GPUs",
+			spec.Tasks, r.gpusPerTask.Count("gpu"), r.gpus.Count("gpu"))
+	case perNode == 0 && r.gpusPerTask != "" && r.gpus.Count("gpu") > r.gpusPerTask.Count("gpu")*spec.Tasks:
+		return fmt.Errorf("conflicting GPU counts: %d tasks with %d GPUs per task do not total the job's %d GPUs",
 			spec.Tasks, r.gpusPerTask.Count("gpu"), r.gpus.Count("gpu"))
 	case gpus > 0 && r.tasksPerGPU > 0:
 		if terms.TasksPerGPU = r.tasksPerGPU; spec.MaxNodes > gpus {

@@ -3,6 +3,7 @@ package batch
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -94,6 +95,9 @@ func (r *Request) Apply(settings []Setting) error {
 	r.applied = append(slices.Clip(r.applied), settings...)
 	given := map[string]bool{}
 	for _, s := range settings {
+		if s.Value == "" && s.Option.Value != "" && r.applyEmpty(s.Option.Name) {
+			continue
+		}
 		if err := s.Option.set(r, s.Value); err != nil {
 			return fmt.Errorf("--%s: %w", s.Option.Name, err)
 		}
@@ -156,6 +160,11 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 	notes, err = r.count(&spec, &terms)
 	if err != nil {
 		return nil, nil, core.Errorf(core.Invalid, "%w", err)
+	}
+	for _, file := range []*string{&spec.Output, &spec.Error, &terms.Input} {
+		if strings.EqualFold(*file, "none") {
+			*file = os.DevNull
+		}
 	}
 	terms.Layout.ThreadsPerCore = r.binding.threadsPerCore()
 	if !reflect.ValueOf(terms).IsZero() {

@@ -46,7 +46,7 @@ func TestNodesAndTasksAreCountedAsSbatchDoes(t *testing.T) {
 		"-w n[1-3] -N4":               {4, 0, 4},
 		"-N1 -n1 -w n1":               {1, 0, 1},
 		"-G 8":                        {1, 8, 1},
-		"-G 8 --gpus-per-node=4":      {2, 8, 2},
+		"-G 8 --gpus-per-node=4":      {2, 0, 2},
 		"-G 8 --gpus-per-task=2":      {1, 8, 4},
 		"-N2 -G 8 --gpus-per-task=1":  {2, 0, 8},
 		"-N2 --gres=gpu:4 -n8":        {2, 0, 8},
@@ -187,7 +187,7 @@ func TestASignalIsReadAsSbatchDoes(t *testing.T) {
 func TestOptionsRefuseWhatCannotBe(t *testing.T) {
 	for _, option := range []string{
 		"--nodes=4-2", "--nodes=0", "--nodes=1-", "--mail-type=SOON", "--open-mode=x", "--kill-on-invalid-dep=maybe", "--nodelist=n[", "--nodefile=/missing",
-		"--begin=soon", "--gpus=x:y:z", "--threads-per-core=0", "--hint=fast", "--propagate=RSS", "--tres-per-task=bb=1", "--tres-per-task=cpu", "--export-file=", "--nice=-5",
+		"--begin=soon", "--gpus=x:y:z", "--threads-per-core=0", "--hint=fast", "--propagate=RSS", "--tres-per-task=bb=1", "--tres-per-task=cpu", "--nice=-5",
 	} {
 		if err := New(testNow).try(option); err == nil {
 			t.Errorf("%s was accepted", option)

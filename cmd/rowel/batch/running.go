@@ -183,7 +183,7 @@ func newsOptions() []Option {
 			set:   func(_ *Request, v string) error { var job string; return setText(&job, v) }, // the command looks at it
 		},
 		{
-			Name: "verbose", Short: "v", Usage: "make srun print the placement of its tasks",
+			Name: "verbose", Short: "v", Usage: "make srun print the placement of its tasks, and sbatch its options",
 			set: func(r *Request, _ string) error { r.steps.verbose = true; return nil },
 		},
 		{

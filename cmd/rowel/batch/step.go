@@ -217,3 +217,10 @@ func (r *Request) stepVariables(environment []string) (variables []string) {
 	}
 	return variables
 }
+
+// FillsNodes reports whether srun leaves the number of tasks to the CPUs of whole nodes: it has --cpus-per-task, and
+// nothing from which a number follows.
+func (r *Request) FillsNodes() bool {
+	return slices.Contains(r.given, "cpus-per-task") && r.tasks+r.tasksPerNode+r.tasksPerGPU == 0 && r.gpusPerTask == "" &&
+		r.tasksOfLayout() == 1
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/litecmds"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core/buildinfo"
 )
 
@@ -18,6 +19,7 @@ import (
 var version string
 
 func main() {
+	time.Local = notation.Zone(os.Getenv("TZ"))
 	words, set := slurmcmd.ExpandProgramName(os.Args)[1:], litecmds.Set{Now: time.Now}
 	commands := set.For(words)
 	if commands == nil {

@@ -64,6 +64,19 @@ func WithoutOtherGPUs(submitted []string, share *wire.Share) []string {
 	})
 }
 
+// WithMode returns a job's environment on a node with a step's mode in its share. Only the job's first node is told the
+// mode at the launch.
+func WithMode(environment []string, strict bool) []string {
+	encoded, _ := lookup(environment, shareVariable)
+	share, err := decodeShare(encoded)
+	if err != nil || encoded == "" || !strict || share.GetStrict() {
+		return environment
+	}
+	share.Strict = true
+	data, _ := proto.Marshal(share) // it was just decoded
+	return append(slices.Clip(environment), shareVariable+"="+base64.StdEncoding.EncodeToString(data))
+}
+
 func decodeShare(encoded string) (*wire.Share, error) {
 	share := &wire.Share{}
 	data, err := base64.StdEncoding.DecodeString(encoded)

@@ -136,7 +136,7 @@ func (c *crew) startTasks() (err error) {
 	}
 	bindings, environment := make([]bind.Task, len(ranks)), c.environment()
 	if launch.GetShare() != nil {
-		if bindings, err = bind.Plan(os.Environ(), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
+		if bindings, err = bind.Plan(bind.WithMode(os.Environ(), c.strict()), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
 			return failed(ranks[0], err)
 		}
 		if c.mpi, err = pmi.Start(c.mpiStep(environment), c.peers); err != nil {

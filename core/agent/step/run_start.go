@@ -39,7 +39,9 @@ func (r *run) start(ctx context.Context) (err error) {
 	if err := r.check(ctx, orders); err != nil {
 		return err
 	}
-	if options.Verbose {
+	if options.Verbose && r.grant.GetContext().GetStrict() {
+		r.announce()
+	} else if options.Verbose {
 		for _, node := range r.grant.GetNodes() {
 			c.inform("step %s on node %s: %s, %d CPUs, %d GPUs", r.name(), node.GetName(), taskList(node.GetRanks()),
 				len(node.GetShare().GetCpus()), len(node.GetShare().GetGpus()))
@@ -240,4 +242,17 @@ func taskList(ranks []uint32) string {
 		}
 	}
 	return "tasks " + strings.Join(runs, ",")
+}
+
+// announce prints the lines of Slurm's srun --verbose that name the job, the step and its nodes.
+func (r *run) announce() {
+	var names, cpus []string
+	for _, node := range r.grant.GetNodes() {
+		names, cpus = append(names, node.GetName()), append(cpus, fmt.Sprintf("%d(x1)", len(node.GetShare().GetCpus())))
+	}
+	r.call.inform("jobid %d: nodes(%d):`%s', cpu counts: %s", r.call.Job, len(names), core.FoldHosts(names), strings.Join(cpus, ","))
+	for _, node := range r.grant.GetNodes() {
+		ranks, _ := strings.CutPrefix(strings.TrimPrefix(taskList(node.GetRanks()), "tasks"), "task")
+		r.call.inform("launching StepId=%s on host %s, %d tasks:%s", r.name(), node.GetName(), len(node.GetRanks()), ranks)
+	}
 }

@@ -162,6 +162,9 @@ func awaitRunning(ctx context.Context, p progress, client *api.Client, ref core.
 				a := &Attachment{Stderr: p.c.App.ErrWriter, ReasonInterval: time.Second}
 				go a.reportPendingReason(explaining, client, ref)
 			} else if immediate == 0 {
+				if jobs[0].Reason == core.ReasonPartitionDown {
+					p.report(stagePartitionDown, ref.ID)
+				}
 				p.report(stageQueued, ref.ID)
 			}
 		}

@@ -35,8 +35,9 @@ var (
 	stageQueued = stage{
 		"job JOB queued and waiting for resources", "Pending job allocation JOB\njob JOB queued and waiting for resources",
 	}
-	stageAllocated   = stage{"job JOB has been allocated resources", "job JOB has been allocated resources"}
-	stageInterrupted = stage{
+	stagePartitionDown = stage{"Partition in DOWN state", "Partition in DOWN state"}
+	stageAllocated     = stage{"job JOB has been allocated resources", "job JOB has been allocated resources"}
+	stageInterrupted   = stage{
 		"Job allocation JOB has been revoked", "Job allocation JOB has been revoked.\nJob aborted due to signal",
 	}
 	stageCancelled    = stage{"Job has been cancelled", "Job has been cancelled\nJob allocation JOB has been revoked."}

@@ -59,6 +59,9 @@ func runInNewJob(c *cli.Context, requests batch.Components, parts []*part, sende
 			}
 			// Each node of a range brings its own tasks.
 			p.step.Environment, p.step.Options.Request.Asked.Tasks = environment, max(tasks, uint32(nodes))
+			if len(parts) == 1 && job.Spec.Exclusive && p.request.FillsNodes() {
+				p.step.Options.Request.Asked.Tasks = 0 // the step manager decides, as within a job
+			}
 		}
 		return a.runStep(ctx, c, parts)
 	})

@@ -70,6 +70,9 @@ func (o *offer) measure(tasks, stepGPUs uint32) (part Part, err error) {
 	err = o.takeMemory(&part)
 	if part.Shards > 0 { // last, because amounts per GPU do not apply
 		part.GPUs, part.ownGPUs = []uint32{0}, false
+		for _, item := range o.ShardsOfGPUs.Items() {
+			part.GPUs[0] = uint32(max(0, slices.IndexFunc(o.gpus, func(s slot) bool { return s.kind == item.Type })))
+		}
 	}
 	return part, err
 }
@@ -91,7 +94,7 @@ func (o *offer) takeGres(part *Part, tasks, stepGPUs uint32) error {
 	}
 	if allShards {
 		part.Shards = o.other.Count(core.GresShard)
-	} else if o.Shards != "" {
+	} else if o.Shards != "" || o.ShardsOfGPUs != "" {
 		part.Shards = other.Count(core.GresShard)
 	}
 	wanted := slices.Clone(d.perNode)

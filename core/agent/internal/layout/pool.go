@@ -17,6 +17,8 @@ type Node struct {
 	Name string
 	core.Resources
 	ThreadsPerCore uint32 // 0: 1
+
+	ShardsOfGPUs core.Gres // requested shards, in place of which the job holds whole GPUs
 }
 
 // Pool is the resources of a job and what its steps use of them. It is not safe for concurrent use.
@@ -51,7 +53,7 @@ func NewPool(nodes []Node, strict bool) *Pool {
 		n := &node{Node: share, cpus: make([]slot, share.CPUs)}
 		n.ThreadsPerCore = max(1, n.ThreadsPerCore)
 		var gpus []core.GresItem
-		gpus, n.other = splitGres(share.Gres)
+		gpus, n.other = splitGres(share.Gres.Plus(share.ShardsOfGPUs))
 		for _, item := range gpus {
 			n.gpus = append(n.gpus, slices.Repeat([]slot{{kind: item.Type}}, int(item.Count))...)
 		}
@@ -70,6 +72,14 @@ func splitGres(list core.Gres) (gpus []core.GresItem, other core.Gres) {
 		}
 	}
 	return gpus, other
+}
+
+// ShardsOfGPUs returns the shards that an exclusive job requests on a node where it holds the GPUs whole.
+func ShardsOfGPUs(spec *core.JobSpec, held core.Resources) core.Gres {
+	if !spec.Exclusive || held.Gres.Count(core.GresShard) > 0 || held.Gres.Count(gpu) == 0 {
+		return ""
+	}
+	return shardsOf(spec.Gres)
 }
 
 func shardsOf(list core.Gres) (shards core.Gres) {

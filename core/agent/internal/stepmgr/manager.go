@@ -138,6 +138,7 @@ func (m *Manager) newPool(c Component) *layout.Pool {
 	nodes := make([]layout.Node, len(c.Job.Placements))
 	for i, placement := range c.Job.Placements {
 		nodes[i] = layout.Node{Name: placement.Node, Resources: placement.Resources}
+		nodes[i].ShardsOfGPUs = layout.ShardsOfGPUs(c.Job.Spec, placement.Resources)
 		if i < len(c.ThreadsPerCore) {
 			nodes[i].ThreadsPerCore = c.ThreadsPerCore[i]
 		}

@@ -23,6 +23,9 @@ func (a *Assessor) allowedShape(spec *core.JobSpec, region uint32) match.Shape {
 	even := a.shape(spec, region)
 	shape := a.withSplit(spec, even)
 	if shape.Split != nil && shape.Nodes > spec.Nodes && refused(a.Limits.class(spec).Standing(spec, shape.Nodes)) {
+		if even.Possible() && even.Nodes < shape.Nodes { // only the nodes that have room now are too many
+			return even
+		}
 		even.Size = 0
 		if fewer := a.withSplit(spec, even); fewer.Split != nil {
 			return fewer

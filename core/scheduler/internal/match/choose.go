@@ -17,6 +17,7 @@ type query struct {
 	counted core.Resources // the part of the need that must be free
 	nodes   uint32
 	whole   bool
+	order   order
 }
 
 type choice struct{ set, size uint32 }
@@ -63,7 +64,9 @@ func (m *Matcher) suitable(q query, c *constraint, option int) (rows []int) {
 func (m *Matcher) earliest(q query, c *constraint, rows []int) (int64, []int) {
 	available := make(map[int]int64, len(rows))
 	for _, row := range rows {
-		available[row] = m.nodes.AvailableAt(row, q.counted, q.whole)
+		if q.order != largestFirst {
+			available[row] = m.nodes.AvailableAt(row, q.counted, q.whole)
+		}
 	}
 	if c.Contiguous() {
 		return m.earliestContiguous(int(q.nodes), c, rows, available)
@@ -77,7 +80,8 @@ func (m *Matcher) earliest(q query, c *constraint, rows []int) (int64, []int) {
 	sorted := slices.Clone(rows)
 	slices.SortStableFunc(sorted, func(x, y int) int {
 		weights := m.nodes.Weights
-		return cmp.Or(unlisted(x)-unlisted(y), cmp.Compare(available[x], available[y]), cmp.Compare(weights[x], weights[y]))
+		return cmp.Or(unlisted(x)-unlisted(y), cmp.Compare(available[x], available[y]), m.compareRooms(q, x, y),
+			cmp.Compare(weights[x], weights[y]))
 	})
 	if len(c.Counts()) == 0 && len(c.Listed()) == 0 {
 		return available[sorted[q.nodes-1]], rows

@@ -99,7 +99,7 @@ func (m *Matcher) OnCount(spec *core.JobSpec, region, nodes uint32) Shape {
 	size := spec.Rounded(spec.PerNode(nodes), m.ChargedThreads(spec.On().Layout, region))
 	s := Shape{Need: spec.Counted(size), Nodes: nodes, Region: region}
 	if c := m.regions.all[region].constraint; c.couplesNodes() {
-		s.Set, s.Size = m.choose(query{request{size, region}, s.Need, nodes, NeedsIdleNodes(spec)}, c)
+		s.Set, s.Size = m.choose(query{request{size, region}, s.Need, nodes, NeedsIdleNodes(spec), earliestFirst}, c)
 	} else {
 		s.Set, s.Size = m.Sets.find(request{size, region})
 	}

@@ -12,6 +12,9 @@ func (m *Matcher) withinCPULimit(spec *core.JobSpec, s Shape) Shape {
 	if most == 0 || s.Size == 0 || s.Need.CPUs <= most && !spec.Exclusive {
 		return s
 	}
+	if !s.Possible() && m.regions.all[s.Region].constraint.couplesNodes() { // it has no set
+		return s
+	}
 	rows := slices.DeleteFunc(slices.Collect(m.Sets.Nodes(s.Set).All()), func(row int) bool {
 		return s.Need.CPUs > most || m.nodes.List[row].Capacity.CPUs > most
 	})

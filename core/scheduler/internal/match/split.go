@@ -56,6 +56,8 @@ func (m *Matcher) WithSplit(spec *core.JobSpec, even Shape) Shape {
 	switch c := m.regions.all[s.Region].constraint; {
 	case !c.couplesNodes():
 		s.Set, s.Size = m.Sets.find(least)
+	case c.fixesNodes():
+		return m.withFixedNodes(s, even, least, c)
 	case even.Possible(): // the nodes are chosen, so only their shares are open
 		s.Split.MinNodes, s.Split.MaxNodes = s.Nodes, s.Nodes
 	default:
@@ -79,7 +81,7 @@ func (m *Matcher) WithSplit(spec *core.JobSpec, even Shape) Shape {
 func (m *Matcher) chooseUneven(s *Shape, least request, c *constraint) (found bool) {
 	most := s.Split.MaxNodes
 	for tried, nodes := uint32(0), s.Split.Spec.Nodes; nodes > tried; {
-		s.Set, s.Size = m.choose(query{least, s.Split.Least, nodes, NeedsIdleNodes(s.Split.Spec)}, c)
+		s.Set, s.Size = m.choose(query{least, s.Split.Least, nodes, NeedsIdleNodes(s.Split.Spec), earliestFirst}, c)
 		if s.Size < nodes {
 			if nodes, most = s.Size, s.Size; nodes < s.Split.MinNodes {
 				return false
