@@ -35,7 +35,7 @@ prints 'Changes Discarded' sacctmgr delete user ann </dev/null
 scontrol create PartitionName=own Nodes=ALL AllowAccounts=lab TRESBillingWeights=CPU=2,Mem=1G
 refuses 'only one that may use partition own' sacctmgr -i delete account lab
 refuses 'give the whole list' scontrol update PartitionName=own AllowAccounts-=lab
-refuses 'always NO' scontrol update PartitionName=own RootOnly=YES
+refuses 'worst-fit' scontrol update PartitionName=own LLN=YES
 refuses 'Invalid node name' scontrol update NodeName=nosuch NodeAddr=192.0.2.1
 scontrol update NodeName="$node" Features=a,b Weight=3
 scontrol update NodeName="$node" Features=b,c

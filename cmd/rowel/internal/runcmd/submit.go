@@ -200,7 +200,7 @@ func batchRequests(lines []*cli.Context, directives [][]batch.Setting, label str
 			return nil, command.UsageErrorf("%s: %w", name, batch.Blame(err, i, size))
 		}
 		for _, line := range r.Defined(strings.Trim(os.Getenv("SBATCH_DEBUG"), "0") != "") {
-			fmt.Fprintf(lines[0].App.ErrWriter, "%s: %s\n", name, line)
+			fmt.Fprintf(lines[0].App.ErrWriter, "%s: %s\n", slurmName(lines[0]), line)
 		}
 	}
 	return requests, nil
