@@ -25,11 +25,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	if p.Nodes != "" {
 		c.hosts(at+".nodes", p.Nodes)
 	}
-	if constraint, err := parseConstraintAt(p.Select, c.level); err != nil {
-		c.add(at+".select", "in_value", err)
-	} else if len(constraint.Counted) > 0 || len(constraint.Options) > 1 {
-		c.add(at+".select", "spec_selector_invalid", p.Select)
-	}
+	c.checkSelector(at+".select", p.Select)
 	c.oneOf(at+".state", p.State, PartitionUp, PartitionDown, PartitionDrain, PartitionInactive)
 	c.oneOf(at+".preempt", p.Preempt, PreemptOff, PreemptCancel, PreemptRequeue, PreemptSuspend)
 	if p.PreemptPeers && p.Preempt != PreemptRequeue && p.Preempt != PreemptCancel {
@@ -62,6 +58,14 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	c.checkPlugins(at+".plugin", p.Plugins)
 	if len(p.Plugins) > 1 {
 		c.add(at+".plugin", "spec_policies_too_many", len(p.Plugins))
+	}
+}
+
+func (c *specChecker) checkSelector(at, selector string) {
+	if constraint, err := parseConstraintAt(selector, c.level); err != nil {
+		c.add(at, "in_value", err)
+	} else if len(constraint.Counted) > 0 || len(constraint.Options) > 1 {
+		c.add(at, "spec_selector_invalid", selector)
 	}
 }
 
@@ -126,21 +130,25 @@ func (c *specChecker) checkReservations() {
 	known := map[string]bool{}
 	names(c, "reservation", c.Reservations, known, func(r *Reservation) string { return r.Name })
 	hosts := make([][]string, len(c.Reservations))
+	parts := make([]map[string]Resources, len(c.Reservations))
 	holders := map[string]reservationSet{} // by node
 	for i := range c.Reservations {
 		r := &c.Reservations[i]
 		c.checkReservation(r, "reservation."+r.Name)
-		if r.Maintenance {
+		if r.Maintenance || r.Overlap || r.Nodes == "" {
 			continue
 		}
 		if r.Nodes != AllNodes {
 			hosts[i], _ = ExpandHosts(r.Nodes)
 		}
+		parts[i] = r.PartsByNode()
 		sharing := addHolder(holders, hosts[i], i)
 		for j := range c.Reservations[:i] {
 			other := &c.Reservations[j]
-			if !other.Maintenance && r.Overlaps(other) && (sharing.has(j) || r.Nodes == AllNodes || other.Nodes == AllNodes) {
-				if node := common(r, other, hosts[i], hosts[j]); node != "" {
+			if parts[j] != nil && (sharing.has(j) || r.Nodes == AllNodes || other.Nodes == AllNodes) && r.Overlaps(other) {
+				divided := func(node string) bool { return parts[i][node] != Resources{} && parts[j][node] != Resources{} }
+				whole := func(of int) []string { return slices.DeleteFunc(slices.Clone(hosts[of]), divided) }
+				if node := common(r, other, whole(i), whole(j)); node != "" {
 					c.add("reservation."+r.Name, "spec_reservation_overlap", node, other.Name)
 				}
 			}
@@ -167,9 +175,14 @@ func addHolder(holders map[string]reservationSet, nodes []string, i int) (sharin
 }
 
 func (c *specChecker) checkReservation(r *Reservation, at string) {
-	if r.Nodes != AllNodes {
+	if r.Nodes != AllNodes && (r.Nodes != "" || r.Licenses == "") {
 		c.hosts(at+".nodes", r.Nodes)
 	}
+	c.checkReservedResources(r, at)
+	c.checkReservedCalendar(r, at)
+	c.checkGroups(at+".groups", r.Groups)
+	c.known(at+".deny_users", "user", c.users, r.DenyUsers...)
+	c.known(at+".deny_accounts", "account", c.accounts, r.DenyAccounts...)
 	switch {
 	case r.Start.IsZero() || r.End.IsZero():
 		c.add(at, "spec_reservation_times_missing")
@@ -186,11 +199,56 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 		}
 	}
 	c.known(at+".accounts", "account", c.accounts, r.Accounts...)
-	switch shared := len(r.Users)+len(r.Accounts) > 0; {
+	switch shared := r.HasAccessRules(); {
 	case r.Maintenance && shared && c.level < levelOfMaintenanceUsers:
 		c.add(at+".maintenance", "spec_maintenance_has_users")
 	case !r.Maintenance && !shared:
 		c.add(at, "spec_reservation_without_users")
+	}
+}
+
+func (c *specChecker) checkReservedCalendar(r *Reservation, at string) {
+	if !r.TimeZone.Valid() {
+		c.add(at+".time_zone", "spec_time_zone_invalid", r.TimeZone)
+	}
+	c.oneOf(at+".days", r.Days, Weekdays, Weekends)
+	if r.Days != "" && time.Duration(r.Repeat) != 24*time.Hour {
+		c.add(at+".days", "spec_reservation_days_invalid")
+	}
+}
+
+func (c *specChecker) checkReservedResources(r *Reservation, at string) {
+	c.gres(at+".licenses", r.Licenses)
+	if _, enough := r.Licenses.From(c.Licenses); !enough {
+		c.add(at+".licenses", "spec_reservation_licenses_too_many", r.Licenses, c.Licenses)
+	}
+	c.oneOf(at+".replace", r.Replace, ReplaceDown, ReplaceBusy)
+	if r.Replace != "" && (r.Nodes == AllNodes || r.Nodes == "") {
+		c.add(at+".replace", "spec_reservation_replace_invalid")
+	}
+	if r.Partition != "" && !slices.ContainsFunc(c.Partitions, func(p Partition) bool { return p.Name == r.Partition }) {
+		c.add(at+".partition", "partition_unknown", r.Partition)
+	}
+	c.checkSelector(at+".select", r.Select)
+	if len(r.Parts) == 0 {
+		return
+	}
+	names, _ := ExpandHosts(r.Nodes)
+	left := make(map[string]bool, len(names))
+	for _, name := range names {
+		left[name] = true
+	}
+	for _, part := range r.Parts {
+		c.hosts(at+".part", part.Nodes)
+		c.gres(at+".part."+part.Nodes+".gres", part.Gres)
+		names, _ = ExpandHosts(part.Nodes)
+		for _, name := range names {
+			if !left[name] || r.Nodes == AllNodes || part.CPUs == 0 && part.Gres == "" {
+				c.add(at+".part."+part.Nodes, "spec_reservation_part_invalid", name)
+				break
+			}
+			left[name] = false
+		}
 	}
 }
 

@@ -13,6 +13,9 @@ func (s *ClusterSpec) NamedGroups() (groups []string) {
 	for i := range s.Partitions {
 		groups = append(append(groups, s.Partitions[i].Allow.Groups...), s.Partitions[i].Deny.Groups...)
 	}
+	for i := range s.Reservations {
+		groups = append(groups, s.Reservations[i].Groups...)
+	}
 	slices.Sort(groups)
 	return slices.Compact(groups)
 }

@@ -18,6 +18,9 @@ const (
 	OmittedExclusiveUser // and its partition has added it; from feature level 6
 )
 
+// OmittedReservation marks a running job that a magnetic reservation has taken. It is set from feature level 6.
+const OmittedReservation Omitted = 1 << 16
+
 // Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.
 type Unscaled struct {
 	CPUsPerTask, CPUsPerNode, CPUsPerGPU uint32

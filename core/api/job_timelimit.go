@@ -52,7 +52,7 @@ func (s *Server) timeLimitNotes(view *state.View, limit time.Duration, jobs []*c
 			}
 		}
 		if crossesReservation(view.Rules(), job, limit, time.Now()) {
-			notes = append(notes, fmt.Sprintf("job %s may now overlap a reservation or outlast its own", job.DisplayID()))
+			notes = append(notes, fmt.Sprintf("job %s may now overlap a reservation, or be ended by its own", job.DisplayID()))
 		}
 	}
 	return notes, nil

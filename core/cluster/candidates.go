@@ -15,13 +15,14 @@ func (r *Rules) Candidates(job *core.JobSpec, nodes iter.Seq[*core.Node]) iter.S
 		if partition == nil {
 			return
 		}
-		reserved := slices.IndexFunc(r.reservations, func(r reservation) bool { return r.Name == job.On().Reservation })
+		own := r.named(job.On().Reservation)
+		confined := own != nil && own.Nodes != "" && !own.Flex
 		only := hostSets{}.of(job.On().NodeList)
 		if len(only) < int(job.MostNodes()) {
 			only = nil
 		}
 		for node := range nodes {
-			if _, listed := only[node.Name]; only != nil && !listed || reserved >= 0 && !r.reservations[reserved].has(node.Name) {
+			if _, listed := only[node.Name]; only != nil && !listed || confined && !own.has(node.Name) {
 				continue
 			}
 			if r.Has(partition, node) && r.selects(where, node) && !yield(node) {

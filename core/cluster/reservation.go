@@ -12,12 +12,16 @@ type reservation struct {
 	*core.Reservation
 	all   bool
 	hosts map[string]struct{}
+
+	parts      map[string]core.Resources // by node
+	concurrent map[int]bool              // by the index of a reservation with a part of the same node: they overlap
 }
 
 func newReservations(list []core.Reservation, sets hostSets) []reservation {
 	made := make([]reservation, len(list))
 	for i := range list {
 		made[i] = reservation{Reservation: &list[i], all: list[i].Nodes == core.AllNodes}
+		made[i].parts, made[i].concurrent = list[i].PartsByNode(), map[int]bool{}
 		if !made[i].all {
 			made[i].hosts = sets.of(list[i].Nodes)
 		}
@@ -34,9 +38,16 @@ func (r *reservation) has(node string) bool {
 // grounds may run on the same nodes. The zero value is every node. It says nothing to other
 // Rules than those that gave it.
 type Ground struct {
-	own  int // from 1; 0: none
-	shut [(core.MaxReservations + 63) / 64]uint64
+	own     int // from 1; 0: none, or one that does not confine its jobs
+	shut    [(core.MaxReservations + 63) / 64]uint64
+	partial bool // one of them holds parts of nodes, or licenses
+	alone   bool // only with partial: the job needs idle nodes, so a part closes a node
 }
+
+func (g *Ground) shuts(i int) bool { return g.shut[i/64]&(1<<(i%64)) != 0 }
+
+// Partial reports whether Rules.Leaves and Rules.LeavesLicenses can refuse a job on the ground.
+func (g Ground) Partial() bool { return g.partial }
 
 // Reserves reports whether there are reservations, so that a job's ground depends on the time.
 func (r *Rules) Reserves() bool { return len(r.reservations) > 0 }
@@ -49,36 +60,82 @@ func (r *Rules) Ground(job *core.JobSpec, at time.Time) (Ground, Verdict) {
 	if len(r.reservations) == 0 && name == "" {
 		return g, Verdict{}
 	}
+	own := r.named(name)
 	if name != "" {
-		own := slices.IndexFunc(r.reservations, func(r reservation) bool { return r.Name == name })
-		if own < 0 {
+		if own == nil {
 			return g, Why(core.ReasonReservationDeleted, "reservation_not_found", name)
 		}
 		if limit := r.LimitInReservation(job, at); limit != job.TimeLimit {
 			job = new(*job)
 			job.TimeLimit = limit
 		}
-		if v := r.reservations[own].holds(r, job, at); v != (Verdict{}) {
+		if v := own.holds(r, job, at); v != (Verdict{}) {
 			return g, v
-		}
-		if g.own = own + 1; r.reservations[own].Maintenance { // it takes precedence over those that it overlaps
-			return g, Verdict{}
 		}
 	}
 	for i := range r.reservations {
-		if other := r.reservations[i].At(at); i != g.own-1 && other.End.After(at) && !over(job, at, other.Start) {
+		other := &r.reservations[i]
+		switch start, end := other.Period(at); {
+		case other == own && (own.Nodes == "" || own.Flex && !job.Omits(core.OmittedReservation)):
+			continue
+		case other == own:
+			g.own = i + 1
+		case !end.After(at) || over(job, at, start) || own.overrides(other):
+			continue
+		default:
 			g.shut[i/64] |= 1 << (i % 64)
 		}
+		g.partial = g.partial || len(other.parts) > 0
 	}
+	g.alone = g.partial && (job.StartsAlone() || job.On().ExclusiveUser)
 	return g, Verdict{}
+}
+
+// named returns a reservation, or nil.
+func (r *Rules) named(name string) *reservation {
+	if at := slices.IndexFunc(r.reservations, func(r reservation) bool { return r.Name == name }); at >= 0 {
+		return &r.reservations[at]
+	}
+	return nil
+}
+
+// overrides reports whether the jobs of a reservation, which may be nil, take precedence over another one. Those of
+// a flexible one never do, because they may run anywhere.
+func (r *reservation) overrides(other *reservation) bool {
+	return r != nil && !r.Flex && r.Nodes != "" && (r.Maintenance || r.Overlap && !other.Maintenance)
+}
+
+// ReservationEnd returns by when a job that runs at a time must end because of its reservation, if there is such a time.
+func (r *Rules) ReservationEnd(job *core.JobSpec, at time.Time) (end time.Time, bound bool) {
+	own := r.named(job.On().Reservation)
+	if own == nil || own.Flex {
+		return end, false
+	}
+	start, end := own.Period(at)
+	if start.After(at) || !end.After(at) {
+		return at, true
+	}
+	return end, true
+}
+
+// NextReservationChange returns the next start or end of a reservation, or the zero time.
+func (r *Rules) NextReservationChange(after time.Time) (next time.Time) {
+	for i := range r.reservations {
+		start, end := r.reservations[i].Period(after)
+		for _, at := range [...]time.Time{start, end} {
+			if at.After(after) && (next.IsZero() || at.Before(next)) {
+				next = at
+			}
+		}
+	}
+	return next
 }
 
 // LimitInReservation returns the time limit with which a job starts at a time: its own, unless its reservation shortens it.
 func (r *Rules) LimitInReservation(job *core.JobSpec, at time.Time) time.Duration {
-	for _, own := range r.reservations {
-		if own.ShortenJobs && own.Name == job.On().Reservation && !over(job, at, own.At(at).End) {
-			left := min(own.At(at).End.Sub(at), core.MaxTimeLimit)
-			return max(left.Truncate(time.Second), job.On().MinTime, time.Second)
+	if own := r.named(job.On().Reservation); own != nil && own.ShortenJobs && !own.Flex {
+		if _, end := own.Period(at); !over(job, at, end) {
+			return max(min(end.Sub(at), core.MaxTimeLimit).Truncate(time.Second), job.On().MinTime, time.Second)
 		}
 	}
 	return job.TimeLimit
@@ -90,11 +147,11 @@ func (r *Rules) Reserved(job *core.JobSpec, at time.Time) Verdict {
 	if name == "" {
 		return Verdict{}
 	}
-	own := slices.IndexFunc(r.reservations, func(r reservation) bool { return r.Name == name })
-	if own < 0 {
+	own := r.named(name)
+	if own == nil {
 		return Why(core.ReasonReservationDeleted, "reservation_not_found", name)
 	}
-	return r.reservations[own].lets(r, job, at)
+	return own.lets(r, job, at)
 }
 
 // over reports whether a job that starts at a time has ended by another.
@@ -102,14 +159,23 @@ func over(job *core.JobSpec, start, by time.Time) bool {
 	return job.TimeLimit != core.Unlimited && !start.Add(job.TimeLimit).After(by)
 }
 
+// admits reports whether the reservation's lists allow a job.
+func (r *reservation) admits(rules *Rules, job *core.JobSpec) bool {
+	if !r.HasAccessRules() || slices.Contains(r.DenyUsers, job.User) || rules.below(job.Account, r.DenyAccounts) {
+		return false
+	}
+	user, account := slices.Contains(r.Users, job.User) || job.InGroup(r.Groups), rules.below(job.Account, r.Accounts)
+	return user && account || !r.RequireBoth && (user || account) || len(r.Users)+len(r.Groups)+len(r.Accounts) == 0
+}
+
 // lets returns why a job will never run in the reservation.
 func (r *reservation) lets(rules *Rules, job *core.JobSpec, at time.Time) Verdict {
-	switch user, account := slices.Contains(r.Users, job.User), rules.below(job.Account, r.Accounts); {
-	case !user && !account || r.RequireBoth && user != account:
+	switch {
+	case !r.admits(rules, job):
 		return Why(core.ReasonReservation, "reservation_denied", r.Name, job.User, job.Account)
 	case !at.Before(r.At(at).End):
 		return Why(core.ReasonReservationDeleted, "reservation_ended", r.Name)
-	case !r.ShortenJobs && !over(job, r.Start, r.End):
+	case !r.ShortenJobs && !r.Flex && !over(job, r.Start, r.End):
 		return Why(core.ReasonReservation, "reservation_too_short", r.Name)
 	}
 	return Verdict{}
@@ -117,7 +183,7 @@ func (r *reservation) lets(rules *Rules, job *core.JobSpec, at time.Time) Verdic
 
 // holds returns why a job cannot run in the reservation from a time on.
 func (r *reservation) holds(rules *Rules, job *core.JobSpec, at time.Time) Verdict {
-	if v := r.lets(rules, job, at); v != (Verdict{}) {
+	if v := r.lets(rules, job, at); v != (Verdict{}) || r.Flex {
 		return v
 	}
 	switch next := r.At(at); {
@@ -129,29 +195,37 @@ func (r *reservation) holds(rules *Rules, job *core.JobSpec, at time.Time) Verdi
 	return Verdict{}
 }
 
-// Open reports whether a ground has a node.
+// Open reports whether a ground has a node, or a part of it.
 func (r *Rules) Open(g Ground, node string) bool {
 	if g == (Ground{}) {
 		return true
 	}
-	if g.own > 0 && !r.reservations[g.own-1].has(node) {
-		return false
+	if g.own > 0 {
+		own := &r.reservations[g.own-1]
+		if _, divided := own.parts[node]; !own.has(node) || divided && g.alone {
+			return false
+		}
 	}
 	for i := range r.reservations {
-		if g.shut[i/64]&(1<<(i%64)) != 0 && r.reservations[i].has(node) {
-			return false
+		if other := &r.reservations[i]; g.shuts(i) && other.has(node) {
+			if _, divided := other.parts[node]; !divided || g.alone {
+				return false
+			}
 		}
 	}
 	return true
 }
 
-// Shuts returns the reservation that keeps a node from jobs on a ground, the first by
-// name, or nil.
-func (r *Rules) Shuts(g Ground, node string) *core.Reservation {
+// Shuts returns the reservation that keeps a node or a part of it from jobs on a ground, or nil. That is the first
+// maintenance by name, or else the first other one.
+func (r *Rules) Shuts(g Ground, node string) (by *core.Reservation) {
+	if g.own > 0 && !r.reservations[g.own-1].has(node) {
+		return nil
+	}
 	for i := range r.reservations {
-		if g.shut[i/64]&(1<<(i%64)) != 0 && r.reservations[i].has(node) {
-			return r.reservations[i].Reservation
+		if other := &r.reservations[i]; g.shuts(i) && other.has(node) && (by == nil || other.Maintenance && !by.Maintenance) {
+			by = other.Reservation
 		}
 	}
-	return nil
+	return by
 }

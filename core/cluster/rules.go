@@ -26,7 +26,8 @@ type Rules struct {
 	proratesShards bool
 	accrues, timed bool // some limit is on Accruing, or on the Minutes of running jobs
 
-	reservations []reservation // by name
+	reservations []reservation             // by name
+	parts        map[string][]reservedPart // by node
 
 	reaches map[string]func() *reach // by QOS; see Preempts
 
@@ -71,6 +72,7 @@ func New(spec *core.ClusterSpec) *Rules {
 		a.parent = r.accounts[a.Parent]
 	}
 	r.findTimedLimits()
+	r.parts = indexParts(r.reservations)
 	r.reaches = r.prepareReaches()
 	r.listed.partitions, r.listed.accounts, r.listed.qos = listed(r.partitions), listed(r.accounts), listed(r.qos)
 	return r

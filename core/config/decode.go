@@ -104,6 +104,8 @@ func assign(target reflect.Value, value cty.Value) error {
 	switch field := target.Addr().Interface().(type) {
 	case *string:
 		return assignString(field, value)
+	case *core.ZoneRule:
+		return assignString((*string)(field), value)
 	case *bool:
 		if !is(value, cty.Bool) {
 			return mismatch(value, "true or false, without quotes")

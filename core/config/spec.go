@@ -58,6 +58,11 @@ func ParseSections(filename string, src []byte, sections []string, current *core
 			p.Nodes, p.Select = "", ""
 		}
 	}
+	for i, r := range spec.Reservations {
+		if !r.TimeZone.Valid() {
+			spec.Reservations[i].TimeZone = core.ZoneRule(inputfile.ZoneRuleOf(string(r.TimeZone)))
+		}
+	}
 	spec.Normalize()
 	told := slices.Clone(problems)
 	for _, p := range spec.Check() {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
@@ -58,8 +59,10 @@ func (s *Scheduler) Estimates() []core.ExpectedStart {
 func (s *Scheduler) estimate(view *state.View, now time.Time) []core.ExpectedStart {
 	var p pipeline
 	scope := s.scopeOf(assignment{splits: true, components: true, alternatives: true}, view, now)
+	scope.Hidden = s.absent.hiddenNodes()
+	later := eligible.AfterReservations(scope)
 	view, first := s.ranking.First(maxEstimates, scope.Now)
-	scope.Source, scope.Hidden = shortQueue{view, first}, s.absent.hiddenNodes()
+	scope.Source = shortQueue{view, first}
 	p.input.Optional.Names, p.input.Optional.View = []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives}, view
 	p.selectJobs(scope, maxEstimates)
 	p.input.Build(&p.window, view.Index())
@@ -68,7 +71,7 @@ func (s *Scheduler) estimate(view *state.View, now time.Time) []core.ExpectedSta
 	if p.check(c.Plan()) != nil {
 		return nil
 	}
-	return earliestStarts(slices.DeleteFunc(p.validator.Expected, hasNoTime))
+	return append(earliestStarts(slices.DeleteFunc(p.validator.Expected, hasNoTime)), later...)
 }
 
 func hasNoTime(start core.ExpectedStart) bool { return start.At.IsZero() }

@@ -95,7 +95,7 @@ func TestJobsKeepOffReservedNodes(t *testing.T) {
 	})
 	long, short := c.submit(1), c.submit(1, func(s *core.JobSpec) { s.TimeLimit = 30 * time.Minute })
 	c.cycle()
-	c.waitsFor(long, core.ReasonNodesNotAvailable, "reserved: power from 2000-01-01T00:30:00Z until 2000-01-01T01:00:00Z")
+	c.waitsFor(long, core.ReasonNodesNotAvailable, "reserved for maintenance: power from 2000-01-01T00:30:00Z until 2000-01-01T01:00:00Z")
 	if c.job(short).State != core.JobRunning {
 		t.Error("a job that is over in time does not run")
 	}

@@ -64,7 +64,8 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	job := e.job(start.Job)
 	if job == nil || job.State != core.JobPending ||
-		start.Partition == "" && start.TimeLimit == 0 && e.rules.LimitInReservation(job.Spec, e.at) == job.Spec.TimeLimit {
+		start.Partition == "" && start.TimeLimit == 0 && e.rules.LimitInReservation(job.Spec, e.at) == job.Spec.TimeLimit &&
+			!e.rules.Attracts(job.Spec) {
 		return func() {}, nil
 	}
 	asked := job.Spec
@@ -94,6 +95,7 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 		e.rules.Complete(&next)
 		next.TimeLimit = cmp.Or(max(start.TimeLimit, 0), longest)
 	}
+	next = *e.attracted(&next, start)
 	next.TimeLimit = e.rules.LimitInReservation(&next, e.at)
 	e.respecify(e.editJob(job.ID), &next)
 	return func() {

@@ -95,6 +95,9 @@ func specExpansion(spec *core.ClusterSpec) uint64 {
 		once(spec.Partitions[i].Nodes)
 	}
 	for _, r := range spec.Reservations {
+		for _, part := range r.Parts {
+			n += core.CountHosts(part.Nodes)
+		}
 		if r.Maintenance {
 			once(r.Nodes)
 		} else { // it is compared with the others

@@ -21,6 +21,7 @@ import (
 type entry struct {
 	nodesInUse cluster.NodesInUse // only while a plan is applied; nil until needed
 	runSeconds cluster.RunSeconds // likewise
+	holdings   cluster.Holdings   // likewise
 
 	head
 	db     *memdb.MemDB // the next view's

@@ -31,6 +31,9 @@ func (e *entry) permits(job *core.Job, start core.Start) error {
 	if err := e.suits(job, nodes); err != nil {
 		return err
 	}
+	if v := e.refusesParts(job.Spec, start); v != (cluster.Verdict{}) {
+		return v.Error(core.Conflict)
+	}
 	held := cluster.Held(job.Spec, e.placements(job.Spec, start))
 	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.level >= levelOfAllocationLimits {
 		return v.Error(core.Conflict)

@@ -12,7 +12,7 @@ import (
 // why the rest waits. The plan was made from an older state, by a plugin nobody need trust.
 func (e *entry) applyPlan(plan core.Plan) core.Planned {
 	var planned core.Planned
-	defer func() { e.nodesInUse, e.runSeconds = nil, nil }()
+	defer func() { e.nodesInUse, e.runSeconds, e.holdings = nil, nil, nil }()
 	refuse := func(err error) {
 		if err != nil {
 			planned.Refused = append(planned.Refused, err.Error())
@@ -264,6 +264,9 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	}
 	if e.runSeconds != nil {
 		e.runSeconds.Add(e.classes.Of(e.rules, job.Spec), job, e.at)
+	}
+	if e.holdings != nil {
+		e.rules.Hold(e.holdings, job)
 	}
 	e.charge(job, starts)
 	if job.Spec.On().ExclusiveUser {

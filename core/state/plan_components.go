@@ -74,7 +74,11 @@ func (e *entry) checkTogether(parts []core.Preempt, check func(core.Preempt) err
 		if len(takes) > 0 {
 			e.usedNodes().Add(class, placements)
 		}
+		if e.holdings != nil {
+			e.rules.Hold(e.holdings, &core.Job{Spec: spec, StartedAt: e.at})
+		}
 		defer func() {
+			e.holdings = nil
 			e.giveBack(takes)
 			e.drawOnAllowances(spec, &held, -1)
 			e.nodesInUse = nil

@@ -73,9 +73,11 @@ func (e *entry) requeue(job *core.Job, end ending) {
 		reason, why := job.TooEarly()
 		e.explain(job, reason, why)
 	}
+	ranIn := job.Spec.On().Reservation
 	if next.Spec != nil {
 		e.takeNextSpec(job, next.Spec)
 	}
+	leaveMagneticReservation(job, ranIn)
 	if next.Held > job.Held {
 		e.hold(job, next.Held, next.HeldBy)
 	} else if job.Held != core.NotHeld {
@@ -142,6 +144,7 @@ func (e *entry) revive(job *core.Job, held core.Hold, by string) {
 		ArrayFailed: job.ArrayFailed, Interactive: job.Interactive,
 	}
 	e.noteComponent(job)
+	leaveMagneticReservation(job, job.Spec.On().Reservation)
 	job.SetPause(core.Pause{Backoff: backoff})
 	if origin := job.Spec.From(); origin.Attached { // its client has exited
 		spec := *job.Spec

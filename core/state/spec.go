@@ -161,6 +161,7 @@ func (e *entry) useRules(rules *cluster.Rules, billing bool) {
 	e.assignWaiting()
 	e.account = account{countUsage(e.tables.jobs, rules)}
 	e.openBills()
+	e.endWithReservations()
 }
 
 // equalSpecs compares by the text that equal ones have.

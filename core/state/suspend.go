@@ -119,6 +119,7 @@ func (e *entry) resume(job *core.Job) {
 	clearReason(job)
 	pause := job.Paused()
 	job.SetPause(core.Pause{Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff, Next: pause.Next})
+	e.endWithReservation(job)
 }
 
 // awaken notes that a staged record is not suspended any more.

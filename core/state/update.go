@@ -45,6 +45,7 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 			awaits := e.awaits(spec)
 			job = e.editJob(job.ID)
 			e.respecify(job, spec)
+			e.endWithReservation(job)
 			if c.Changes.Dependencies != nil {
 				if job.Awaits != nil && awaits == nil {
 					e.noteRelease(job)

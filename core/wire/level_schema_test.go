@@ -29,6 +29,8 @@ func enumerations() map[string][]string {
 		"spec.priority.billing_mode":           {core.BillingSum, core.BillingMax, core.BillingMaxPlusGres},
 		"spec.partitions.preempt":              preempt,
 		"spec.qos.preempt":                     preempt,
+		"spec.reservations.days":               {core.Weekdays, core.Weekends},
+		"spec.reservations.replace":            {core.ReplaceDown, core.ReplaceBusy},
 		"spec.rights.others_jobs":              {core.OthersFull, core.OthersRedacted, core.OthersHidden},
 		"spec.slurm.mpi_default":               {core.MPIAuto, core.MPINone, core.MPIPMI2, core.MPIPMIx},
 		"spec.plugins.routine.when":            when,

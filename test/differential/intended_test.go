@@ -210,8 +210,8 @@ var intended = []exception{
 	},
 	{
 		"longer than its reservation",
-		"A job whose time limit is longer than its reservation is refused. Slurm starts it, and ends it with the " +
-			"reservation.",
+		"A job whose time limit is longer than a reservation without `shorten_jobs` is refused. Slurm starts it, and " +
+			"ends it with the reservation.",
 		func(_ *scenario, d *difference) bool {
 			return d.field == "refusal" && strings.Contains(d.rowel.Refusal, "longer than reservation")
 		},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -76,17 +77,25 @@ func showReservations(c *cli.Context, now time.Time) error {
 
 // writeReservation prints one reservation in scontrol's format.
 func writeReservation(w io.Writer, r *core.Reservation, now time.Time) error {
-	state, flags := "INACTIVE", ""
+	state := "INACTIVE"
 	if !now.Before(r.Start) && now.Before(r.End) {
 		state = "ACTIVE"
 	}
-	if r.Maintenance {
-		flags = "MAINT"
+	nodes := r.Nodes
+	for _, part := range r.Parts {
+		nodes += fmt.Sprintf(" Part=%s:cpu:%d", part.Nodes, part.CPUs) + strings.TrimSuffix(","+string(part.Gres), ",")
+	}
+	if r.Licenses != "" {
+		nodes += " Licenses=" + string(r.Licenses)
+	}
+	users := strings.Join(slurmfmt.AccessList(r.Users, r.DenyUsers), ",")
+	if len(r.Groups) > 0 {
+		users += " Groups=" + strings.Join(r.Groups, ",")
 	}
 	_, err := fmt.Fprintf(w, `ReservationName=%s StartTime=%s EndTime=%s Duration=%s
    Nodes=%s Flags=%s
    Users=%s Accounts=%s State=%s
 `, r.Name, notation.Time(r.Start), notation.Time(r.End), notation.TimeLimit(r.End.Sub(r.Start)),
-		r.Nodes, flags, strings.Join(r.Users, ","), strings.Join(r.Accounts, ","), state)
+		nodes, strings.Join(slurmfmt.ReservationFlags(r), ","), users, strings.Join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts), ","), state)
 	return err
 }

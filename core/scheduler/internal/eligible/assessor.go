@@ -23,6 +23,7 @@ type Assessor struct {
 
 	volatile  bool // set while assessing: the result depends on the time or on running jobs
 	variants  variants
+	holdings  cluster.Holdings // nil until this cycle needs them
 	available map[availableKey]int64
 	grounds   map[time.Duration]cluster.Ground // by time limit, of the assessed requests that name no reservation
 }
@@ -34,6 +35,7 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	a.Scope, a.Timed, a.available = scope, false, map[availableKey]int64{}
 	a.Limits.update(scope.Source, scope.Now)
 	a.Match.NextCycle()
+	a.holdings = nil
 	if a.variants.nextCycle(); !sameRules {
 		a.variants.previous = nil
 	}
@@ -58,8 +60,8 @@ func (a *Assessor) groundsChanged() bool {
 	return false
 }
 
-// assessVariant assesses one variant of a submitted request. A Count of 0 comes with a reason or a reached limit.
-func (a *Assessor) assessVariant(submitted, variant *core.JobSpec) (Request, cluster.Verdict) {
+// assessRequest assesses one variant of a submitted request. A Count of 0 comes with a reason or a reached limit.
+func (a *Assessor) assessRequest(submitted, variant *core.JobSpec) (Request, cluster.Verdict) {
 	region, reason := a.region(variant)
 	if refused(reason) {
 		return Request{}, reason
@@ -82,6 +84,8 @@ func (a *Assessor) region(spec *core.JobSpec) (uint32, cluster.Verdict) {
 	ground, reason := a.Limits.Rules.Ground(spec, a.Now)
 	if reserves := a.Limits.Rules.Reserves(); reserves && spec.On().Reservation != "" {
 		a.volatile = true
+	} else if reserves && ground.Partial() { // that ground also depends on the request
+		a.grounds[spec.TimeLimit], _ = a.Limits.Rules.Ground(&core.JobSpec{TimeLimit: spec.TimeLimit}, a.Now)
 	} else if reserves {
 		a.grounds[spec.TimeLimit] = ground
 	}
@@ -117,6 +121,11 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 		reason = class.Standing(variant, shape.Nodes)
 	}
 	reason = cmp.Or(reason, class.ExceedsOn(variant, shape.Nodes))
+	shape, claim := a.withinParts(shape)
+	if claim != nil && !refused(reason) {
+		r = Request{Shape: shape, Spec: variant, Tier: a.Match.Tier(shape.Region), awaits: claim}
+		return r, cluster.Why(core.ReasonResources, "reserved_parts_full")
+	}
 	var narrowed *cluster.Verdict
 	if !refused(reason) && a.limitedByNodes(variant, shape.Region) {
 		shape, narrowed, reason = a.nodesWithinLimits(class, variant, shape)
@@ -127,7 +136,7 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 	if r = a.newRequest(variant, shape); variant.Partition != submitted.Partition {
 		r.Count, reason = class.RoomFrom(a.Limits.class(submitted), r.Count, a.currentUsage)
 	}
-	if refused(reason) {
+	if reason := cmp.Or(reason, a.besideReservedLicenses(&r)); refused(reason) {
 		return Request{}, reason
 	}
 	r.Narrowed = cmp.Or(r.Narrowed, narrowed)

@@ -25,6 +25,7 @@ type Request struct {
 	// Narrowed is the limit that keeps the job off nodes with room. It is the job's reason if the other nodes have none.
 	Narrowed *cluster.Verdict
 
+	awaits    *partClaim     // only with the Count 0: reserved parts of nodes are full
 	spareCPUs uint32         // the part of Need that only keeps other users away
 	reached   *cluster.Limit // the limit that makes Count 0
 

@@ -27,7 +27,7 @@ func (q *Queue) CheckComponents(job *core.Job, candidates map[core.JobID]*Candid
 			return reason
 		}
 	}
-	return cluster.Verdict{}
+	return q.componentsBesideReservedLicenses(job, candidates)
 }
 
 // draw takes a request from copies of its allowances, which it keeps in left, or returns why they do not afford it.

@@ -33,13 +33,15 @@ type Queue struct {
 	// The resources that this cycle keeps for particular jobs.
 	claims   claims
 	freed    freed
+	parts    partClaims
 	licenses licenseClaims
 }
 
 // Update assesses the pending jobs of a scope.
 func (q *Queue) Update(scope Scope) {
 	sameRules, rebuilt := q.begin(scope)
-	q.Unchanged = !q.Nodes.Changed && len(q.claims.list)+len(q.freed.list) == 0
+	q.Unchanged = !q.Nodes.Changed && len(q.claims.list)+len(q.freed.list)+len(q.parts.first) == 0
+	q.parts = partClaims{takers: q.parts.takers[:0]}
 	q.Priorities, q.now = scope.Source.Priorities(scope.Now), scope.Now
 	q.Updates++
 	all := q.markChanges(sameRules, rebuilt)
@@ -52,8 +54,11 @@ func (q *Queue) Update(scope Scope) {
 	q.noteWaitingComponents()
 	q.Carried = q.licenses.claim(&q.Assessor, q.Backfill.Starts)
 	q.licenses.removeDelaying(&q.Scope, &q.Table, q.freed.jobs)
+	if len(q.parts.first) > 0 {
+		q.parts.removeDelaying(q)
+	}
 	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
-	q.Unchanged = q.Unchanged && len(q.claims.list)+len(q.freed.list) == 0
+	q.Unchanged = q.Unchanged && len(q.claims.list)+len(q.freed.list)+len(q.parts.first) == 0
 	if len(q.Limits.running) > 0 && len(q.Entries) > q.records.gaps {
 		q.WakeAt(q.Now.Truncate(runMinutesInterval).Add(runMinutesInterval))
 	}
@@ -145,7 +150,7 @@ func (q *Queue) visit(record uint32, arrays *arrayCounts) (Entry, marks) {
 func (q *Queue) entryOf(record uint32) Entry {
 	r := &q.records.list[record]
 	c := r.cohort
-	if !c.eligible && !c.licensed {
+	if !c.eligible && !c.licensed && c.request.awaits == nil {
 		return Entry{}
 	}
 	e := c.entry
@@ -155,6 +160,9 @@ func (q *Queue) entryOf(record uint32) Entry {
 		q.licenses.noteComponent(Rank{c.request.Tier, e.Priority, r.job.HetLeader()})
 	}
 	if !c.eligible {
+		if c.request.awaits != nil {
+			q.claimParts(&c.request, Rank{c.request.Tier, e.Priority, r.id})
+		}
 		if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense && !component {
 			q.licenses.noteWaiting(LicenseWait{Rank{c.request.Tier, e.Priority, r.id}, c.request.Spec}, c.request.Takes, false)
 		}
@@ -163,6 +171,9 @@ func (q *Queue) entryOf(record uint32) Entry {
 	q.records.noteAging(record, q.Priorities.AgesAt(r.weight))
 	if c.licensed {
 		q.licenses.takers = append(q.licenses.takers, record)
+	}
+	if c.volatile && q.Match.Ground(c.request.Region).Partial() {
+		q.parts.takers = append(q.parts.takers, record)
 	}
 	if r.recovering {
 		q.keepNodes(r.job, Rank{c.request.Tier, keepPriority, r.id})
@@ -224,5 +235,8 @@ func (q *Queue) avoidKeptNodes(c *Candidate) {
 	}
 	if len(q.freed.list) > 0 {
 		q.freed.avoid(&q.Assessor, c)
+	}
+	if len(q.parts.first) > 0 {
+		q.parts.avoid(&q.Assessor, c)
 	}
 }

@@ -14,7 +14,7 @@ func (a *Assessor) withSplit(spec *core.JobSpec, even match.Shape) match.Shape {
 	if !a.Splits || spec.MostNodes() == 1 || a.limitedByNodes(spec, even.Region) {
 		return even
 	}
-	return a.Match.WithSplit(spec, even)
+	return a.splitBesideParts(even, a.Match.WithSplit(spec, even))
 }
 
 // allowedShape is withSplit of a request's shape. If even shares take more nodes than a job may have, it has the

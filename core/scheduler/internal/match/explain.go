@@ -45,6 +45,8 @@ func (m *Matcher) CountNodes(e *core.Explanation, region uint32) {
 		case cause != noRule:
 		case !e.Need.FitsIn(node.Capacity):
 			cause = bySize
+		case !m.regions.leaves(in.ground, node, e.Need):
+			cause = byReservation
 		case !node.Schedulable():
 			cause = byService
 		case !e.Need.FitsIn(m.nodes.Free[row]), NeedsIdleNodes(spec) && node.Jobs > 0:

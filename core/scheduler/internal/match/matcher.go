@@ -64,6 +64,9 @@ func (m *Matcher) Region(partition *cluster.Partition, ground cluster.Ground, te
 	return m.regions.find(region{partition, ground, constraintKeyOf(terms)})
 }
 
+// Ground returns the reservations that bear on a region.
+func (m *Matcher) Ground(region uint32) cluster.Ground { return m.regions.all[region].ground }
+
 // Tier returns the tier of a region's partition.
 func (m *Matcher) Tier(region uint32) uint32 { return m.regions.all[region].partition.Tier }
 

@@ -65,15 +65,25 @@ func (r *reasons) explain(q query) cluster.Verdict {
 	}
 	c, nodes := r.census(q.request), Plural(q.nodes, "node")
 	switch {
+	case c.large < q.nodes && c.outgrown:
+		return cluster.Why(bad, "reservation_parts_too_small", nodes, q.need)
 	case c.all == 0 && in.constraint != nil:
 		return cluster.Why(bad, "no_matching_node", in)
 	case c.all == 0:
 		return cluster.Why(core.ReasonResources, "partition_has_no_nodes", in)
 	case c.large >= q.nodes && len(c.reserved) > 0:
 		by := r.regions.rules.Shuts(in.ground, c.reserved[0].Name)
+		for _, node := range c.reserved {
+			if other := r.regions.rules.Shuts(in.ground, node.Name); other.Maintenance && !by.Maintenance {
+				by = other
+			}
+		}
 		until := by.End.Format(time.RFC3339)
 		if by.Repeat > 0 {
 			until += ", and again every " + by.Repeat.String()
+		}
+		if by.Maintenance {
+			return cluster.Why(unavailable, "nodes_in_maintenance", by.Name, by.Start.Format(time.RFC3339), until)
 		}
 		return cluster.Why(unavailable, "nodes_reserved", by.Name, by.Start.Format(time.RFC3339), until)
 	case c.large >= q.nodes && len(c.outOfService) == 0:
@@ -93,6 +103,7 @@ type census struct {
 	all, large             uint32
 	outOfService, reserved []*core.Node // among the large enough
 	most                   core.Resources
+	outgrown               bool // its own reservation holds too small a part of a node
 }
 
 // census passes over the nodes once for all amounts of memory between two node sizes.
@@ -113,7 +124,11 @@ func (r *reasons) census(of request) *census {
 	c, in := &census{}, &r.regions.all[of.region]
 	for row, node := range r.nodes.List {
 		rule := r.regions.excludedBy(in, row)
+		if rule == noRule && of.need.FitsIn(node.Capacity) && !r.regions.leaves(in.ground, node, of.need) {
+			rule = byReservation
+		}
 		if rule != noRule && (rule != byReservation || r.regions.rules.Shuts(in.ground, node.Name) == nil) {
+			c.outgrown = c.outgrown || rule == byReservation && r.regions.rules.Divides(in.ground, node.Name)
 			continue
 		}
 		c.all++

@@ -107,6 +107,11 @@ func (r *regions) excludedBy(in *resolvedRegion, row int) rule {
 	return noRule
 }
 
+// leaves reports whether reserved parts leave a job on a ground enough of an idle node.
+func (r *regions) leaves(ground cluster.Ground, node *core.Node, need core.Resources) bool {
+	return !ground.Partial() || r.rules.Leaves(ground, node, need, nil, time.Time{})
+}
+
 // String names the region in a pending reason.
 func (r region) String() string {
 	if r.partition.Nodes == "" && r.partition.Select == "" {

@@ -88,13 +88,17 @@ func (s *Sets) find(r request) (set, size uint32) {
 	class := sizeClass{region: r.region, gres: r.need.Gres}
 	class.cpus, _ = slices.BinarySearch(s.cpus, r.need.CPUs)
 	class.memory, _ = slices.BinarySearch(s.memory, r.need.MemoryMiB)
+	ground := s.regions.all[r.region].ground
+	if ground.Partial() { // reserved parts have other sizes than nodes
+		class.cpus = int(r.need.CPUs)
+	}
 	set, known := s.numbers[class]
 	if !known {
 		var nodes inventory.Set
 		set, nodes = s.addEmpty()
 		s.numbers[class] = set
 		for row := range s.regions.all[r.region].nodes.All() {
-			if node := s.nodes.List[row]; node.Schedulable() && r.need.FitsIn(node.Capacity) {
+			if node := s.nodes.List[row]; node.Schedulable() && r.need.FitsIn(node.Capacity) && s.regions.leaves(ground, node, r.need) {
 				nodes.Insert(row)
 				s.all[set].size++
 			}

@@ -13,6 +13,7 @@ func (v *Validator) Adjust() {
 	v.dropNeedlessReservations()
 	v.deferOvertakers()
 	v.packOwnedNodes()
+	v.dropOverReserved()
 	for i := range v.Starts {
 		v.extendTimeLimit(&v.Starts[i])
 	}
@@ -65,8 +66,10 @@ func (v *Validator) extendTimeLimit(start *core.Start) {
 	extended, rules := *c.Spec, v.window.Queue.Limits.Rules
 	extended.TimeLimit = limit
 	ground, refusal := rules.Ground(&extended, now)
+	others := ground != v.window.Queue.Match.Ground(c.Region) // the longer job would overlap further reservations
+	closed := func(node string) bool { return !rules.Open(ground, node) || others && rules.Divides(ground, node) }
 	if limit != core.Unlimited && limit < shortest || refusal != (cluster.Verdict{}) ||
-		slices.ContainsFunc(start.Nodes, func(node string) bool { return !rules.Open(ground, node) }) {
+		slices.ContainsFunc(start.Nodes, closed) || others && ground.Partial() && c.Spec.On().Licenses != "" {
 		limit = shortest
 	}
 	if limit != there.TimeLimit {

@@ -35,6 +35,7 @@ type Validator struct {
 	nodes  nodeAccounts
 	jobs   jobAccounts
 
+	planned   map[core.JobID][]*eligible.Candidate // of each start; nil unless parts are reserved
 	reclaimed eligible.Reclaimed
 	opened    map[uint32]core.SharedGPU // by device row: the idle GPUs that the plan has given shards
 }
@@ -162,6 +163,7 @@ func (v *Validator) addStart(row uint32, a *allocation, takes []cluster.Take) {
 		}
 	}
 	v.Starts = append(v.Starts, v.startOf(a))
+	v.notePlanned(a)
 	if a.Spec.On().MinTime > 0 {
 		v.jobs.flexible[choice{a.ID, a.OtherPartition()}] = a.Candidate
 	}

@@ -31,9 +31,14 @@ func (e *Editor) forget(kind string, gone map[string]bool, listOf func(*core.Acc
 	for i := range e.spec.Reservations {
 		r := &e.spec.Reservations[i]
 		access := core.Access{Users: r.Users, Accounts: r.Accounts}
-		last := remove(&access, "reservation "+r.Name)
-		if r.Users, r.Accounts = access.Users, access.Accounts; !r.Maintenance && len(r.Users)+len(r.Accounts) == 0 {
+		denied := core.Access{Users: r.DenyUsers, Accounts: r.DenyAccounts}
+		last, lastDenied := remove(&access, "reservation "+r.Name), remove(&denied, "the deny list of reservation "+r.Name)
+		r.Users, r.Accounts, r.DenyUsers, r.DenyAccounts = access.Users, access.Accounts, denied.Users, denied.Accounts
+		if last != "" && len(r.Users)+len(r.Groups)+len(r.Accounts) == 0 && (!r.Maintenance || r.HasAccessRules()) {
 			return fmt.Errorf(only, kind, last, "reservation", r.Name)
+		} else if lastDenied != "" && !r.HasAccessRules() {
+			return fmt.Errorf(`cannot delete %s %s: reservation %s names no other; change that with "scontrol update" first`,
+				kind, lastDenied, r.Name)
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 const (
@@ -24,6 +25,18 @@ const (
 // repeatFlags are the flags of recurring reservations.
 var repeatFlags = map[string]core.Duration{
 	"HOURLY": core.Duration(time.Hour), "DAILY": core.Duration(notation.Day), "WEEKLY": core.Duration(7 * notation.Day),
+	"WEEKDAY": core.Duration(notation.Day), "WEEKEND": core.Duration(notation.Day),
+}
+
+var dayFlags = map[string]string{"WEEKDAY": core.Weekdays, "WEEKEND": core.Weekends}
+
+// flagRemedies says what to do in place of the flags that Rowel lacks.
+var flagRemedies = map[string]string{
+	"PART_NODES":             "PartitionName alone reserves the nodes that the partition has now",
+	"TIME_FLOAT":             "to keep long jobs off nodes, put them in a partition with a short MaxTime",
+	"PURGE_COMP":             "end the reservation with scontrol delete, or give it a shorter Duration",
+	"NO_HOLD_JOBS_AFTER":     "take its pending jobs out with scontrol update JobId=ID ReservationName=",
+	"NO_HOLD_JOBS_AFTER_END": "take its pending jobs out with scontrol update JobId=ID ReservationName=",
 }
 
 // booking is a reservation while it is created or updated.
@@ -38,7 +51,13 @@ type booking struct {
 	partition string    // to choose them from
 	features  string    // that they must have
 	named     bool      // the command lists nodes
-	overlaps  bool      // the flag OVERLAP
+	amounts
+
+	anyNodes bool // the flag ANY_NODES
+	static   bool // the flag STATIC_ALLOC or SPEC_NODES
+	replaces bool // the flag REPLACE or REPLACE_DOWN
+	shown    bool // the command has State, as a line of show does
+	released bool // add no key that the command does not ask for and that requires feature level 6
 }
 
 func (v *inventory) findReservation(name string) int {
@@ -65,8 +84,9 @@ func (s *session) deleteReservation(name string) error {
 
 func (s *session) setReservation(name string, list []assignment, creates bool) error {
 	var b *booking
-	err := s.edit(func(from *client.Client, v *inventory) (err error) {
-		b = &booking{inventory: v}
+	released := false
+	change := func(from *client.Client, v *inventory) (err error) {
+		b = &booking{inventory: v, released: released}
 		if b.jobs, err = from.Jobs(s.ctx(), client.JobFilter{}); err != nil {
 			return err
 		}
@@ -77,7 +97,12 @@ func (s *session) setReservation(name string, list []assignment, creates bool) e
 			return err
 		}
 		return b.book(name, list)
-	})
+	}
+	err := s.edit(change)
+	if err != nil && core.MessageOf(err).Code() == "feature_level_too_low" {
+		released = true
+		err = s.edit(change)
+	}
 	if err != nil {
 		return err
 	} else if creates {
@@ -101,28 +126,32 @@ func (b *booking) book(name string, list []assignment) error {
 	if err := assign(b.setters(), list); err != nil {
 		return err
 	}
-	if len(b.before.Users)*len(b.before.Accounts) == 0 || len(r.Users)*len(r.Accounts) == 0 {
-		r.RequireBoth = len(r.Users)*len(r.Accounts) > 0
+	both := func(r *core.Reservation) bool { return (len(r.Users)+len(r.Groups))*len(r.Accounts) > 0 }
+	if !both(&b.before) || !both(r) {
+		r.RequireBoth = both(r)
 	}
-	holders, moves := slices.Concat(r.Accounts, r.Users), !r.Start.Equal(b.before.Start)
+	if time.Duration(r.Repeat) < notation.Day {
+		r.TimeZone = ""
+	} else if zone := core.ZoneRule(inputfile.LocalZoneRule()); zone.Valid() && time.Duration(b.before.Repeat) < notation.Day && !b.released {
+		r.TimeZone = zone
+	}
+	holders, moves := slices.Concat(r.Accounts, r.Users, r.Groups, r.DenyAccounts, r.DenyUsers), !r.Start.Equal(b.before.Start)
 	switch r.Name, r.End = name, cmp.Or(b.end, r.Start.Add(b.length)); {
 	case b.findReservation(name) >= 0:
 		return refusal("Duplicate reservation name", "reservation %s already exists; use update", name)
 	case r.Start.IsZero() || b.length == 0 && b.end.IsZero():
 		return usagef("a reservation needs StartTime, and Duration or EndTime")
 	case len(holders) == 0 && (b.before.Name == "" || !r.Maintenance):
-		return usagef("a reservation needs Users or Accounts")
-	case b.overlaps && !r.Maintenance:
-		return usagef("only a reservation with the flag MAINT can overlap others")
+		return usagef("a reservation needs Users, Groups or Accounts")
 	case moves && b.active(b.before):
 		return refusal("Reservation already started", "only its end can change")
-	case moves && r.Start.Before(b.now.Add(-startTolerance)) || !r.End.After(r.Start):
+	case moves && !b.shown && r.Start.Before(b.now.Add(-startTolerance)) || !r.End.After(r.Start):
 		return refusal(invalidTime, "a reservation cannot start in the past, and must end after its start")
 	}
 	for n := 1; r.Name == "" || b.findReservation(r.Name) >= 0; n++ {
 		r.Name = fmt.Sprint(holders[0], "_", n)
 	}
-	err := b.chooseNodes()
+	err := cmp.Or(b.chooseReplacement(), b.chooseNodes())
 	b.spec.Reservations = append(b.spec.Reservations, *r)
 	return err
 }
@@ -134,26 +163,88 @@ func (b *booking) setters() []setter {
 		return at.Truncate(time.Second), err
 	}
 	asText := func(text string) (string, error) { return strings.TrimPrefix(text, null), nil }
-	count := func(text string) (uint32, error) {
-		if n, _ := parseCount(text); n > 0 {
-			return n, nil
-		}
-		return 0, errors.New("use a positive number of whole nodes, as in NodeCnt=4 or TRES=node=4")
-	}
 	return append([]setter{
 		{"StartTime", parsed(&r.Start, point)},
 		{"EndTime", parsed(&b.end, point)},
 		{"Duration", b.setDuration},
 		{"Nodes", b.setNodes},
-		{"NodeCnt", parsed(&b.count, count)},
-		{"NodeCount", parsed(&b.count, count)},
-		{"TRES", parsed(&b.count, func(text string) (uint32, error) { return count(strings.TrimPrefix(strings.ToLower(text), "node=")) })},
+		{"NodeCnt", parsed(&b.count, parseAmount)},
+		{"NodeCount", parsed(&b.count, parseAmount)},
+		{"TRES", b.setTRES},
 		{"PartitionName", parsed(&b.partition, asText)},
 		{"Flags", b.setFlags},
 		{"Features", parsed(&b.features, asText)},
-		{"Users", nameList(&r.Users, nil)},
-		{"Accounts", nameList(&r.Accounts, b.foldAccount)},
-	}, fixed("Groups=(null) Licenses=(null) BurstBuffer=(null) MaxStartDelay=(null)")...)
+		{"Users", accessList(&r.Users, &r.DenyUsers, nil)},
+		{"Accounts", accessList(&r.Accounts, &r.DenyAccounts, b.foldAccount)},
+		{"Groups", nameList(&r.Groups, nil)},
+		{"Licenses", parsed(&r.Licenses, func(text string) (core.Gres, error) { return core.ParseGres(strings.TrimPrefix(text, null)) })},
+	}, append(fixed("BurstBuffer=(null) MaxStartDelay=(null) Watts=n/a Comment=(null)"), []setter{
+		{"CoreCnt", b.setCores},
+		{"CoreCount", b.setCores},
+		{"CoreIDs", b.setCoreIDs},
+		{"NodeName", func(a assignment) error {
+			b.listed = append(b.listed, core.ReservedPart{Nodes: a.value})
+			return nil
+		}},
+		{"State", parsed(&b.shown, func(text string) (bool, error) {
+			if !isOneOf(text, "active inactive") {
+				return false, errors.New("the state follows from StartTime and EndTime")
+			}
+			return true, nil
+		})},
+	}...)...)
+}
+
+// accessList returns a setter's function for the names that a reservation allows, or else denies. A minus sign removes
+// an allowed name, or denies one if none is allowed.
+func accessList(allowed, denied *[]string, fold func(*string)) func(assignment) error {
+	return func(a assignment) error {
+		items := a.items()
+		signed := func(item string) bool { return item[0] == '+' || item[0] == '-' }
+		if a.sign == "" && !slices.ContainsFunc(items, signed) {
+			*allowed, *denied = nil, nil
+		} else if a.sign == "" && slices.ContainsFunc(items, func(item string) bool { return !signed(item) }) {
+			return errors.New("list either those who have access, or with a minus sign those who have none")
+		}
+		allows, denies := len(*allowed) > 0, len(*denied) > 0
+		for _, item := range items {
+			name := strings.TrimLeft(item, "+-")
+			if fold != nil {
+				fold(&name)
+			}
+			switch minus := item[0] == '-' || a.sign == "-" && item[0] != '+'; {
+			case minus && allows:
+				*allowed = assignment{sign: "-"}.changed(*allowed, []string{name})
+			case minus:
+				*denied = assignment{sign: "+"}.changed(*denied, []string{name})
+			case denies && !allows:
+				*denied = assignment{sign: "-"}.changed(*denied, []string{name})
+			default:
+				*allowed = assignment{sign: "+"}.changed(*allowed, []string{name})
+			}
+		}
+		return nil
+	}
+}
+
+// chooseReplacement decides whether failed nodes are replaced: by default, if the command names none.
+func (b *booking) chooseReplacement() error {
+	r, counted := &b.r, b.count > 0 || b.given()
+	switch {
+	case b.replaces && (b.static || r.Maintenance):
+		return usagef("REPLACE and REPLACE_DOWN cannot be combined with STATIC_ALLOC or MAINT")
+	case b.replaces:
+	case b.static || r.Maintenance || b.named && !b.shown:
+		r.Replace = ""
+	case b.before.Name == "" && counted && !b.released && r.Nodes != core.AllNodes:
+		r.Replace = core.ReplaceDown
+	}
+	if r.Replace == "" {
+		r.Partition, r.Select = "", ""
+	} else {
+		r.Partition, r.Select = cmp.Or(b.partition, r.Partition), cmp.Or(b.features, r.Select)
+	}
+	return nil
 }
 
 func (b *booking) setDuration(a assignment) error {
@@ -175,20 +266,38 @@ func (b *booking) setFlags(a assignment) error {
 	for _, item := range a.items() {
 		flag, on := strings.ToUpper(strings.TrimLeft(item, "+-")), a.sign != "-" && item[0] != '-'
 		is := func(full string) bool { return len(flag) > 2 && strings.HasPrefix(full, flag) }
-		switch period := repeatFlags[flag]; {
+		switch period, days := repeatFlags[flag], dayFlags[flag]; {
 		case is("MAINTENANCE"):
 			b.r.Maintenance = on
 		case is("IGNORE_JOBS"):
 			b.r.IgnoreJobs = on
 		case is("OVERLAP"):
-			b.overlaps = on
+			b.r.Overlap = on
+		case is("FLEX"):
+			b.r.Flex = on
+		case is("MAGNETIC"):
+			b.r.Magnetic = on
+		case is("ANY_NODES") || is("LICENSE_ONLY"):
+			b.anyNodes = on
 		case period != 0 && on:
-			b.r.Repeat = period
-		case period != 0 && period == b.r.Repeat:
-			b.r.Repeat = 0
-		case period != 0 || on && (is("STATIC_ALLOC") || is("SPEC_NODES")): // the nodes never change by themselves
+			b.r.Repeat, b.r.Days = period, days
+		case period != 0:
+			if period == b.r.Repeat && days == b.r.Days {
+				b.r.Repeat, b.r.Days = 0, ""
+			}
+		case on && is("REPLACE"):
+			b.r.Replace, b.replaces = core.ReplaceBusy, true
+		case on && is("REPLACE_DOWN"):
+			b.r.Replace, b.replaces = core.ReplaceDown, true
+		case on && (is("STATIC_ALLOC") || is("SPEC_NODES")):
+			b.static = true
+		case on && is("ALL_NODES"):
+			b.r.Nodes, b.named = core.AllNodes, true
+		case is("REPLACE_DOWN") || is("STATIC_ALLOC"):
+			return fmt.Errorf("the flag %.40s cannot be removed: set one of REPLACE, REPLACE_DOWN and STATIC_ALLOC", item)
 		default:
-			return fmt.Errorf("the flag %.40s is not supported: use MAINT, IGNORE_JOBS, HOURLY, DAILY or WEEKLY", item)
+			name, _, _ := strings.Cut(flag, "=")
+			return fmt.Errorf("the flag %.40s is not supported: %s", item, cmp.Or(flagRemedies[name], "docs/reservations.md lists the flags"))
 		}
 	}
 	return nil

@@ -16,6 +16,7 @@ func (b *booking) setNodes(a assignment) error {
 		return nil
 	}
 	names, err := b.hosts(a.text())
+	b.named = a.text() != ""
 	b.r.Nodes = foldHosts(a.changed(b.nodesOf(b.r), names))
 	return err
 }
@@ -30,11 +31,29 @@ func (b *booking) nodesOf(r core.Reservation) []string {
 
 // chooseNodes turns a count, a partition or features into a list, and checks that the nodes are free.
 func (b *booking) chooseNodes() error {
-	r, obstacles := &b.r, b.obstacles()
+	r := &b.r
+	if b.named && (r.Nodes == core.AllNodes && b.shown || int(b.count) == len(b.nodesOf(*r))) {
+		b.count = 0
+	}
+	if b.shown && r.Nodes == core.AllNodes {
+		b.amounts = amounts{}
+	}
+	switch nodeless := r.Nodes == "" && b.count == 0 && !b.given(); {
+	case nodeless && r.Licenses != "" && (b.anyNodes || b.partition == "" && b.features == ""):
+		r.Parts, r.Replace, r.Partition, r.Select = nil, "", "", ""
+		return b.checkLicenses()
+	case b.anyNodes:
+		return usagef("ANY_NODES is for a reservation of Licenses alone; for jobs to run beside reserved nodes, use Flags=FLEX")
+	}
+	divides := b.divides()
+	obstacles := b.obstacles(divides)
 	pool, err := b.pool()
+	err = cmp.Or(err, b.checkLicenses())
 	switch narrowed := b.partition != "" || b.features != ""; {
 	case err != nil:
 		return err
+	case divides:
+		return b.chooseParts(pool, obstacles)
 	case b.count > 0:
 		if err := b.chooseCount(pool, obstacles); err != nil {
 			return err
@@ -45,7 +64,7 @@ func (b *booking) chooseNodes() error {
 		return usagef("not all of the nodes %.80s have that partition and those features", r.Nodes)
 	}
 	if r.Nodes == "" {
-		return usagef("the reservation would have no nodes: give Nodes, NodeCnt or PartitionName")
+		return usagef("the reservation would have no nodes: give Nodes, NodeCnt, CoreCnt, TRES, Licenses or PartitionName")
 	}
 	for _, name := range b.nodesOf(*r) {
 		if obstacles[name] != nil {
@@ -59,18 +78,19 @@ func (b *booking) chooseNodes() error {
 func (b *booking) pool() ([]*core.Node, error) {
 	nodes := slices.Clone(b.nodes)
 	if b.partition != "" || !b.named {
-		name := cmp.Or(b.partition, b.rules.Default().Name)
+		name := cmp.Or(b.partition, b.r.Partition, b.rules.Default().Name)
 		if _, err := b.findPartition(name); err != nil {
 			return nil, err
 		}
 		nodes = b.inventory.partition(name)
 	}
-	wanted, err := core.ParseConstraint(b.features)
+	features := cmp.Or(b.features, b.r.Select)
+	wanted, err := core.ParseConstraint(features)
 	if err != nil || len(wanted.Counted) > 0 || len(wanted.Options) > 1 {
 		return nil, usagef("invalid Features=%.80s: use names with & and |", b.features)
 	}
 	return slices.DeleteFunc(nodes, func(n *core.Node) bool {
-		return b.features != "" && !wanted.Options[0].Match(b.rules.Features(n))
+		return features != "" && !wanted.Options[0].Match(b.rules.Features(n))
 	}), nil
 }
 
@@ -100,15 +120,43 @@ func (b *booking) chooseCount(pool []*core.Node, obstacles map[string]error) err
 	return nil
 }
 
-// obstacles says why nodes cannot be reserved for the period.
-func (b *booking) obstacles() map[string]error {
+// checkLicenses refuses licenses that the other reservations of the period do not leave.
+func (b *booking) checkLicenses() error {
+	if b.r.Licenses == "" {
+		return nil
+	}
+	left := b.spec.Licenses
+	for _, other := range b.spec.Reservations {
+		if other.Licenses != "" && !b.r.Overlap && !other.Overlap && b.r.Overlaps(&other) {
+			left = left.Minus(other.Licenses)
+		}
+	}
+	if _, enough := b.r.Licenses.From(left); !enough {
+		return refusal("Invalid license specification", "%s cannot be reserved: the licenses that are not reserved then are %s",
+			b.r.Licenses, cmp.Or(left, "none"))
+	}
+	return nil
+}
+
+// outlasts reports whether another's job may still run when the reservation begins, and must not.
+func (b *booking) outlasts(j *core.Job) bool {
+	end, limited := j.ExpectedEnd()
+	if !limited {
+		end = j.StartedAt.Add(unlimitedDuration)
+	}
+	return !b.r.IgnoreJobs && j.State.Allocated() && end.After(b.r.Start) && j.Spec.On().Reservation != b.r.Name
+}
+
+// excludes reports whether the reservation and another cannot hold the same resources.
+func (b *booking) excludes(other core.Reservation) bool {
+	return !b.r.Maintenance && !other.Maintenance && !b.r.Overlap && !other.Overlap && b.r.Overlaps(&other)
+}
+
+// obstacles says why nodes cannot be reserved for the period, or with divides why no part of them can.
+func (b *booking) obstacles(divides bool) map[string]error {
 	why := map[string]error{}
 	for _, j := range b.jobs {
-		end, limited := j.ExpectedEnd()
-		if !limited {
-			end = j.StartedAt.Add(unlimitedDuration)
-		}
-		if b.r.IgnoreJobs || !j.State.Allocated() || !end.After(b.r.Start) || j.Spec.On().Reservation == b.r.Name {
+		if divides || !b.outlasts(j) {
 			continue
 		}
 		for _, p := range j.Placements {
@@ -117,16 +165,23 @@ func (b *booking) obstacles() map[string]error {
 		}
 	}
 	if !b.r.Start.Before(b.before.Start) {
+		parts := b.before.PartsByNode()
 		for _, name := range b.nodesOf(b.before) {
-			delete(why, name)
+			if _, divided := parts[name]; !divided {
+				delete(why, name)
+			}
 		}
 	}
 	for _, other := range b.spec.Reservations {
-		if b.r.Maintenance || other.Maintenance || !b.r.Overlaps(&other) {
+		if !b.excludes(other) {
 			continue
 		}
+		parts := other.PartsByNode()
 		for _, name := range b.nodesOf(other) {
-			why[name] = refusal("Requested reservation overlaps with another reservation", "%s has node %s then", other.Name, name)
+			if _, divided := parts[name]; divided && divides {
+				continue
+			}
+			why[name] = refusal("Requested reservation overlaps with another reservation", "%s has node %s then; choose other nodes or add Flags=OVERLAP", other.Name, name)
 		}
 	}
 	return why

@@ -30,19 +30,20 @@ func assignments(line string) []assignment {
 
 func TestNodesOfANewReservation(t *testing.T) {
 	for line, want := range map[string]string{
-		"NodeCnt=2":                         "n[3-4]",
-		"NodeCnt=3":                         nodesBusy,
-		"NodeCnt=3 Flags=ignore_jobs":       "n[1,3-4]",
-		"TRES=node=2 Start=14:30":           "n[1,4]",
-		"NodeCnt=1 Features=big":            "n4",
-		"NodeCnt=1 Nodes=n[1,4]":            "n4",
-		"Partition=main Start=13:00":        "n[1-4]",
-		"Nodes=n3 Start=14:30":              "Requested reservation overlaps",
-		"Nodes=ALL Start=14:30 Flags=MAINT": "ALL",
-		"Nodes=n3 Features=big":             "not all of the nodes",
-		"Nodes=n3 Users=-b":                 "excluding",
-		"Nodes=n3 Flags=flex":               "flex is not supported",
-		"TRES=cpu=4":                        "whole nodes",
+		"NodeCnt=2":                          "n[3-4]",
+		"NodeCnt=3":                          nodesBusy,
+		"NodeCnt=3 Flags=ignore_jobs":        "n[1,3-4]",
+		"TRES=node=2 Start=14:30":            "n[1,4]",
+		"NodeCnt=1 Features=big":             "n4",
+		"NodeCnt=1 Nodes=n[1,4]":             "n4",
+		"Partition=main Start=13:00":         "n[1-4]",
+		"Nodes=n3 Start=14:30":               "Requested reservation overlaps",
+		"Nodes=ALL Start=14:30 Flags=MAINT":  "ALL",
+		"Nodes=n3 Features=big":              "not all of the nodes",
+		"Nodes=n3 Users=-b,c":                "list either",
+		"Nodes=n3 Flags=time_float":          "short MaxTime",
+		"TRES=mem=4":                         "mem cannot be reserved",
+		"Nodes=n3 Start=14:30 Flags=overlap": "n3",
 	} {
 		b := smallSite()
 		err := b.book("", assignments("Users=a Start=now Duration=60 "+line))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
@@ -77,7 +78,7 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 			"Priority", j.SlurmPriority(), "Nice", spec.Nice, "Account", orNull(spec.Account), "QOS", orNull(spec.QOS),
 			"WCKey", ifSet(on.WCKey),
 		},
-		{"JobState", j.State, "Reason", j.Reason, "Dependency", orNull(j.Dependency())},
+		{"JobState", j.State, "Reason", strings.ReplaceAll(j.ReasonText(), " ", "_"), "Dependency", orNull(j.Dependency())},
 		{
 			"Requeue", slurmjob.Bit(j.Requeueable()), "Restarts", j.Restarts(), "BatchFlag", slurmjob.Bit(j.Batch()),
 			"Reboot", 0, "ExitCode", j.Exit(),

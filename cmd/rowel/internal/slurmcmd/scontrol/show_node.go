@@ -96,8 +96,9 @@ type node struct {
 func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
 	reservations := map[string]core.Reservation{}
 	for _, r := range v.spec.Reservations {
+		parts := r.PartsByNode()
 		for _, n := range v.reserved(r) {
-			if v.active(r) && !reservations[n.Name].Maintenance {
+			if _, divided := parts[n.Name]; !divided && v.active(r) && !reservations[n.Name].Maintenance {
 				reservations[n.Name] = r
 			}
 		}

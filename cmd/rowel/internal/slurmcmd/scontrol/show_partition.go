@@ -107,29 +107,46 @@ func showReservations(s *session, args []string) error {
 	})
 }
 
-// reservationNodes returns the reservation's host list, its flags and the capacity of its nodes.
-func (v *inventory) reservationNodes(r core.Reservation) (list string, flags []string, total slurmfmt.TRES) {
+// shownReservation is a reservation with the values that Slurm derives.
+type shownReservation struct {
+	list, tres, users, accounts, partition string
+	flags                                  []string
+	nodes, cores                           uint32
+}
+
+func (v *inventory) describeReservation(r core.Reservation) shownReservation {
 	nodes := v.reserved(r)
-	list, flags = r.Nodes, []string{"SPEC_NODES"}
-	if r.Nodes == core.AllNodes {
-		list, flags = slurmfmt.NodeList(nodes), append(flags, "ALL_NODES")
+	total, cores := v.totalOf(r)
+	shown := shownReservation{
+		list: r.Nodes, flags: slurmfmt.ReservationFlags(&r), nodes: uint32(len(nodes)), cores: cores,
+		users: join(slurmfmt.AccessList(r.Users, r.DenyUsers)), accounts: join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts)),
 	}
-	for flag, period := range repeatFlags {
-		if r.Repeat == period {
-			flags = slices.Insert(flags, 0, flag)
+	if r.Replace != "" {
+		shown.partition = cmp.Or(r.Partition, v.rules.Default().Name)
+	} else if r.Nodes != "" {
+		shown.flags = append(shown.flags, "SPEC_NODES")
+	}
+	if r.Nodes == core.AllNodes {
+		shown.list, shown.flags = slurmfmt.NodeList(nodes), append(shown.flags, "ALL_NODES")
+	}
+	var tres []string
+	if total.CPUs > 0 {
+		tres = append(tres, fmt.Sprint("cpu=", total.CPUs))
+	}
+	for _, kind := range []struct {
+		prefix string
+		list   core.Gres
+	}{{"gres/", total.Gres}, {"license/", r.Licenses}} {
+		for _, item := range kind.list.Items() {
+			tres = append(tres, fmt.Sprint(kind.prefix, strings.TrimSuffix(item.Name+":"+item.Type, ":"), "=", item.Count))
 		}
 	}
-	if r.IgnoreJobs {
-		flags = slices.Insert(flags, 0, "IGNORE_JOBS")
-	}
-	if r.Maintenance {
-		flags = slices.Insert(flags, 0, "MAINT")
-	}
-	return list, flags, slurmfmt.NodesTRES(nodes)
+	shown.tres = join(tres)
+	return shown
 }
 
 func (v *inventory) reservationRecord(r core.Reservation) record {
-	list, flags, total := v.reservationNodes(r)
+	shown := v.describeReservation(r)
 	state := "INACTIVE"
 	if v.active(r) {
 		state = "ACTIVE"
@@ -140,12 +157,13 @@ func (v *inventory) reservationRecord(r core.Reservation) record {
 			"Duration", notation.Duration(r.End.Sub(r.Start)),
 		},
 		{
-			"Nodes", orNull(list), "NodeCnt", total.Nodes, "CoreCnt", total.CPUs, "Features", null, "PartitionName", null,
-			"Flags", join(flags),
+			"Nodes", orNull(shown.list), "NodeCnt", shown.nodes, "CoreCnt", shown.cores, "Features", orNull(r.Select),
+			"PartitionName", orNull(shown.partition), "Flags", join(shown.flags),
 		},
-		{"TRES", fmt.Sprintf("cpu=%d", total.CPUs)},
+		{"TRES", orNull(shown.tres)},
 		{
-			"Users", orNull(join(r.Users)), "Groups", null, "Accounts", orNull(join(r.Accounts)), "Licenses", null,
+			"Users", orNull(shown.users), "Groups", orNull(join(r.Groups)), "Accounts", orNull(shown.accounts),
+			"Licenses", orNull(string(r.Licenses)),
 			"State", state, "BurstBuffer", null,
 		},
 		{"MaxStartDelay", null},
@@ -153,11 +171,12 @@ func (v *inventory) reservationRecord(r core.Reservation) record {
 }
 
 func (v *inventory) reservationJSON(r core.Reservation) slurmfmt.Object {
-	list, flags, total := v.reservationNodes(r)
+	shown := v.describeReservation(r)
 	return slurmfmt.Object{
-		"name": r.Name, "start_time": slurmfmt.Timestamp(r.Start), "end_time": slurmfmt.Timestamp(r.End), "flags": flags,
-		"node_list": list, "node_count": total.Nodes, "core_count": total.CPUs, "tres": fmt.Sprintf("cpu=%d", total.CPUs),
-		"users": join(r.Users), "accounts": join(r.Accounts), "groups": "", "partition": "", "features": "", "licenses": "",
+		"name": r.Name, "start_time": slurmfmt.Timestamp(r.Start), "end_time": slurmfmt.Timestamp(r.End), "flags": shown.flags,
+		"node_list": shown.list, "node_count": shown.nodes, "core_count": shown.cores, "tres": shown.tres,
+		"users": shown.users, "accounts": shown.accounts, "groups": join(r.Groups), "partition": shown.partition,
+		"features": r.Select, "licenses": string(r.Licenses),
 		"burst_buffer": "", "core_specializations": []string{}, "max_start_delay": 0, "watts": slurmfmt.Unset(),
 		"purge_completed": slurmfmt.Object{"time": slurmfmt.Unset()},
 	}

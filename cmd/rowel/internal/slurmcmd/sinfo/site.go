@@ -115,7 +115,11 @@ func newSite(spec *core.ClusterSpec, nodes []*core.Node, now time.Time) *site {
 		if spec.Reservations[i] = r; !active(r, now) {
 			continue
 		}
+		parts := r.PartsByNode()
 		for _, n := range s.named(r.Nodes) {
+			if _, divided := parts[n.Name]; divided {
+				continue
+			}
 			n.state |= reserved
 			if n.reservation = r.Name; r.Maintenance {
 				n.state |= maintenance
@@ -208,7 +212,7 @@ func writeReservations(c *cli.Context, s *site, now time.Time) error {
 			nodes = core.FoldHosts(names(s.nodes))
 		}
 		fmt.Fprintf(&b, format, width, r.Name, state,
-			slurmfmt.Time(r.Start, now), slurmfmt.Time(r.End, now), notation.Duration(r.End.Sub(r.Start)), nodes)
+			slurmfmt.Time(r.Start, now), slurmfmt.Time(r.End, now), notation.Duration(r.End.Sub(r.Start)), cmp.Or(nodes, "(null)"))
 	}
 	_, err := io.WriteString(c.App.Writer, b.String())
 	return err

@@ -27,6 +27,17 @@ type Job struct {
 	fewestNodes uint32 // set by LoadNodeCounts
 }
 
+// ReasonText returns the job's reason, with the words that Slurm adds behind a reservation.
+func (j *Job) ReasonText() string {
+	switch j.Coded.Code() {
+	case "nodes_in_maintenance":
+		return j.Reason.String() + ", Reserved for maintenance"
+	case "nodes_reserved":
+		return j.Reason.String() + ", May be reserved for other job"
+	}
+	return j.Reason.String()
+}
+
 // Status is an exit code or a signal.
 type Status struct{ Code, Signal int32 }
 

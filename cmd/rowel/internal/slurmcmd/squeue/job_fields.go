@@ -71,11 +71,11 @@ func stateFields() []jobField {
 	return []jobField{
 		code,
 		field("State STATE T", func(j job) string { return j.State.String() }),
-		field("Reason REASON r", func(j job) string { return j.Reason.String() }),
+		field("Reason REASON r", func(j job) string { return j.ReasonText() }),
 		field("ReasonList NODELIST(REASON) R", func(j job) string {
 			switch j.State {
 			case core.JobPending, core.JobFailed, core.JobTimeout, core.JobOutOfMemory, core.JobDeadline:
-				return "(" + j.Reason.String() + ")"
+				return "(" + j.ReasonText() + ")"
 			}
 			return j.NodeList()
 		}),

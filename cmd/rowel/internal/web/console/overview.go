@@ -21,6 +21,8 @@ type overviewPage struct {
 	Nodes  *inventory
 	Period string
 	Plots  []plot
+
+	Reservations []core.Reservation // their present or next occurrences, by start
 }
 
 type controllers struct {
@@ -51,6 +53,9 @@ func overview(r *request) (any, error) {
 		r.Notes = append(r.Notes, "Nodes: "+err.Error())
 		return page, nil
 	}
+	if spec, err := r.spec(); err == nil { // r.nodes has read it
+		page.Reservations = upcoming(spec.Reservations, r.Now)
+	}
 	report, period, err := r.report("1h")
 	if core.KindOf(err) == core.Invalid {
 		return nil, err
@@ -63,6 +68,16 @@ func overview(r *request) (any, error) {
 		newPlot("Pending jobs", "warn", report.GetWaiting(), 0),
 	}
 	return page, nil
+}
+
+func upcoming(all []core.Reservation, now time.Time) (list []core.Reservation) {
+	for _, r := range all {
+		if r = r.At(now); r.End.After(now) {
+			list = append(list, r)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b core.Reservation) int { return a.Start.Compare(b.Start) })
+	return list
 }
 
 func (r *request) controllers() (controllers, error) {

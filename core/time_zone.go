@@ -1,0 +1,57 @@
+package core
+
+import (
+	"regexp"
+	"sync"
+	"time"
+)
+
+// ZoneRule is a time zone as a POSIX TZ rule, such as "CET-1CEST,M3.5.0,M10.5.0/3". Unlike a name, it means the same
+// on every controller, whatever time zone database that has. The zero value is UTC.
+type ZoneRule string
+
+var zoneRulePattern = sync.OnceValue(func() *regexp.Regexp {
+	const (
+		name    = `([A-Za-z]{3,16}|<[A-Za-z0-9+-]{3,16}>)`
+		minutes = `(:[0-5]\d){0,2}`
+		offset  = `[+-]?([01]?\d|2[0-3])` + minutes
+		change  = `,M([1-9]|1[0-2])\.[1-5]\.[0-6](/[+-]?\d\d?` + minutes + `)?`
+	)
+	return regexp.MustCompile(`^(` + name + offset + `(` + name + `(` + offset + `)?` + change + change + `)?)?$`)
+})
+
+// Valid reports whether z is a rule. One with daylight saving time must say when that begins and ends.
+func (z ZoneRule) Valid() bool { return zoneRulePattern().MatchString(string(z)) }
+
+// localClock converts between Unix times and local times. A local time is the Unix time at which UTC shows the same.
+type localClock struct{ zone *time.Location }
+
+// clock gives package time the rule as a TZif file (RFC 8536) without transitions.
+func (z ZoneRule) clock() localClock {
+	file := make([]byte, 95, 97+len(z))
+	copy(file, "TZif2")
+	copy(file[44:], "TZif2")
+	file[83], file[87] = 1, 1 // one type of local time, with an empty name
+	zone, err := time.LoadLocationFromTZData("", append(file, "\n"+z+"\n"...))
+	if err != nil {
+		zone = time.UTC
+	}
+	return localClock{zone}
+}
+
+func (c localClock) offset(unix int64) int64 {
+	_, offset := time.Unix(unix, 0).In(c.zone).Zone()
+	return int64(offset)
+}
+
+func (c localClock) local(t time.Time) int64 { return t.Unix() + c.offset(t.Unix()) }
+
+// instant returns the first of two times that show a local time. One that the clock skips moves forward by the gap.
+func (c localClock) instant(local int64) time.Time {
+	const day = 24 * 60 * 60
+	before, after := c.offset(local-day), c.offset(local+day)
+	if c.offset(local-before) != before && c.offset(local-after) == after {
+		before = after
+	}
+	return time.Unix(local-before, 0).UTC()
+}
