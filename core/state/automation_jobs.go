@@ -37,6 +37,8 @@ func (e *entry) actOnJob(by *actor, a *core.Action) error {
 		e.closeEnd(job.ID)
 	case a.Kind == core.ActionCancel:
 		done, err = e.cancelJobs(core.CancelJobs{JobSelection: wholeJob(job), By: by.user + ": " + a.Reason})
+	case a.Kind == core.ActionHold && job.State.Allocated() && e.level >= levelOfNextAttempts: // as released plugins expect
+		return core.Refuse(core.Conflict, "job_not_pending", job.DisplayID(), job.State, "held")
 	case a.Kind == core.ActionHold:
 		done, err = e.holdJobs(core.HoldJobs{JobSelection: selection, Hold: core.HeldByOperator, By: by.user + ": " + a.Reason})
 	case a.Kind == core.ActionRelease && !strings.HasPrefix(holderOf(job), by.user+": "):
