@@ -25,11 +25,13 @@ const MaxAmount = 1 << 53
 const maxAmounts = 64
 
 // ParseAmounts parses a comma-separated list of NAME=NUMBER.
-func ParseAmounts(text string) (list Amounts, _ error) {
+func ParseAmounts(text string) (Amounts, error) { return parseAmounts(text, IsTRES) }
+
+func parseAmounts(text string, isName func(string) bool) (list Amounts, _ error) {
 	for i, item := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' }) {
 		name, digits, _ := strings.Cut(strings.TrimSpace(item), "=")
 		count, err := strconv.ParseUint(digits, 10, 64)
-		if err != nil || count > MaxAmount || !IsTRES(name) || list.Get(name) != nil || i == maxAmounts {
+		if err != nil || count > MaxAmount || !isName(name) || list.Get(name) != nil || i == maxAmounts {
 			return "", Refuse(Invalid, "amounts_invalid", item, maxAmounts)
 		}
 		list = list.With(name, &count)

@@ -45,6 +45,10 @@ type AutomationEvent struct {
 	// then the part of its run time that this event adds. They are set from feature level 6.
 	Split      bool
 	RunSeconds uint64
+
+	// Of EventUsageReset; see ResetUsage.
+	Holder  string
+	Seconds Budget
 }
 
 // The kinds of AutomationEvent. Package sdk/abi repeats and describes those that plugins see.
@@ -66,6 +70,8 @@ const (
 	EventEnding    = "ending"
 	EventLost      = "lost"     // stands for those that a restore has discarded
 	EventRestored  = "restored" // the state was replaced, and no event was lost
+
+	EventUsageReset = "usage_reset"
 )
 
 // EventBatch holds consecutive events of one log entry.
@@ -131,6 +137,7 @@ type Action struct {
 	Account, Resource string
 	Seconds           int64
 	Remove            bool
+	Holder            string
 
 	Signal         int32
 	Scope          string
@@ -184,6 +191,7 @@ func (a *Action) Describe() string {
 	add(a.Signal != 0, "signal=%d", a.Signal)
 	add(a.Command != "", "command %s", a.Command)
 	add(a.Account != "", "account %s, %s %+d s", a.Account, a.Resource, a.Seconds)
+	add(a.Holder != "", "%.255s/%.255s", a.Holder, a.Resource)
 	add(a.Reason != "", "%s", a.Reason)
 	return strings.Join(parts, ": ")
 }
@@ -205,6 +213,11 @@ type Allowance struct {
 	Resource string // cpu, gpu or billing
 	Slot     string
 	Left     int64
+
+	// Holder replaces Account in the allowance of a budget in the specification. Its jobs may then reserve Left plus
+	// Budget, which is never stored, so a changed budget holds at once. They wait while it has no Slot.
+	Holder string
+	Budget int64
 }
 
 // Recovery is what a job that was requeued after a fault is owed until it starts again.

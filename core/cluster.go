@@ -121,6 +121,7 @@ type QOS struct {
 	IgnoresMaxTime      bool  `json:"ignores_max_time,omitempty"`     // of partitions, as do the next two
 	IgnoresMinNodes     bool  `json:"ignores_min_nodes,omitempty"`
 	IgnoresMaxNodes     bool  `json:"ignores_max_nodes,omitempty"`
+	NoDecay             bool  `json:"no_decay,omitempty"` // the usage of its budget does not decay
 
 	GraceTime Duration `json:"grace_time,omitempty"` // replaces JobRules.GraceTime; feature level 6
 }
@@ -215,6 +216,9 @@ type Limits struct {
 	// These are only for a QOS, and require feature level 5.
 	PerAccount Bounds `json:"per_account,omitzero"` // one account's jobs together, without its sub-accounts
 	MinPerJob  Bounds `json:"min_per_job,omitzero"` // the least that each job must request
+
+	// Budget is the minutes that all its jobs may spend: Slurm's GrpTRESMins and GrpWall. Feature level 6.
+	Budget Budget `json:"budget_minutes,omitempty"`
 }
 
 // Bounds holds the maximum of each resource; nil means unlimited. Jobs and Submitted do not apply per job,

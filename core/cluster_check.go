@@ -234,6 +234,9 @@ func (c *specChecker) limits(at string, l *Limits) {
 	if (l.PerAccount != Bounds{} || l.MinPerJob != Bounds{}) && !strings.HasPrefix(at, "qos.") {
 		c.add(at, "spec_qos_limit_misplaced")
 	}
+	if err := l.Budget.Validate(); err != nil {
+		c.add(at+".budget_minutes", "in_value", err)
+	}
 	c.gres(at+".max.gres", l.Max.Gres)
 	c.duration(at+".max.wall", l.Max.Wall)
 	c.amounts(at+".max", "max", &l.Max)

@@ -23,6 +23,21 @@ func (ReplaceSpec) command() {}
 
 // ResetUsage clears the fair-share usage of a user in an account or, without a user, of the account and all below it.
 // The empty account is above all others. It requires feature level 5. Result: nil.
-type ResetUsage struct{ Account, User string }
+type ResetUsage struct {
+	Account, User string
+
+	// These require feature level 6, from which the command also resets the usage of budgets.
+	Partition string // of the user's membership
+	QOS       string // in place of an account
+	Seconds   Budget // sets only these resources, and nothing below the account. A user's "billing" is their fair-share usage
+}
+
+// Holder names what is reset.
+func (c ResetUsage) Holder() string {
+	if c.QOS != "" {
+		return QOSHolder + c.QOS
+	}
+	return HolderOf(c.Account, c.User, c.Partition)
+}
 
 func (ResetUsage) command() {}

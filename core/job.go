@@ -238,6 +238,7 @@ type Pause struct {
 	// A limit on accruing jobs stops a pending job's age, which then counts from Accrues. Set from feature level 6.
 	NotAccruing bool
 	Accrues     time.Time
+	Unbilled    bool // the present suspension costs nothing
 }
 
 // NextAttempt holds the changes to a started job that take effect when it is requeued.

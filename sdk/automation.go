@@ -60,6 +60,7 @@ func appendAction(out []byte, a *abi.Action) []byte {
 		{"resource", a.Resource},
 		{"user", a.User},
 		{"scope", a.Scope},
+		{"holder", a.Holder},
 	} {
 		if field[1] != "" {
 			out = json.AppendString(json.AppendField(out, field[0]), field[1])

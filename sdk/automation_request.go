@@ -27,6 +27,8 @@ func readAutomation(d *json.Decoder) *abi.AutomationRequest {
 			d.Array(func() { readJobInfo(d, appendZero(&r.Pending)) })
 		case "more_pending":
 			r.MorePending = d.Bool()
+		case "budgets":
+			d.Array(func() { readBudget(d, appendZero(&r.Budgets)) })
 		case "allowances":
 			d.Array(func() { readAllowance(d, appendZero(&r.Allowances)) })
 		}
@@ -53,6 +55,9 @@ func readEvent(d *json.Decoder, e *abi.Event) {
 			e.ExitCode = int32(d.Int())
 		case "output":
 			e.Output = d.Text()
+		case "reset":
+			e.Reset = &abi.UsageReset{}
+			e.Reset.Holders, e.Reset.Seconds = readAmounts(d, "seconds")
 		case "job":
 			e.Job = &abi.JobInfo{}
 			readJobInfo(d, e.Job)
@@ -145,6 +150,9 @@ func readJobField(d *json.Decoder, j *abi.JobInfo, key string) {
 		j.HetLeader = d.Uint()
 	case "interactive":
 		j.Interactive = d.Bool()
+	case "charge":
+		j.Charge = &abi.Charge{}
+		j.Charge.Holders, j.Charge.Resources = readAmounts(d, "resources")
 	case "request":
 		j.Request = &abi.Submission{}
 		readSubmission(d, j.Request)

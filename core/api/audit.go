@@ -84,6 +84,9 @@ func targetOf(command core.Command) (target string, telling bool) {
 	case core.BeginUpload, core.UploadPiece:
 		return "", false
 	case core.ResetUsage:
+		if c.QOS != "" || c.Seconds != "" {
+			return fmt.Sprintf("%.255s to %.255q", c.Holder(), c.Seconds), true
+		}
 		return fmt.Sprintf("account %q, user %q", c.Account, c.User), true
 	case core.EditSpec:
 		return editedText(c.Keys), true

@@ -137,9 +137,11 @@ func (s specService) Limits(ctx context.Context, request *connect.Request[wire.L
 		func(ctx context.Context, q *wire.LimitsRequest) (*wire.LimitsResponse, error) {
 			answer, sight := &wire.LimitsResponse{}, s.server.sightOf(ctx)
 			if q.GetAllowances() {
-				for a := range s.server.config.View().Allowances() {
-					answer.Allowances = append(answer.Allowances, wire.FromAllowance(a))
-				}
+				answer.Allowances = accountAllowances(s.server.config.View())
+				return answer, nil
+			}
+			if q.GetSpent() {
+				answer.Spent = spentTime(s.server.config.View(), sight, time.Now())
 				return answer, nil
 			}
 			for _, l := range s.server.config.View().LimitsAt(time.Now()) {
@@ -156,6 +158,7 @@ func (s specService) Limits(ctx context.Context, request *connect.Request[wire.L
 					Scope: string(l.Scope), Name: l.Name, User: l.User, Measure: string(l.Measure), Gres: l.Gres, Used: l.Used, Most: l.Most,
 				})
 			}
+			answer.Limits = append(answer.Limits, budgetLimits(s.server.config.View(), sight, time.Now())...)
 			slices.SortStableFunc(answer.Limits, func(a, b *wire.LimitUsage) int {
 				return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Name, b.Name), cmp.Compare(a.User, b.User))
 			})

@@ -50,7 +50,14 @@ func (s specEditService) ResetUsage(
 ) (*connect.Response[wire.ResetUsageResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.ResetUsage,
 		func(ctx context.Context, _ identity, q *wire.ResetUsageRequest) (*wire.ResetUsageResponse, error) {
-			_, err := s.server.config.Replica.Propose(ctx, core.ResetUsage{Account: q.GetAccount(), User: q.GetUser()})
+			reset := core.ResetUsage{Account: q.GetAccount(), User: q.GetUser(), Partition: q.GetPartition(), QOS: q.GetQos()}
+			if err := reset.Seconds.UnmarshalText([]byte(q.GetSeconds())); err != nil {
+				return nil, err
+			}
+			_, err := s.server.config.Replica.Propose(ctx, reset)
+			if err == nil && q.GetSeconds() != "" { // no job that the caller submits next may miss a starting value
+				s.server.awaitBudget(ctx)
+			}
 			return &wire.ResetUsageResponse{}, err
 		})
 }

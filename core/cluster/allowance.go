@@ -5,18 +5,16 @@ import (
 	"math"
 	"math/bits"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
 
-// The resources of a core.Allowance, each with the pending reason that Slurm gives for GrpTRESMins.
-var allowanceReasons = map[string]core.Reason{
-	"cpu": "AssocGrpCPUMinutesLimit", "gpu": "AssocGrpGRESMinutes", "billing": "AssocGrpBillingMinutes",
+// IsAllowanceResource reports whether an account's allowance can be of this resource.
+func IsAllowanceResource(name string) bool {
+	return name == "cpu" || name == "gpu" || name == "billing"
 }
-
-// IsAllowanceResource reports whether an allowance can be of this resource.
-func IsAllowanceResource(name string) bool { return allowanceReasons[name] != "" }
 
 // HasAccount reports whether the specification defines an account.
 func (r *Rules) HasAccount(name string) bool { return r.accounts[name] != nil }
@@ -38,7 +36,18 @@ func (r *Rules) AccountPath(name string) iter.Seq[string] {
 // ResourceSeconds returns what a job of this size reserves of an allowance. Without a time limit that has no bound.
 func (r *Rules) ResourceSeconds(job *core.JobSpec, size *Demand, resource string) int64 {
 	amount := size.CPUs
-	switch resource {
+	kind, _, _ := strings.Cut(resource, "/")
+	switch _, item := measureOf(resource); kind {
+	case "mem":
+		amount = size.MemoryMiB
+	case "node":
+		amount = size.Nodes
+	case core.ResourceWall:
+		amount = 1
+	case "gres":
+		amount = countOf(size.Gres, item)
+	case "license":
+		amount = countOf(size.Licenses, item)
 	case "gpu":
 		amount = uint64(size.Gres.Count("gpu"))
 	case "billing":
@@ -56,20 +65,55 @@ func (r *Rules) ResourceSeconds(job *core.JobSpec, size *Demand, resource string
 	return int64(low)
 }
 
+// Draws returns what a start takes of an allowance. As in Slurm, a budget counts the usage factor here but not in
+// Affords, and one of wall time counts only the past of running jobs.
+func (r *Rules) Draws(job *core.JobSpec, size *Demand, a *core.Allowance) int64 {
+	seconds := r.ResourceSeconds(job, size, a.Resource)
+	if a.Holder == "" {
+		return seconds
+	}
+	if a.Resource == core.ResourceWall || job.TimeLimit == core.Unlimited { // the latter only starts under a replaced budget
+		return 0
+	}
+	return int64(min(resourceSeconds(uint64(seconds), 1, r.UsageFactor(job)), 1<<50))
+}
+
 // Affords returns how many starts of this size the allowances leave room for, and the reason if there is none.
 func (r *Rules) Affords(job *core.JobSpec, size *Demand, allowances []*core.Allowance) (starts uint32, reason Verdict) {
 	starts = math.MaxUint32
 	for _, a := range allowances {
-		switch needs := r.ResourceSeconds(job, size, a.Resource); {
-		case needs == 0:
-		case job.TimeLimit == core.Unlimited:
-			return 0, Why(allowanceReasons[a.Resource], "budget_needs_time_limit", a.Account, a.Resource)
-		case needs > a.Left:
-			hours := strconv.FormatFloat(float64(needs)/3600, 'f', 1, 64)
-			return 0, Why(allowanceReasons[a.Resource], "budget_exhausted", hours, a.Resource, a.Account)
-		default:
-			starts = uint32(min(int64(starts), a.Left/needs))
+		needs, left := r.ResourceSeconds(job, size, a.Resource), a.Left+a.Budget
+		if needs == 0 || a.Budget == waived || gotTypeByChance(job, a.Resource) {
+			continue
+		}
+		if v := shortfall(job, a, needs, left); v != (Verdict{}) {
+			return 0, v
+		}
+		if takes := r.Draws(job, size, a); takes > 0 {
+			starts = uint32(min(int64(starts), 1+(left-needs)/takes))
 		}
 	}
 	return starts, Verdict{}
+}
+
+// gotTypeByChance reports whether a resource has a type that a job did not ask for. Slurm charges it, but does not check it.
+func gotTypeByChance(job *core.JobSpec, resource string) bool {
+	measure, item := measureOf(resource)
+	return measure == Gres && item.Type != "" && countOf(Asked(job, job.Nodes).Gres, item) == 0
+}
+
+func shortfall(job *core.JobSpec, a *core.Allowance, needs, left int64) Verdict {
+	switch unlimited := job.TimeLimit == core.Unlimited; {
+	case a.Holder == "" && unlimited:
+		return Why(budgetReason(a), "budget_needs_time_limit", a.Account, a.Resource)
+	case a.Holder == "" && needs > left:
+		return Why(budgetReason(a), "budget_exhausted", strconv.FormatFloat(float64(needs)/3600, 'f', 1, 64), a.Resource, a.Account)
+	case a.Holder != "" && a.Slot == "" && needs <= left:
+		return Why(budgetReason(a), "budget_not_counted", a.Holder)
+	case unlimited:
+		return Why(budgetReason(a), "budget_without_time_limit", a.Holder, a.Resource)
+	case needs > left:
+		return Why(budgetReason(a), "budget_spent", (needs-1)/60+1, a.Resource, a.Holder)
+	}
+	return Verdict{}
 }

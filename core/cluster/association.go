@@ -35,6 +35,7 @@ func (r *Rules) WithUsers(users []core.User) *Rules {
 	next.spec = new(*r.spec)
 	next.spec.Users = users
 	next.findTimedLimits()
+	next.findBudgets()
 	return &next
 }
 

@@ -83,6 +83,7 @@ func (r *Rules) Class(key Key) *Class {
 	}
 	c.waiveGroups(r.qos)
 	c.addMax(r.Inherit(key.Account, m).Max, member)
+	c.addBudgets(r, key)
 	c.forbidden, c.tariff = r.forbids(key), r.tariffOf(key.Partition, key.QOS)
 	for _, limits := range [][]Limit{c.held, c.perJob, c.least} {
 		for i := range limits {

@@ -67,7 +67,7 @@ func (r *Rules) Priorities(now time.Time, nodes iter.Seq[*core.Node], bills iter
 func (r *Rules) Costs(now time.Time, bills iter.Seq2[Payer, Bill]) iter.Seq2[Payer, uint64] {
 	return func(yield func(Payer, uint64) bool) {
 		for payer, bill := range bills {
-			if !yield(payer, r.BillAt(bill, now).Cost) {
+			if !yield(payer, r.BillAtSecond(bill, now).Cost) {
 				return
 			}
 		}

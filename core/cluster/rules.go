@@ -25,6 +25,7 @@ type Rules struct {
 	jobs           core.JobRules // of the cluster
 	proratesShards bool
 	accrues, timed bool // some limit is on Accruing, or on the Minutes of running jobs
+	hasBudgets     bool
 
 	reservations []reservation             // by name
 	parts        map[string][]reservedPart // by node
@@ -73,6 +74,7 @@ func New(spec *core.ClusterSpec) *Rules {
 	}
 	r.findTimedLimits()
 	r.parts = indexParts(r.reservations)
+	r.findBudgets()
 	r.reaches = r.prepareReaches()
 	r.listed.partitions, r.listed.accounts, r.listed.qos = listed(r.partitions), listed(r.accounts), listed(r.qos)
 	return r

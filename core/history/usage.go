@@ -1,7 +1,6 @@
 package history
 
 import (
-	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -30,34 +29,23 @@ func (all Usages) Add(job *core.Job, since, until, now time.Time) {
 	} else if end.IsZero() {
 		end = now
 	}
-	length := end.Sub(start)
-	within := min(length, until.Sub(start)) - max(since.Sub(start), 0)
-	if start.IsZero() || within <= 0 {
+	if start.IsZero() {
 		return
 	}
-	held := heldBy(job)
+	start, end = start.Truncate(time.Second), end.Truncate(time.Second) // as core.Job.Elapsed counts
+	length := end.Sub(start)
+	within := min(length, until.Sub(start)) - max(since.Sub(start), 0)
+	if within < 0 || within == 0 && (length > 0 || !start.Before(until)) {
+		return
+	}
+	held := job.Named()
 	key := UsageKey{job.Spec.Account, job.Spec.User, held["cpu"]}
 	if all[key] == nil {
 		all[key] = &Usage{Seconds: map[string]float64{}}
 	}
 	all[key].Jobs++
+	seconds := job.Elapsed(end).Seconds() * (within.Seconds() / max(length.Seconds(), 1))
 	for resource, amount := range held {
-		all[key].Seconds[resource] += float64(amount) * within.Seconds() * max(1-pause.Earlier.Seconds()/length.Seconds(), 0)
+		all[key].Seconds[resource] += float64(amount) * seconds
 	}
-}
-
-func heldBy(job *core.Job) map[string]uint64 {
-	held := map[string]uint64{}
-	for _, p := range job.Placements {
-		for resource, amount := range p.Resources.Named() {
-			held[resource] += amount
-		}
-	}
-	for _, item := range job.Spec.On().Licenses.Items() {
-		held[strings.TrimSuffix("license/"+item.Name+":"+item.Type, ":")] += uint64(item.Count)
-	}
-	if placed := job.PlacedBy(); placed.Weighted {
-		held["billing"] = placed.Billing
-	}
-	return held
 }

@@ -51,7 +51,7 @@ func elapsed(n news, now time.Time) string {
 	case requeued, invalidDepend:
 		return ""
 	}
-	return ", Run time " + clock(n.job.Ran(now))
+	return ", Run time " + clock(n.job.Elapsed(now))
 }
 
 func outcome(n news) string {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 
 	"github.com/hashicorp/go-memdb"
@@ -12,7 +13,33 @@ import (
 // maxAllowance keeps sums of allowances from overflowing.
 const maxAllowance = 1 << 60
 
-func allowanceKey(a *core.Allowance) []byte { return append(ownerKey(a.Account), a.Resource...) }
+func allowanceKey(a *core.Allowance) []byte {
+	key := ownerKey(a.Account)
+	if a.Holder != "" {
+		key = append(key, ownerKey(a.Holder)...)
+	}
+	return append(key, a.Resource...)
+}
+
+// Allowance returns the stored allowance of a budget in the specification, or nil.
+func (v *View) Allowance(holder, resource string) *core.Allowance {
+	return first[core.Allowance](v.read(), tableAllowances, indexID, allowanceKey(&core.Allowance{Holder: holder, Resource: resource}))
+}
+
+// AllowancesFor returns the allowances that a job draws on: those of AllowancesOf, and those of its budgets.
+func (v *View) AllowancesFor(job *core.JobSpec) []*core.Allowance {
+	return allowancesFor(v.read(), v.rules, job)
+}
+
+func allowancesFor(txn *memdb.Txn, rules *cluster.Rules, job *core.JobSpec) []*core.Allowance {
+	budgets := rules.BudgetsOf(job)
+	for _, a := range budgets {
+		if stored := first[core.Allowance](txn, tableAllowances, indexID, allowanceKey(a)); stored != nil {
+			a.Slot, a.Left = stored.Slot, stored.Left
+		}
+	}
+	return append(budgets, allowancesOf(txn, rules, job.Account)...)
+}
 
 // Allowances yields all allowances by account and resource.
 func (v *View) Allowances() iter.Seq[*core.Allowance] {
@@ -37,14 +64,20 @@ func allowancesOf(txn *memdb.Txn, rules *cluster.Rules, account string) (found [
 // allow changes an allowance, which belongs to the automation that created it.
 func (e *entry) allow(by *actor, a *core.Action) error {
 	next := core.Allowance{Account: a.Account, Resource: a.Resource, Slot: by.Name}
+	exists := e.rules.HasAccount(a.Account) && cluster.IsAllowanceResource(a.Resource)
+	if a.Holder != "" {
+		next.Account, next.Holder, exists = "", a.Holder, e.rules.Holder(a.Holder).Minutes.Of(a.Resource) >= 0
+	}
 	known := first[core.Allowance](e.txn, tableAllowances, indexID, allowanceKey(&next))
 	switch {
 	case known != nil && known.Slot != by.Name:
-		return core.Refuse(core.Conflict, "allowance_owned", a.Resource, a.Account, known.Slot)
+		return core.Refuse(core.Conflict, "allowance_owned", a.Resource, cmp.Or(a.Holder, a.Account), known.Slot)
 	case known != nil && a.Remove:
 		must(e.txn.Delete(tableAllowances, known))
 		return nil
-	case a.Remove || !e.rules.HasAccount(a.Account) || !cluster.IsAllowanceResource(a.Resource):
+	case a.Holder != "" && (a.Remove || !exists):
+		return core.Refuse(core.NotFound, "budget_unknown", a.Resource, a.Holder)
+	case a.Remove || !exists:
 		return core.Refuse(core.NotFound, "allowance_unknown", a.Resource, a.Account)
 	case known != nil:
 		next.Left = known.Left
@@ -57,9 +90,10 @@ func (e *entry) allow(by *actor, a *core.Action) error {
 
 // drawOnAllowances reserves what a starting job can use. With a count of -1 it undoes that.
 func (e *entry) drawOnAllowances(spec *core.JobSpec, held *cluster.Demand, count int64) {
-	for _, a := range allowancesOf(e.txn, e.rules, spec.Account) {
-		next := *a
-		next.Left -= count * e.rules.ResourceSeconds(spec, held, a.Resource)
-		must(e.txn.Insert(tableAllowances, &next))
+	for _, a := range allowancesFor(e.txn, e.rules, spec) {
+		if next := *a; next.Slot != "" {
+			next.Left, next.Budget = next.Left-count*e.rules.Draws(spec, held, a), 0
+			must(e.txn.Insert(tableAllowances, &next))
+		}
 	}
 }

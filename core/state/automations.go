@@ -159,6 +159,9 @@ func (e *entry) act(by *actor, a *core.Action) error {
 
 // audit records an action under the automation's name, and tells the automation of a refusal.
 func (e *entry) audit(by *actor, a *core.Action, refusal error) {
+	if a.Kind == core.ActionAllow && a.Holder != "" && refusal == nil { // these follow every job and the decay
+		return
+	}
 	event := core.AuditEvent{User: by.user, From: by.PluginRef.String(), Call: "Automation." + a.Kind, Target: a.Describe()}
 	if job := by.submitted; job != nil {
 		event.Target = strings.Join([]string{event.Target, "new_job=" + job.DisplayID(), "user=" + job.Spec.User}, " ")

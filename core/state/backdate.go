@@ -42,7 +42,7 @@ func (e *entry) refund(job *core.Job, held cluster.Demand, from, until time.Time
 // costBetween returns what a job's run between two past times adds to its payer's bill now.
 func (e *entry) costBetween(job *core.Job, held cluster.Demand, from, until time.Time) uint64 {
 	rate := e.rules.Rate(job.Spec, &held)
-	since := func(at time.Time) uint64 { return e.rules.BillAt(cluster.Bill{At: at, Rate: rate}, e.at).Cost }
+	since := func(at time.Time) uint64 { return e.billNow(cluster.Bill{At: at, Rate: rate}).Cost }
 	all := since(from)
 	return all - min(all, since(until))
 }
@@ -55,9 +55,9 @@ func (e *entry) endAt(job *core.Job, state core.JobState, at time.Time) {
 		return
 	}
 	if !pause.Since.IsZero() {
-		pause.Earlier += max(0, at.Sub(pause.Since))
+		pause.Earlier += max(0, e.between(pause.Since, at))
 	}
-	pause.Since, pause.Earlier = time.Time{}, min(pause.Earlier, at.Sub(job.StartedAt))
+	pause.Since, pause.Unbilled, pause.Earlier = time.Time{}, false, min(pause.Earlier, at.Sub(job.StartedAt))
 	job.EndedAt = at
 	job.SetPause(pause)
 }

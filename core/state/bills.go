@@ -59,8 +59,11 @@ func (e *entry) charge(job *core.Job, begins bool) {
 	}
 }
 
-// billed is what a job pays for. Nobody pays for CPUs that others have meanwhile.
+// billed is what a job pays for. A suspension that began below core.BudgetLevel costs all but the CPUs.
 func billed(job *core.Job) cluster.Demand {
+	if job.Paused().Unbilled {
+		return cluster.Demand{}
+	}
 	held := cluster.Held(job.Spec, job.Placements)
 	if !job.Paused().Since.IsZero() {
 		held.CPUs = 0
@@ -75,9 +78,24 @@ func (e *entry) editBill(payer cluster.Payer) *bill {
 	}
 	b := bill{payer: payer, Bill: cluster.Bill{At: e.at}}
 	if known := e.tables.bills.get(payer); known != nil {
-		b.Bill = e.rules.BillAt(known.Bill, e.at)
+		b.Bill = e.billNow(known.Bill)
 	}
 	return e.bills.put(payer, &b)
+}
+
+func (e *entry) billNow(b cluster.Bill) cluster.Bill {
+	if e.level >= core.BudgetLevel {
+		return e.rules.BillAtSecond(b, e.at)
+	}
+	return e.rules.BillAt(b, e.at)
+}
+
+// between returns the length of a suspension, in the seconds that bills count.
+func (e *entry) between(from, until time.Time) time.Duration {
+	if e.level >= core.BudgetLevel {
+		return time.Duration(until.Unix()-from.Unix()) * time.Second
+	}
+	return until.Sub(from)
 }
 
 // closeBills settles all bills by the rules that are about to change. openBills has what runs
@@ -96,14 +114,28 @@ func (e *entry) openBills() {
 	e.flush()
 }
 
-func (e *entry) resetUsage(c core.ResetUsage) {
+func (e *entry) resetUsage(c core.ResetUsage) error {
+	if err := c.Seconds.Validate(); err != nil {
+		return err
+	}
 	e.flush()
+	if e.level >= core.BudgetLevel && e.automated() {
+		e.events = append(e.events, core.AutomationEvent{Kind: core.EventUsageReset, Holder: shorten(c.Holder(), core.MaxStateKeyBytes), Seconds: c.Seconds})
+	}
+	payer := cluster.Payer{Account: c.Account, User: c.User}
+	if billed := c.Seconds.Of("billing"); billed >= 0 && c.User != "" && e.billing {
+		e.editBill(payer).Cost = 1000 * uint64(billed)
+	}
+	if c.QOS != "" || c.Seconds != "" {
+		return nil
+	}
 	for _, b := range slices.Collect(records(e.tables.bills)) {
 		below := c.Account == "" || slices.Contains(slices.Collect(e.rules.AccountPath(b.payer.Account)), c.Account)
-		if c.User == "" && below || b.payer == cluster.Payer(c) {
+		if c.User == "" && below || b.payer == payer {
 			e.editBill(b.payer).Cost = 0
 		}
 	}
+	return nil
 }
 
 // leastCost is one billed second, below which nobody cares who paid it.
@@ -112,7 +144,7 @@ const leastCost = 1000
 // forgetBills drops those of who has run nothing for so long that it no longer counts.
 func (e *entry) forgetBills() {
 	for _, b := range slices.Collect(records(e.tables.bills)) {
-		if b.Rate == 0 && e.rules.BillAt(b.Bill, e.at).Cost < leastCost {
+		if b.Rate == 0 && e.billNow(b.Bill).Cost < leastCost {
 			e.tables.bills.remove(b.payer)
 			e.wrote(b, nil)
 		}

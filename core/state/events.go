@@ -48,7 +48,7 @@ func (e *entry) noteJob(old, job *core.Job) {
 func (e *entry) splitLastEvent(ended *core.Job) {
 	if e.level >= ResultsLevel && mayHaveResult(ended) {
 		event := &e.events[len(e.events)-1]
-		event.Split, event.RunSeconds = true, seconds(ended.Ran(e.at))
+		event.Split, event.RunSeconds = true, seconds(ended.Elapsed(e.at))
 	}
 }
 

@@ -90,7 +90,7 @@ func (e *entry) takeLateResult(report core.JobReport) bool {
 	}
 	event := core.AutomationEvent{
 		Kind: core.EventRequeued, Job: lost.ID, Attempt: lost.Attempt, Reason: lateResultReason,
-		Split: true, RunSeconds: seconds(result.Ran(e.at) - lost.Ran(e.at).Truncate(time.Second)),
+		Split: true, RunSeconds: seconds(result.Elapsed(e.at) - lost.Elapsed(e.at)),
 	}
 	earlier := len(e.events)
 	if own || waits {

@@ -38,7 +38,7 @@ func (e *entry) permits(job *core.Job, start core.Start) error {
 	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.level >= levelOfAllocationLimits {
 		return v.Error(core.Conflict)
 	}
-	if starts, v := e.rules.Affords(job.Spec, &held, allowancesOf(e.txn, e.rules, job.Spec.Account)); starts == 0 {
+	if starts, v := e.rules.Affords(job.Spec, &held, allowancesFor(e.txn, e.rules, job.Spec)); starts == 0 {
 		return v.Error(core.Conflict)
 	}
 	for _, take := range class.Takes(nil, &held) {

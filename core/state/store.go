@@ -137,8 +137,7 @@ func (e *entry) apply(command core.Command) core.Result {
 	case core.ReplaceSpec:
 		return result(e.replaceSpec(c))
 	case core.ResetUsage:
-		e.resetUsage(c)
-		return nil
+		return nothing(e.resetUsage(c))
 	case core.EditSpec:
 		return result(e.editSpec(c))
 	case core.Keyed:

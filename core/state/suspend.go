@@ -77,7 +77,7 @@ func (e *entry) suspend(job *core.Job) {
 		e.editNode(placement.Node).Allocated.CPUs -= placement.CPUs
 	}
 	pause := job.Paused()
-	pause.Since = e.at
+	pause.Since, pause.Unbilled = e.at, e.level >= core.BudgetLevel
 	job.SetPause(pause)
 	e.charge(job, starts)
 }
@@ -125,8 +125,8 @@ func (e *entry) resume(job *core.Job) {
 // awaken notes that a staged record is not suspended any more.
 func (e *entry) awaken(job *core.Job) {
 	if pause := job.Paused(); !pause.Since.IsZero() {
-		pause.Earlier += e.at.Sub(pause.Since)
-		pause.Since = time.Time{}
+		pause.Earlier += e.between(pause.Since, e.at)
+		pause.Since, pause.Unbilled = time.Time{}, false
 		job.SetPause(pause)
 	}
 }

@@ -186,6 +186,7 @@ func fromAutomationEvent(v *core.AutomationEvent) *AutomationEvent {
 	return &AutomationEvent{
 		Kind: v.Kind, Job: uint64(v.Job), Attempt: v.Attempt, Node: v.Node, Check: v.Check, Reason: reason, Coded: FromMessage(v.Coded),
 		Slot: v.Slot, Tag: v.Tag, Nodes: v.Nodes, ExitCode: v.ExitCode, Output: v.Output, Split: v.Split, RunSeconds: v.RunSeconds,
+		Holder: v.Holder, Seconds: string(v.Seconds),
 	}
 }
 
@@ -195,6 +196,7 @@ func toAutomationEvent(m *AutomationEvent) core.AutomationEvent {
 		Kind: m.GetKind(), Job: core.JobID(m.GetJob()), Attempt: m.GetAttempt(), Node: m.GetNode(),
 		Check: m.GetCheck(), Reason: reason, Coded: coded, Slot: m.GetSlot(), Tag: m.GetTag(), Nodes: m.GetNodes(),
 		ExitCode: m.GetExitCode(), Output: m.GetOutput(), Split: m.GetSplit(), RunSeconds: m.GetRunSeconds(),
+		Holder: m.GetHolder(), Seconds: core.Budget(m.GetSeconds()),
 	}
 }
 
@@ -204,7 +206,7 @@ func fromAction(v *core.Action) *Action {
 		Value: v.Value, Ahead: v.Ahead, KeepSeconds: v.KeepSeconds, Nodes: v.Nodes, Power: string(v.Power),
 		Command: v.Command, Stdin: v.Stdin, OnNode: v.OnNode, Retry: v.Retry, Account: v.Account,
 		Resource: v.Resource, Seconds: v.Seconds, Remove: v.Remove, Signal: v.Signal, Scope: v.Scope,
-		Undrain: v.Undrain, Split: v.Split, Refusal: FromMessage(v.Refusal),
+		Undrain: v.Undrain, Split: v.Split, Refusal: FromMessage(v.Refusal), Holder: v.Holder,
 	}
 }
 
@@ -216,6 +218,7 @@ func toAction(m *Action) core.Action {
 		Command: m.GetCommand(), Stdin: m.GetStdin(), OnNode: m.GetOnNode(), Retry: m.GetRetry(),
 		Account: m.GetAccount(), Resource: m.GetResource(), Seconds: m.GetSeconds(), Remove: m.GetRemove(),
 		Signal: m.GetSignal(), Scope: m.GetScope(), Undrain: m.GetUndrain(), Split: m.GetSplit(), Refusal: ToMessage(m.GetRefusal()),
+		Holder: m.GetHolder(),
 	}
 }
 
@@ -256,13 +259,13 @@ func ToCommandOutcome(m *CommandOutcome) core.CommandOutcome {
 // FromAllowance returns the message of v.
 func FromAllowance(v *core.Allowance) *Allowance {
 	return &Allowance{
-		Account: v.Account, Resource: v.Resource, Slot: v.Slot, Left: v.Left,
+		Account: v.Account, Resource: v.Resource, Slot: v.Slot, Left: v.Left, Holder: v.Holder,
 	}
 }
 
 // ToAllowance returns the value in m.
 func ToAllowance(m *Allowance) core.Allowance {
 	return core.Allowance{
-		Account: m.GetAccount(), Resource: m.GetResource(), Slot: m.GetSlot(), Left: m.GetLeft(),
+		Account: m.GetAccount(), Resource: m.GetResource(), Slot: m.GetSlot(), Left: m.GetLeft(), Holder: m.GetHolder(),
 	}
 }

@@ -41,6 +41,8 @@ type AutomationEvent struct {
 	Split         bool                   `protobuf:"varint,12,opt,name=split,proto3" json:"split,omitempty"`
 	RunSeconds    uint64                 `protobuf:"varint,13,opt,name=run_seconds,json=runSeconds,proto3" json:"run_seconds,omitempty"`
 	Coded         *CodedMessage          `protobuf:"bytes,14,opt,name=coded,proto3" json:"coded,omitempty"` // instead of the reason
+	Holder        string                 `protobuf:"bytes,15,opt,name=holder,proto3" json:"holder,omitempty"`
+	Seconds       string                 `protobuf:"bytes,16,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,6 +173,20 @@ func (x *AutomationEvent) GetCoded() *CodedMessage {
 		return x.Coded
 	}
 	return nil
+}
+
+func (x *AutomationEvent) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
+}
+
+func (x *AutomationEvent) GetSeconds() string {
+	if x != nil {
+		return x.Seconds
+	}
+	return ""
 }
 
 type EventBatch struct {
@@ -327,6 +343,7 @@ type Action struct {
 	Undrain       bool                   `protobuf:"varint,22,opt,name=undrain,proto3" json:"undrain,omitempty"`
 	Split         bool                   `protobuf:"varint,23,opt,name=split,proto3" json:"split,omitempty"`
 	Refusal       *CodedMessage          `protobuf:"bytes,24,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	Holder        string                 `protobuf:"bytes,25,opt,name=holder,proto3" json:"holder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -527,6 +544,13 @@ func (x *Action) GetRefusal() *CodedMessage {
 		return x.Refusal
 	}
 	return nil
+}
+
+func (x *Action) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
 }
 
 type ApplyActions struct {
@@ -971,6 +995,7 @@ type Allowance struct {
 	Resource      string                 `protobuf:"bytes,2,opt,name=resource,proto3" json:"resource,omitempty"`
 	Slot          string                 `protobuf:"bytes,3,opt,name=slot,proto3" json:"slot,omitempty"`
 	Left          int64                  `protobuf:"varint,4,opt,name=left,proto3" json:"left,omitempty"`
+	Holder        string                 `protobuf:"bytes,5,opt,name=holder,proto3" json:"holder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1031,6 +1056,13 @@ func (x *Allowance) GetLeft() int64 {
 		return x.Left
 	}
 	return 0
+}
+
+func (x *Allowance) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
 }
 
 type RebootNodes struct {
@@ -1233,7 +1265,7 @@ var File_core_wire_automation_proto protoreflect.FileDescriptor
 
 const file_core_wire_automation_proto_rawDesc = "" +
 	"\n" +
-	"\x1acore/wire/automation.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14core/wire/data.proto\x1a\x17core/wire/message.proto\x1a\x15core/wire/types.proto\"\xe9\x02\n" +
+	"\x1acore/wire/automation.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14core/wire/data.proto\x1a\x17core/wire/message.proto\x1a\x15core/wire/types.proto\"\x9b\x03\n" +
 	"\x0fAutomationEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -1250,7 +1282,9 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x05split\x18\f \x01(\bR\x05split\x12\x1f\n" +
 	"\vrun_seconds\x18\r \x01(\x04R\n" +
 	"runSeconds\x12,\n" +
-	"\x05coded\x18\x0e \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\x97\x01\n" +
+	"\x05coded\x18\x0e \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\x12\x16\n" +
+	"\x06holder\x18\x0f \x01(\tR\x06holder\x12\x18\n" +
+	"\aseconds\x18\x10 \x01(\tR\aseconds\"\x97\x01\n" +
 	"\n" +
 	"EventBatch\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x14\n" +
@@ -1260,7 +1294,7 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\vEventCursor\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\tR\x04slot\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x04R\x04next\x12\x18\n" +
-	"\awarning\x18\x03 \x01(\tR\awarning\"\xd6\x04\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\xee\x04\n" +
 	"\x06Action\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x10\n" +
@@ -1286,7 +1320,8 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x05scope\x18\x15 \x01(\tR\x05scope\x12\x18\n" +
 	"\aundrain\x18\x16 \x01(\bR\aundrain\x12\x14\n" +
 	"\x05split\x18\x17 \x01(\bR\x05split\x120\n" +
-	"\arefusal\x18\x18 \x01(\v2\x16.rowel.v1.CodedMessageR\arefusal\"\xbf\x01\n" +
+	"\arefusal\x18\x18 \x01(\v2\x16.rowel.v1.CodedMessageR\arefusal\x12\x16\n" +
+	"\x06holder\x18\x19 \x01(\tR\x06holder\"\xbf\x01\n" +
 	"\fApplyActions\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\tR\x04slot\x12\x1e\n" +
 	"\n" +
@@ -1326,12 +1361,13 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x05error\x18\x03 \x01(\tR\x05error\x12\x16\n" +
 	"\x06output\x18\x04 \x01(\tR\x06output\"C\n" +
 	"\vFinishCalls\x124\n" +
-	"\boutcomes\x18\x01 \x03(\v2\x18.rowel.v1.CommandOutcomeR\boutcomes\"i\n" +
+	"\boutcomes\x18\x01 \x03(\v2\x18.rowel.v1.CommandOutcomeR\boutcomes\"\x81\x01\n" +
 	"\tAllowance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1a\n" +
 	"\bresource\x18\x02 \x01(\tR\bresource\x12\x12\n" +
 	"\x04slot\x18\x03 \x01(\tR\x04slot\x12\x12\n" +
-	"\x04left\x18\x04 \x01(\x03R\x04left\"e\n" +
+	"\x04left\x18\x04 \x01(\x03R\x04left\x12\x16\n" +
+	"\x06holder\x18\x05 \x01(\tR\x06holder\"e\n" +
 	"\vRebootNodes\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12(\n" +
 	"\x06reboot\x18\x02 \x01(\v2\x10.rowel.v1.RebootR\x06reboot\x12\x16\n" +

@@ -74,7 +74,9 @@ func fromCommand(command core.Command) (*Command, error) {
 	case core.AnnounceMember:
 		return &Command{Kind: &Command_AnnounceMember{&AnnounceMember{Member: FromMember(c.Member)}}}, nil
 	case core.ResetUsage:
-		return &Command{Kind: &Command_ResetUsage{&ResetUsage{Account: c.Account, User: c.User}}}, nil
+		return &Command{Kind: &Command_ResetUsage{&ResetUsage{
+			Account: c.Account, User: c.User, Partition: c.Partition, Qos: c.QOS, Seconds: string(c.Seconds),
+		}}}, nil
 	case core.EditSpec:
 		edit, err := FromSpecEdit(&c.SpecEdit)
 		return &Command{Kind: &Command_EditSpec{&EditSpec{Edit: edit, Seen: c.Seen, By: c.By}}}, err
@@ -163,7 +165,10 @@ func toCommand(message *Command) (core.Command, error) {
 	case *Command_AnnounceMember:
 		return core.AnnounceMember{Member: ToMember(kind.AnnounceMember.GetMember())}, nil
 	case *Command_ResetUsage:
-		return core.ResetUsage{Account: kind.ResetUsage.GetAccount(), User: kind.ResetUsage.GetUser()}, nil
+		m := kind.ResetUsage
+		return core.ResetUsage{
+			Account: m.GetAccount(), User: m.GetUser(), Partition: m.GetPartition(), QOS: m.GetQos(), Seconds: core.Budget(m.GetSeconds()),
+		}, nil
 	case *Command_EditSpec:
 		edit, err := ToSpecEdit(kind.EditSpec.GetEdit())
 		return core.EditSpec{SpecEdit: edit, Seen: kind.EditSpec.GetSeen(), By: kind.EditSpec.GetBy()}, err

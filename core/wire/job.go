@@ -60,6 +60,7 @@ func setJob(m *Job, j *core.Job, spec *JobSpec) *Job {
 		PreemptedBy:          uint64(pause.PreemptedBy),
 		SuspendedAt:          FromTime(pause.Since),
 		SuspendedNanoseconds: int64(pause.Earlier),
+		SuspensionUnbilled:   pause.Unbilled,
 		ReleasedAt:           FromTime(pause.Released),
 		Recovery:             fromRecovery(pause.Recovery),
 		QuickRequeues:        pause.Backoff.Requeues,
@@ -236,7 +237,7 @@ func setJobTimes(job *core.Job, m *Job) (err error) {
 	job.SetPause(core.Pause{
 		NotAccruing: m.GetNotAccruing(), Accrues: accrues,
 		Since: since, Earlier: time.Duration(m.GetSuspendedNanoseconds()), PreemptedBy: core.JobID(m.GetPreemptedBy()),
-		Released: released, Recovery: recovery, Freed: freed, End: end, Grace: grace, Next: next,
+		Released: released, Recovery: recovery, Freed: freed, End: end, Grace: grace, Next: next, Unbilled: m.GetSuspensionUnbilled(),
 		Backoff: core.Backoff{Requeues: m.GetQuickRequeues(), Until: delayed},
 	})
 	job.EndedAt, err = ToTime(m.GetEndedAt())

@@ -77,6 +77,8 @@ var dispensable = map[protoreflect.FullName]bool{
 
 	"rowel.v1.RegisterNode.spooled": true, // a reboot ends all jobs of the node
 
+	"rowel.v1.ResetUsage.partition": true, // only fair-share usage is reset, which has no partitions
+
 	"rowel.v1.WantNodes.jobs": true, // the resume command learns no jobs
 	"rowel.v1.Action.split":   true, // a failing run is retried whole
 	"rowel.v1.Action.undrain": true, // the node stays drained

@@ -5358,6 +5358,9 @@ type ResetUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	Partition     string                 `protobuf:"bytes,3,opt,name=partition,proto3" json:"partition,omitempty"`
+	Qos           string                 `protobuf:"bytes,4,opt,name=qos,proto3" json:"qos,omitempty"`
+	Seconds       string                 `protobuf:"bytes,5,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5402,6 +5405,27 @@ func (x *ResetUsage) GetAccount() string {
 func (x *ResetUsage) GetUser() string {
 	if x != nil {
 		return x.User
+	}
+	return ""
+}
+
+func (x *ResetUsage) GetPartition() string {
+	if x != nil {
+		return x.Partition
+	}
+	return ""
+}
+
+func (x *ResetUsage) GetQos() string {
+	if x != nil {
+		return x.Qos
+	}
+	return ""
+}
+
+func (x *ResetUsage) GetSeconds() string {
+	if x != nil {
+		return x.Seconds
 	}
 	return ""
 }
@@ -5830,11 +5854,14 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05block\x18\x01 \x01(\v2\x15.rowel.v1.EditedBlockR\x05block\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\fR\x04text\x12\x14\n" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\":\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\x84\x01\n" +
 	"\n" +
 	"ResetUsage\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
-	"\x04user\x18\x02 \x01(\tR\x04userB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1c\n" +
+	"\tpartition\x18\x03 \x01(\tR\tpartition\x12\x10\n" +
+	"\x03qos\x18\x04 \x01(\tR\x03qos\x12\x18\n" +
+	"\aseconds\x18\x05 \x01(\tR\asecondsB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_log_proto_rawDescOnce sync.Once

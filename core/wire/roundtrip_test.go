@@ -100,7 +100,7 @@ func fill(r *rand.Rand, v reflect.Value) {
 	case core.PluginKind:
 		v.Set(reflect.ValueOf([]core.PluginKind{core.PluginPolicy, core.PluginCheck, core.PluginAdmission}[r.IntN(3)]))
 		return
-	case core.Amounts:
+	case core.Amounts, core.Budget:
 		v.SetString([]string{"", "cpu=0", "billing=8,gres/gpu:a100=1"}[r.IntN(3)])
 		return
 	case core.Gres:

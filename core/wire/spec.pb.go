@@ -26,8 +26,11 @@ const (
 
 type ResetUsageRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"` // empty: above all accounts
-	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`       // empty: all users of the account and of those below it
+	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`     // empty: above all accounts
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`           // empty: all users of the account and of those below it
+	Partition     string                 `protobuf:"bytes,3,opt,name=partition,proto3" json:"partition,omitempty"` // of the user's membership
+	Qos           string                 `protobuf:"bytes,4,opt,name=qos,proto3" json:"qos,omitempty"`             // in place of an account
+	Seconds       string                 `protobuf:"bytes,5,opt,name=seconds,proto3" json:"seconds,omitempty"`     // starting values, such as cpu=3600,billing=7200; empty: clear all usage
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -72,6 +75,27 @@ func (x *ResetUsageRequest) GetAccount() string {
 func (x *ResetUsageRequest) GetUser() string {
 	if x != nil {
 		return x.User
+	}
+	return ""
+}
+
+func (x *ResetUsageRequest) GetPartition() string {
+	if x != nil {
+		return x.Partition
+	}
+	return ""
+}
+
+func (x *ResetUsageRequest) GetQos() string {
+	if x != nil {
+		return x.Qos
+	}
+	return ""
+}
+
+func (x *ResetUsageRequest) GetSeconds() string {
+	if x != nil {
+		return x.Seconds
 	}
 	return ""
 }
@@ -761,6 +785,7 @@ type LimitsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
 	Allowances    bool                   `protobuf:"varint,2,opt,name=allowances,proto3" json:"allowances,omitempty"` // answer with those instead of the limits
+	Spent         bool                   `protobuf:"varint,3,opt,name=spent,proto3" json:"spent,omitempty"`           // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -809,10 +834,18 @@ func (x *LimitsRequest) GetAllowances() bool {
 	return false
 }
 
+func (x *LimitsRequest) GetSpent() bool {
+	if x != nil {
+		return x.Spent
+	}
+	return false
+}
+
 type LimitsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Limits        []*LimitUsage          `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
 	Allowances    []*Allowance           `protobuf:"bytes,2,rep,name=allowances,proto3" json:"allowances,omitempty"`
+	Spent         []*SpentTime           `protobuf:"bytes,3,rep,name=spent,proto3" json:"spent,omitempty"` // empty while the automation budget is not active
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -861,6 +894,66 @@ func (x *LimitsResponse) GetAllowances() []*Allowance {
 	return nil
 }
 
+func (x *LimitsResponse) GetSpent() []*SpentTime {
+	if x != nil {
+		return x.Spent
+	}
+	return nil
+}
+
+// The usage that counts against a budget, including that of running jobs.
+type SpentTime struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Holder        string                 `protobuf:"bytes,1,opt,name=holder,proto3" json:"holder,omitempty"`                                                                               // account:NAME, user:NAME:ACCOUNT[:PARTITION] or qos:NAME; "account:" is the whole cluster
+	Seconds       map[string]float64     `protobuf:"bytes,2,rep,name=seconds,proto3" json:"seconds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"` // by resource, such as cpu, gres/gpu or wall
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SpentTime) Reset() {
+	*x = SpentTime{}
+	mi := &file_core_wire_spec_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SpentTime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SpentTime) ProtoMessage() {}
+
+func (x *SpentTime) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SpentTime.ProtoReflect.Descriptor instead.
+func (*SpentTime) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *SpentTime) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
+}
+
+func (x *SpentTime) GetSeconds() map[string]float64 {
+	if x != nil {
+		return x.Seconds
+	}
+	return nil
+}
+
 type LimitUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`     // qos, account, member, license
@@ -876,7 +969,7 @@ type LimitUsage struct {
 
 func (x *LimitUsage) Reset() {
 	*x = LimitUsage{}
-	mi := &file_core_wire_spec_proto_msgTypes[15]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +981,7 @@ func (x *LimitUsage) String() string {
 func (*LimitUsage) ProtoMessage() {}
 
 func (x *LimitUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[15]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +994,7 @@ func (x *LimitUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitUsage.ProtoReflect.Descriptor instead.
 func (*LimitUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LimitUsage) GetScope() string {
@@ -962,7 +1055,7 @@ type SharesRequest struct {
 
 func (x *SharesRequest) Reset() {
 	*x = SharesRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[16]
+	mi := &file_core_wire_spec_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -974,7 +1067,7 @@ func (x *SharesRequest) String() string {
 func (*SharesRequest) ProtoMessage() {}
 
 func (x *SharesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[16]
+	mi := &file_core_wire_spec_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -987,7 +1080,7 @@ func (x *SharesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesRequest.ProtoReflect.Descriptor instead.
 func (*SharesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SharesRequest) GetStale() bool {
@@ -1006,7 +1099,7 @@ type SharesResponse struct {
 
 func (x *SharesResponse) Reset() {
 	*x = SharesResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[17]
+	mi := &file_core_wire_spec_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1111,7 @@ func (x *SharesResponse) String() string {
 func (*SharesResponse) ProtoMessage() {}
 
 func (x *SharesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[17]
+	mi := &file_core_wire_spec_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1124,7 @@ func (x *SharesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesResponse.ProtoReflect.Descriptor instead.
 func (*SharesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SharesResponse) GetShares() []*FairShare {
@@ -1058,7 +1151,7 @@ type FairShare struct {
 
 func (x *FairShare) Reset() {
 	*x = FairShare{}
-	mi := &file_core_wire_spec_proto_msgTypes[18]
+	mi := &file_core_wire_spec_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1070,7 +1163,7 @@ func (x *FairShare) String() string {
 func (*FairShare) ProtoMessage() {}
 
 func (x *FairShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[18]
+	mi := &file_core_wire_spec_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1083,7 +1176,7 @@ func (x *FairShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FairShare.ProtoReflect.Descriptor instead.
 func (*FairShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FairShare) GetAccount() string {
@@ -1146,10 +1239,13 @@ var File_core_wire_spec_proto protoreflect.FileDescriptor
 
 const file_core_wire_spec_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/spec.proto\x12\browel.v1\x1a\x1acore/wire/automation.proto\"A\n" +
+	"\x14core/wire/spec.proto\x12\browel.v1\x1a\x1acore/wire/automation.proto\"\x8b\x01\n" +
 	"\x11ResetUsageRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
-	"\x04user\x18\x02 \x01(\tR\x04user\"\x14\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1c\n" +
+	"\tpartition\x18\x03 \x01(\tR\tpartition\x12\x10\n" +
+	"\x03qos\x18\x04 \x01(\tR\x03qos\x12\x18\n" +
+	"\aseconds\x18\x05 \x01(\tR\aseconds\"\x14\n" +
 	"\x12ResetUsageResponse\"\x0f\n" +
 	"\rReloadRequest\"&\n" +
 	"\x0eReloadResponse\x12\x14\n" +
@@ -1195,17 +1291,25 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"I\n" +
 	"\x13ReplaceSpecResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1c\n" +
-	"\tunchanged\x18\x02 \x01(\bR\tunchanged\"E\n" +
+	"\tunchanged\x18\x02 \x01(\bR\tunchanged\"[\n" +
 	"\rLimitsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x1e\n" +
 	"\n" +
 	"allowances\x18\x02 \x01(\bR\n" +
-	"allowances\"s\n" +
+	"allowances\x12\x14\n" +
+	"\x05spent\x18\x03 \x01(\bR\x05spent\"\x9e\x01\n" +
 	"\x0eLimitsResponse\x12,\n" +
 	"\x06limits\x18\x01 \x03(\v2\x14.rowel.v1.LimitUsageR\x06limits\x123\n" +
 	"\n" +
 	"allowances\x18\x02 \x03(\v2\x13.rowel.v1.AllowanceR\n" +
-	"allowances\"\xa0\x01\n" +
+	"allowances\x12)\n" +
+	"\x05spent\x18\x03 \x03(\v2\x13.rowel.v1.SpentTimeR\x05spent\"\x9b\x01\n" +
+	"\tSpentTime\x12\x16\n" +
+	"\x06holder\x18\x01 \x01(\tR\x06holder\x12:\n" +
+	"\aseconds\x18\x02 \x03(\v2 .rowel.v1.SpentTime.SecondsEntryR\aseconds\x1a:\n" +
+	"\fSecondsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xa0\x01\n" +
 	"\n" +
 	"LimitUsage\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
@@ -1252,7 +1356,7 @@ func file_core_wire_spec_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 	file_core_wire_spec_proto_goTypes  = []any{
 		(*ResetUsageRequest)(nil),   // 0: rowel.v1.ResetUsageRequest
 		(*ResetUsageResponse)(nil),  // 1: rowel.v1.ResetUsageResponse
@@ -1269,11 +1373,13 @@ var (
 		(*ReplaceSpecResponse)(nil), // 12: rowel.v1.ReplaceSpecResponse
 		(*LimitsRequest)(nil),       // 13: rowel.v1.LimitsRequest
 		(*LimitsResponse)(nil),      // 14: rowel.v1.LimitsResponse
-		(*LimitUsage)(nil),          // 15: rowel.v1.LimitUsage
-		(*SharesRequest)(nil),       // 16: rowel.v1.SharesRequest
-		(*SharesResponse)(nil),      // 17: rowel.v1.SharesResponse
-		(*FairShare)(nil),           // 18: rowel.v1.FairShare
-		(*Allowance)(nil),           // 19: rowel.v1.Allowance
+		(*SpentTime)(nil),           // 15: rowel.v1.SpentTime
+		(*LimitUsage)(nil),          // 16: rowel.v1.LimitUsage
+		(*SharesRequest)(nil),       // 17: rowel.v1.SharesRequest
+		(*SharesResponse)(nil),      // 18: rowel.v1.SharesResponse
+		(*FairShare)(nil),           // 19: rowel.v1.FairShare
+		nil,                         // 20: rowel.v1.SpentTime.SecondsEntry
+		(*Allowance)(nil),           // 21: rowel.v1.Allowance
 	}
 )
 
@@ -1282,28 +1388,30 @@ var file_core_wire_spec_proto_depIdxs = []int32{
 	5,  // 1: rowel.v1.EditSpecRequest.edit:type_name -> rowel.v1.SpecEdit
 	4,  // 2: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
 	8,  // 3: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
-	15, // 4: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
-	19, // 5: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
-	18, // 6: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
-	9,  // 7: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
-	11, // 8: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
-	13, // 9: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
-	16, // 10: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
-	6,  // 11: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
-	2,  // 12: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
-	0,  // 13: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
-	10, // 14: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
-	12, // 15: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
-	14, // 16: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
-	17, // 17: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
-	7,  // 18: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
-	3,  // 19: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
-	1,  // 20: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
-	14, // [14:21] is the sub-list for method output_type
-	7,  // [7:14] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	16, // 4: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
+	21, // 5: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
+	15, // 6: rowel.v1.LimitsResponse.spent:type_name -> rowel.v1.SpentTime
+	20, // 7: rowel.v1.SpentTime.seconds:type_name -> rowel.v1.SpentTime.SecondsEntry
+	19, // 8: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
+	9,  // 9: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
+	11, // 10: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
+	13, // 11: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
+	17, // 12: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
+	6,  // 13: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
+	2,  // 14: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
+	0,  // 15: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
+	10, // 16: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
+	12, // 17: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
+	14, // 18: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
+	18, // 19: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
+	7,  // 20: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
+	3,  // 21: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
+	1,  // 22: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
+	16, // [16:23] is the sub-list for method output_type
+	9,  // [9:16] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_spec_proto_init() }
@@ -1318,7 +1426,7 @@ func file_core_wire_spec_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_spec_proto_rawDesc), len(file_core_wire_spec_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -1493,9 +1493,10 @@ type Job struct {
 	GraceUntil           *timestamppb.Timestamp `protobuf:"bytes,81,opt,name=grace_until,json=graceUntil,proto3" json:"grace_until,omitempty"`
 	NextHeld             uint32                 `protobuf:"varint,82,opt,name=next_held,json=nextHeld,proto3" json:"next_held,omitempty"` // these take effect when it is requeued
 	NextHeldBy           string                 `protobuf:"bytes,83,opt,name=next_held_by,json=nextHeldBy,proto3" json:"next_held_by,omitempty"`
-	NextSpec             *JobSpec               `protobuf:"bytes,84,opt,name=next_spec,json=nextSpec,proto3" json:"next_spec,omitempty"`           // not set: unchanged
-	NotAccruing          bool                   `protobuf:"varint,90,opt,name=not_accruing,json=notAccruing,proto3" json:"not_accruing,omitempty"` // a limit on accruing jobs stops its age priority
-	AccruesAt            *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`        // when that last changed
+	NextSpec             *JobSpec               `protobuf:"bytes,84,opt,name=next_spec,json=nextSpec,proto3" json:"next_spec,omitempty"`                                // not set: unchanged
+	NotAccruing          bool                   `protobuf:"varint,90,opt,name=not_accruing,json=notAccruing,proto3" json:"not_accruing,omitempty"`                      // a limit on accruing jobs stops its age priority
+	AccruesAt            *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`                             // when that last changed
+	SuspensionUnbilled   bool                   `protobuf:"varint,95,opt,name=suspension_unbilled,json=suspensionUnbilled,proto3" json:"suspension_unbilled,omitempty"` // the present suspension costs nothing
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1871,6 +1872,13 @@ func (x *Job) GetAccruesAt() *timestamppb.Timestamp {
 		return x.AccruesAt
 	}
 	return nil
+}
+
+func (x *Job) GetSuspensionUnbilled() bool {
+	if x != nil {
+		return x.SuspensionUnbilled
+	}
+	return false
 }
 
 // Marks a COMPLETING job that has exited, while automations decide about its end.
@@ -3936,7 +3944,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xb3\x0f\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xe4\x0f\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -3998,7 +4006,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tnext_spec\x18T \x01(\v2\x11.rowel.v1.JobSpecR\bnextSpec\x12!\n" +
 	"\fnot_accruing\x18Z \x01(\bR\vnotAccruing\x129\n" +
 	"\n" +
-	"accrues_at\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\taccruesAt\"\x9d\x01\n" +
+	"accrues_at\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\taccruesAt\x12/\n" +
+	"\x13suspension_unbilled\x18_ \x01(\bR\x12suspensionUnbilled\"\x9d\x01\n" +
 	"\aHeldEnd\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x127\n" +
 	"\texited_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bexitedAt\x12'\n" +

@@ -12,7 +12,7 @@ const (
 	ActionResume   = "resume"   // Nodes that this automation has drained
 	ActionPower    = "power"    // Nodes, Power, and optionally a command for those whose state changes
 	ActionReboot   = "reboot"   // Nodes, once they are idle; they accept no jobs until then
-	ActionAllow    = "allow"    // Account, Resource, and Seconds or Remove
+	ActionAllow    = "allow"    // Account or Holder, Resource, and Seconds or Remove
 	ActionRun      = "run"      // Command, Stdin, Nodes, OnNode, Retry, Split
 
 	// Since ABI 1.5.
@@ -99,6 +99,7 @@ type Action struct {
 	Scope   string     `json:"scope,omitempty"`
 	Undrain bool       `json:"undrain,omitempty"` // PoweringDown also ends any drain, also an operator's; requires ActionResume's grant
 	Split   bool       `json:"split,omitempty"`   // with Retry: each line of Stdin is a record, so a failing run can be halved
+	Holder  string     `json:"holder,omitempty"`  // in place of Account: of a Budget
 }
 
 // Wake asks for a timer call no later than at.

@@ -14,13 +14,14 @@ const (
 	// Since ABI 1.5.
 	InputPending  = "pending"  // AutomationRequest.Pending
 	InputRequests = "requests" // JobInfo.Request
+	InputBudgets  = "budgets"  // AutomationRequest.Budgets, JobInfo.Charge and EventUsageReset
 )
 
 // AutomationInputs returns the inputs that an automation can declare, besides state and feeds.
 func AutomationInputs() []string {
 	return []string{
 		InputJobStarts, InputJobEnds, InputNodeEvents, InputHealth, InputNodes, InputMeasured, InputAllowances, InputPending,
-		InputRequests,
+		InputRequests, InputBudgets,
 	}
 }
 
@@ -48,6 +49,9 @@ const (
 	// EventEnding is sent to an automation that has the grant of ActionHoldEnd, when a batch job has exited by itself.
 	// The job stays COMPLETING until this call is committed, or for as long as ActionHoldEnd asks. Since ABI 1.5.
 	EventEnding = "ending"
+
+	// EventUsageReset requires InputBudgets. Since ABI 1.5.
+	EventUsageReset = "usage_reset"
 )
 
 // The values of NodeInfo.Power. A node that is on has none.
@@ -86,6 +90,10 @@ type AutomationRequest struct {
 	Pending     []JobInfo `json:"pending,omitempty"`
 	MorePending bool      `json:"more_pending,omitempty"`
 
+	// Budgets requires InputBudgets. It has the new and removed budgets and those that the events concern, and with Timer
+	// all. It is empty with More. A call can have only budgets.
+	Budgets []Budget `json:"budgets,omitempty"`
+
 	Data *Data `json:"-"` // state and feeds
 }
 
@@ -103,6 +111,8 @@ type Event struct {
 	Nodes    []string `json:"nodes,omitempty"`
 	ExitCode int32    `json:"exit_code,omitempty"` // -1: the command did not exit by itself
 	Output   string   `json:"output,omitempty"`    // the first 4 KiB of its standard output
+
+	Reset *UsageReset `json:"reset,omitempty"` // of EventUsageReset
 }
 
 // JobInfo describes one attempt of a job. Its sizes are totals: as allocated, or as requested if it has not started.
@@ -154,6 +164,7 @@ type JobInfo struct {
 	Interactive bool        `json:"interactive,omitempty"` // of salloc or srun
 	HetLeader   uint64      `json:"het_leader,omitempty"`  // of a heterogeneous job's component: the ID of the first
 	Request     *Submission `json:"request,omitempty"`     // without Script, Argv and Environment; requires InputRequests
+	Charge      *Charge     `json:"charge,omitempty"`      // once it has started; requires InputBudgets
 
 	// JSON is the text from which the SDK decoded the other fields.
 	JSON string `json:"-"`

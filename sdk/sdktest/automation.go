@@ -83,7 +83,7 @@ func (r *Runner) Call(request abi.AutomationRequest) *Reaction {
 	if len(declared.Events) > abi.MaxEvents {
 		r.t.Fatalf("too many events for one call: %d, the limit is %d", len(declared.Events), abi.MaxEvents)
 	}
-	if len(declared.Events) == 0 && !declared.Timer {
+	if len(declared.Events)+len(declared.Budgets) == 0 && !declared.Timer {
 		for _, e := range request.Events {
 			r.t.Logf("not called: the event %s requires %q", e.Kind, cmp.Or(synthetic.EventInput(e.Kind), "action:hold_end"))
 		}

@@ -25,12 +25,13 @@ func Declared(r abi.AutomationRequest, inputs []string) *abi.AutomationRequest {
 	if !slices.Contains(inputs, abi.InputAllowances) {
 		r.Allowances = nil
 	}
-	if !slices.Contains(inputs, abi.InputRequests) {
-		r.Running, r.Pending = withoutRequests(r.Running), withoutRequests(r.Pending)
-		for i, e := range r.Events {
-			if e.Job != nil {
-				r.Events[i].Job = &withoutRequests([]abi.JobInfo{*e.Job})[0]
-			}
+	if !slices.Contains(inputs, abi.InputBudgets) {
+		r.Budgets = nil
+	}
+	r.Running, r.Pending = declaredOf(r.Running, inputs), declaredOf(r.Pending, inputs)
+	for i, e := range r.Events {
+		if e.Job != nil {
+			r.Events[i].Job = &declaredOf([]abi.JobInfo{*e.Job}, inputs)[0]
 		}
 	}
 	return &r
@@ -44,10 +45,15 @@ func Granted(r *abi.AutomationRequest, grants []string) *abi.AutomationRequest {
 	return r
 }
 
-func withoutRequests(jobs []abi.JobInfo) []abi.JobInfo {
+func declaredOf(jobs []abi.JobInfo, inputs []string) []abi.JobInfo {
 	jobs = slices.Clone(jobs)
 	for i := range jobs {
-		jobs[i].Request = nil
+		if !slices.Contains(inputs, abi.InputRequests) {
+			jobs[i].Request = nil
+		}
+		if !slices.Contains(inputs, abi.InputBudgets) {
+			jobs[i].Charge = nil
+		}
 	}
 	return jobs
 }
@@ -63,6 +69,8 @@ func EventInput(kind string) string {
 		return abi.InputNodeEvents
 	case abi.EventUnhealthy, abi.EventHealthy:
 		return abi.InputHealth
+	case abi.EventUsageReset:
+		return abi.InputBudgets
 	}
 	return ""
 }

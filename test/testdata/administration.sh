@@ -29,7 +29,6 @@ scancel "$job"
 refuses 'Nothing new added' sacctmgr -i add user ANN Account=LAB
 refuses 'Nothing deleted' sacctmgr -i delete user ann cluster=other
 refuses 'raise its Fairshare' sacctmgr -i modify user ann set MaxJobs=1 Priority=5
-refuses 'plugin activate budget' sacctmgr -i modify account lab set GrpTRESMins=cpu=90
 prints 'Changes Discarded' sacctmgr delete user ann </dev/null
 
 scontrol create PartitionName=own Nodes=ALL AllowAccounts=lab TRESBillingWeights=CPU=2,Mem=1G
@@ -62,11 +61,10 @@ sacctmgr -i load first.cfg clean
 sacctmgr dump rowel file=second.cfg
 diff first.cfg second.cfg >&2
 
-rowel plugin activate budget --grant action:allow
-sacctmgr -i add account paid GrpTRESMins=cpu=90,gres/gpu=7
+prints 'activated the automation budget' sacctmgr -i add account paid GrpTRESMins=cpu=90,gres/gpu=7
 sacctmgr -i modify account paid set GrpTRESMins=gres/gpu=-1
 prints 'paid|cpu=90|' sacctmgr -np show assoc format=account,grptresmins
-prints '"cpu_hours": 1.5' rowel export --json
+prints '"budget_minutes": "cpu=90"' rowel export --json
 
 # This script is a running job without an account.
 prints "root|$me|" sreport -np cluster AccountUtilizationByUser end=now format=account,login

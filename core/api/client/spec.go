@@ -97,3 +97,17 @@ func (c *Client) Allowances(ctx context.Context, stale bool) (all []core.Allowan
 	})
 	return all, err
 }
+
+// SpentTime returns the usage that counts against budgets, in seconds by holder and resource; see [core.HolderOf]. It
+// is empty while the automation "budget" is not active.
+func (c *Client) SpentTime(ctx context.Context, stale bool) (spent map[string]map[string]float64, err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Spec().Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale, Spent: true})))
+		spent = map[string]map[string]float64{}
+		for _, m := range response.GetSpent() {
+			spent[m.GetHolder()] = m.GetSeconds()
+		}
+		return err
+	})
+	return spent, err
+}

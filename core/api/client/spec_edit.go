@@ -116,10 +116,12 @@ func (c *Client) Reload(ctx context.Context) (notes []string, err error) {
 	return notes, err
 }
 
-// ResetUsage clears fair-share usage. It requires the operator role.
+// ResetUsage clears or sets the usage of fair share and budgets. It requires the operator role.
 func (c *Client) ResetUsage(ctx context.Context, of core.ResetUsage) error {
 	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.SpecEdit().ResetUsage(ctx, connect.NewRequest(&wire.ResetUsageRequest{Account: of.Account, User: of.User}))
+		_, err := e.SpecEdit().ResetUsage(ctx, connect.NewRequest(&wire.ResetUsageRequest{
+			Account: of.Account, User: of.User, Partition: of.Partition, Qos: of.QOS, Seconds: string(of.Seconds),
+		}))
 		return err
 	})
 }

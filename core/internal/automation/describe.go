@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -37,13 +38,16 @@ func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.Jo
 		State: job.State.String(), Message: job.Message, ExitCode: job.ExitCode, Signal: job.Signal,
 		CPUs: size.CPUs, MemoryMiB: size.MemoryMiB, GPUs: uint64(size.Gres.Count("gpu")), Billing: billing / 1000,
 		Shards:      uint64(size.Gres.Count(core.GresShard)),
-		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(max(job.Ran(now), 0) / time.Second),
+		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(job.Elapsed(now) / time.Second),
 		Submitted: millis(job.SubmittedAt), Start: millis(job.StartedAt), End: millis(job.EndedAt),
 		Reason: string(job.Reason), Held: job.Held != core.NotHeld, Interactive: job.Interactive && spec.On().HetOffset == 0,
 		HetLeader: uint64(job.HetLeader()),
 	}
 	if r.reads(abi.InputRequests) {
 		info.Request = new(plugin.Submission(&core.Submission{Spec: *spec}))
+	}
+	if r.reads(abi.InputBudgets) {
+		info.Charge = plugindata.Charge(rules, job)
 	}
 	if path := slices.Collect(rules.AccountPath(spec.Account)); len(path) > 1 {
 		info.Parents = path[1:]

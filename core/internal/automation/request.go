@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -23,6 +24,8 @@ func inputOf(kind string) string {
 		return abi.InputJobEnds
 	case abi.EventUnhealthy, abi.EventHealthy:
 		return abi.InputHealth
+	case abi.EventUsageReset:
+		return abi.InputBudgets
 	}
 	return abi.InputNodeEvents
 }
@@ -34,7 +37,12 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 	request = &abi.AutomationRequest{Now: now.UnixMilli()}
 	next = r.addEvents(request, view, now)
 	request.Timer = request.Behind || !r.timer.IsZero() && !now.Before(r.timer) && !r.timerHeld
-	if !request.Timer && len(request.Events) == 0 {
+	if r.reads(abi.InputBudgets) {
+		if r.budgets.note(view, r.Activation.Name, request); !request.More {
+			request.Budgets = r.budgets.list(view, r.Activation.Name, now)
+		}
+	}
+	if !hasNews(request) {
 		return request, next
 	}
 	if request.Data = r.data.Read(view, r.Activation.Name, r.Inputs); r.shadowData != nil {
@@ -57,6 +65,11 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 		request.Allowances = allowancesOf(view, r.Activation.Name)
 	}
 	return request, next
+}
+
+// hasNews reports whether a request is worth a call.
+func hasNews(request *abi.AutomationRequest) bool {
+	return request.Timer || len(request.Events)+len(request.Budgets) > 0
 }
 
 // addPending lists pending jobs in the order of their IDs, from where the last list has stopped.
@@ -146,9 +159,12 @@ func (r *Runner) eventOf(
 	}
 	if event.Nodes, _ = core.ExpandHosts(e.Nodes); job != nil { // a refused list may be invalid
 		event.Job = r.jobInfo(view, job, now)
-		if e.Split && r.reads(abi.InputAllowances) { // it adds up the run times
+		if e.Split && (r.reads(abi.InputAllowances) || r.reads(abi.InputBudgets)) { // it adds up the run times
 			event.Job.RunSeconds = e.RunSeconds
 		}
+	}
+	if e.Kind == core.EventUsageReset {
+		event.Reset = plugindata.Reset(view.Rules(), e)
 	}
 	if e.Node != "" {
 		event.Node = r.nodeInfo(view, view.Node(e.Node), now)
@@ -160,7 +176,7 @@ func (r *Runner) eventOf(
 func allowancesOf(view *state.View, name string) (list []abi.Allowance) {
 	rows := map[string][]int{}
 	for a := range view.Allowances() {
-		if a.Slot == name {
+		if a.Slot == name && a.Holder == "" {
 			rows[a.Account] = append(rows[a.Account], len(list))
 			list = append(list, abi.Allowance{Account: a.Account, Resource: a.Resource, Left: a.Left})
 		}

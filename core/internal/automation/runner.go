@@ -95,6 +95,7 @@ type Runner struct {
 	missed    bool       // events are missing from the last request
 
 	idle       idleTimes
+	budgets    dueBudgets
 	data       plugindata.Reader
 	shadowData *abi.Data
 }
@@ -120,7 +121,7 @@ func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ er
 	}
 	request, next := r.request(view, now)
 	var answer abi.AutomationAnswer
-	if request.Timer || len(request.Events) > 0 {
+	if hasNews(request) {
 		var fault, err error
 		if answer, fault, err = r.React(ctx, request); fault != nil || err != nil {
 			if r.notBefore = now.Add(minTimer); r.Shadow != nil && fault != nil {
@@ -136,6 +137,7 @@ func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ er
 		r.known, r.notBefore = false, now.Add(minTimer)
 		return r.notBefore, err
 	}
+	r.budgets.seen(request.Budgets)
 	return r.schedule(request, &answer, now), nil
 }
 
@@ -269,7 +271,7 @@ func (r *Runner) schedule(request *abi.AutomationRequest, answer *abi.Automation
 		r.timer = earlier(r.timer, time.UnixMilli(max(answer.WakeAt, r.lastTimer.Add(minTimer).UnixMilli())))
 	}
 	switch {
-	case request.More:
+	case request.More, len(r.budgets.keys) > 0:
 		return now
 	case r.timerHeld:
 		return now.Add(minTimer)
@@ -292,7 +294,7 @@ func actionOf(a *abi.Action) core.Action {
 		Kind: a.Kind, Reason: a.Reason, Tag: a.Tag, Job: core.JobID(a.Job), Attempt: a.Attempt, Key: a.Key, Value: a.Value,
 		Ahead: a.Ahead, KeepSeconds: a.KeepSeconds, Nodes: a.Nodes, Power: core.PowerState(a.Power),
 		Command: a.Command, Stdin: a.Stdin, OnNode: a.OnNode, Retry: a.Retry,
-		Account: a.Account, Resource: a.Resource, Seconds: a.Seconds, Remove: a.Remove,
+		Account: a.Account, Resource: a.Resource, Seconds: a.Seconds, Remove: a.Remove, Holder: a.Holder,
 		Signal: a.Signal, Scope: a.Scope, Undrain: a.Undrain, Split: a.Split,
 	}
 }

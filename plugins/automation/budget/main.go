@@ -1,4 +1,5 @@
-// Budget is an automation that gives accounts CPU, GPU and billing hours for each period, like Slurm's GrpTRESMins.
+// Budget is an automation that enforces the budgets of the specification, which are Slurm's GrpTRESMins and GrpWall, and
+// the CPU, GPU and billing hours that its own configuration gives to accounts.
 // A job reserves its size times its time limit when it starts, and gets back what it has not used when it ends.
 package main
 
@@ -11,12 +12,13 @@ import (
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
+	"github.com/rowelhq/rowel/sdk/ledger"
 )
 
 //go:embed schema.json
 var schema string
 
-// budget is what an account and its sub-accounts may use of one resource in a period.
+// budget is an entry of the configuration: what an account and its sub-accounts may use of one resource in a period.
 type budget struct {
 	account, resource string
 	seconds           int64
@@ -25,18 +27,29 @@ type budget struct {
 // key is where the state has the resource-seconds that finished jobs have used in this period.
 func (b budget) key() string { return "used/" + b.account + "/" + b.resource }
 
+// holder and tres name the budget in the ledger.
+func (b budget) holder() string { return "account:" + b.account }
+
+func (b budget) tres() string {
+	if b.resource == abi.ResourceGPU {
+		return "gres/gpu"
+	}
+	return b.resource
+}
+
 var settings struct {
 	period    string
+	decays    bool
 	budgets   []budget
 	byAccount map[string][]budget
 }
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "budget", Version: "0.1.1", ConfigSchema: schema,
-		Description: "Limits the CPU, GPU and billing hours of accounts in each period.",
+		Name: "budget", Version: "0.2.0", ConfigSchema: schema,
+		Description: "Limits the time that accounts, users and QOS spend on each resource.",
 	},
-	Inputs: []string{abi.InputJobEnds, abi.InputAllowances, abi.InputState}, Grants: []string{"action:allow"},
+	Inputs: []string{abi.InputJobEnds, abi.InputAllowances, abi.InputBudgets, abi.InputState}, Grants: []string{"action:allow"},
 	Configure: configure, React: react,
 }
 
@@ -45,7 +58,11 @@ func init() { sdk.Register(automation) }
 func main() {}
 
 func configure(v json.Value) error {
-	settings.period, settings.budgets, settings.byAccount = v.Get("period").Text("month"), nil, map[string][]budget{}
+	settings.period, settings.decays = v.Get("period").Text("never"), v.Get("decay").Bool(true)
+	if v.Get("accounts").Exists() {
+		settings.period, settings.decays = v.Get("period").Text("month"), v.Get("decay").Bool(false)
+	}
+	settings.budgets, settings.byAccount = nil, map[string][]budget{}
 	for account, hours := range v.Get("accounts").Fields() {
 		for _, resource := range []string{abi.ResourceCPU, abi.ResourceGPU, abi.ResourceBilling} {
 			if amount := hours.Get(resource + "_hours"); amount.Exists() {
@@ -58,31 +75,62 @@ func configure(v json.Value) error {
 }
 
 func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
+	noteDecay(r.Data)
+	spent := ledger.Open(r.Data)
 	for _, e := range r.Events {
-		if e.Kind == abi.EventEnded || e.Kind == abi.EventRequeued {
-			settle(r.Data, e.Job, begin(r.Data, e.At))
+		start := begin(r.Data, spent, e.At)
+		switch {
+		case e.Kind == abi.EventEnded || e.Kind == abi.EventRequeued:
+			settle(r.Data, e.Job, start)
+			if e.Job.Charge != nil {
+				spent.Charge(e.Job.Charge, e.Job.RunSeconds, e.Job.End)
+			}
+		case e.Kind == abi.EventUsageReset:
+			reset(r.Data, spent, e.Reset, e.At)
 		}
 	}
 	if r.More { // the allowances reflect ends that are not settled yet
+		spent.Save()
 		answer.Wake(r.Now)
 		return
 	}
-	begin(r.Data, r.Now)
+	begin(r.Data, spent, r.Now)
+	for i := 0; r.Timer && i < len(settings.budgets); i++ { // the ledger lacks what an earlier version has counted
+		b := settings.budgets[i]
+		spent.Raise(b.holder(), b.tres(), float64(number(r.Data, b.key())), r.Now)
+	}
+	fund(r, spent, answer)
+	spent.Save()
 	adjust(r, answer)
 	_, end := periodOf(r.Now)
-	answer.Wake(min(end, r.Now+60_000)) // an operator may have changed a time limit or cleared the state
+	answer.Wake(min(end, r.Now+60_000)) // usage decays, and an operator may have changed a time limit or cleared the state
 }
 
 // begin forgets the usage if a new period has begun by a time, and returns the start of the current one.
-func begin(data *abi.Data, at int64) int64 {
+func begin(data *abi.Data, spent *ledger.Ledger, at int64) int64 {
 	start, _ := periodOf(at)
-	if start > number(data, "period") {
+	if start > number(data, ledger.PeriodKey) {
 		for _, key := range data.Keys("used/") {
 			data.Delete(key)
 		}
-		data.Set("period", strconv.AppendInt(nil, start, 10))
+		spent.Begin(start)
 	}
 	return start
+}
+
+// reset changes the ledger, and the usage of the configuration's budgets by as much.
+func reset(data *abi.Data, spent *ledger.Ledger, change *abi.UsageReset, at int64) {
+	before := make([]float64, len(settings.budgets))
+	for i, b := range settings.budgets {
+		spent.Raise(b.holder(), b.tres(), float64(number(data, b.key())), at)
+		before[i] = spent.Spent(b.holder(), at)[b.tres()]
+	}
+	spent.Reset(change, at)
+	for i, b := range settings.budgets {
+		if after := spent.Spent(b.holder(), at)[b.tres()]; after != before[i] {
+			data.Set(b.key(), strconv.AppendInt(nil, int64(after+0.5), 10))
+		}
+	}
 }
 
 // settle charges a job's accounts for the part of its run time that lies in the period.

@@ -72,7 +72,9 @@ pub struct Action {
     pub split: bool,
 
     pub account: String,
-    /// For `allow`: `cpu`, `gpu` or `billing`.
+    /// For `allow`, in place of `account`: the holder of one of the request's `budgets`.
+    pub holder: String,
+    /// For `allow`: `cpu`, `gpu` or `billing`, or the budget's resource.
     pub resource: String,
     /// For `allow`: added to the allowance. For `hold_end`: how long the job waits.
     pub seconds: i64,
@@ -126,6 +128,7 @@ impl From<&Action> for Json {
             ("command", &a.command),
             ("stdin", &a.stdin),
             ("account", &a.account),
+            ("holder", &a.holder),
             ("resource", &a.resource),
             ("user", &a.user),
             ("scope", &a.scope),
@@ -179,6 +182,7 @@ impl From<&Json> for Action {
             on_node: flag("on_node"),
             retry: flag("retry"),
             account: text("account"),
+            holder: text("holder"),
             resource: text("resource"),
             seconds: json["seconds"].as_i64().unwrap_or_default(),
             remove: flag("remove"),

@@ -19,6 +19,7 @@ pub fn declared(request: Json, inputs: &[&str], now: i64) -> Json {
         "running" => timer && inputs.contains(&"measured"),
         "pending" | "more_pending" => timer && inputs.contains(&"pending"),
         "allowances" => inputs.contains(&"allowances"),
+        "budgets" => inputs.contains(&"budgets"),
         _ => true,
     });
     if let Some(Json::Array(events)) = fields.get_mut("events") {
@@ -27,6 +28,7 @@ pub fn declared(request: Json, inputs: &[&str], now: i64) -> Json {
             "ended" | "requeued" => inputs.contains(&"job-ends"),
             "node_up" | "node_down" | "drained" | "resumed" | "power" | "wanted" => inputs.contains(&"node-events"),
             "unhealthy" | "healthy" => inputs.contains(&"health"),
+            "usage_reset" => inputs.contains(&"budgets"),
             "result" | "refused" | "ending" => true,
             kind => panic!("unknown kind of event {kind:?}"),
         });

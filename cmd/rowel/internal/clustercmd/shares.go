@@ -66,7 +66,7 @@ func shares(c *cli.Context, client *api.Client) error {
 	for _, s := range all {
 		out := shareOutput{
 			Account: view.OrNull(s.Account), User: view.OrNull(s.User), Shares: s.Shares, Part: s.Part,
-			Used: s.Cost / 1000, PartUsed: s.PartUsed,
+			Used: s.Cost/1000 + s.Cost%1000/500, PartUsed: s.PartUsed,
 		}
 		if s.User != "" {
 			out.Factor = &s.Factor

@@ -32,7 +32,6 @@ type association struct {
 // account is an account of the dump.
 type account struct {
 	association
-	budget                    limits // in minutes
 	coordinators              []string
 	description, organization string
 }
@@ -123,7 +122,6 @@ func (im *importer) readCluster(root *account, first *setting, line settings) {
 
 func (im *importer) readAccount(a *account, line settings) {
 	im.readAssociation(&a.association, line)
-	a.budget = im.readBudget(line)
 	a.description, a.organization = im.text(im.take(line, "description")), im.text(im.take(line, "organization"))
 	im.rest(line, associationRules(), Restriction)
 }
@@ -152,6 +150,7 @@ func (im *importer) readAssociation(a *association, line settings) {
 	im.count(most, limitSubmitted, im.take(line, "maxsubmitjobs", "maxsubmit"))
 	im.count(most, limitAccruing, im.take(line, "maxjobsaccrue"))
 	a.limits = core.Limits{Group: im.bounds(im.groupLimits(line)), Max: im.bounds(most)}
+	a.limits.Budget = im.readBudget(line)
 }
 
 func (im *importer) checkEnforcement(s *setting) {

@@ -11,7 +11,7 @@ import (
 
 // The versions of the shipped automations that an imported specification can name.
 const (
-	budgetVersion = "0.1.1"
+	budgetVersion = "0.2.0"
 	exportVersion = "0.1.1"
 	powerVersion  = "0.2.0"
 )

@@ -16,7 +16,7 @@ func TestAutomationsAreSetUp(t *testing.T) {
 	const (
 		partition = "\nPartitionName=p Nodes=ALL Default=YES"
 		programs  = "SuspendProgram=/s/off\nResumeProgram=/s/on\n"
-		lab       = "Cluster - c\nParent - root\nAccount - lab:GrpTRESMins=cpu=90,gres/gpu=60,mem=5\nParent - lab\nUser - ann"
+		lab       = "Cluster - c\nParent - root\nAccount - lab:GrpTRESMins=cpu=90,gres/gpu=60,mem=5,energy=5\nParent - lab\nUser - ann"
 	)
 	var large strings.Builder
 	for i := range 3000 {
@@ -74,14 +74,14 @@ func TestAutomationsAreSetUp(t *testing.T) {
 		},
 		{
 			conf: "PriorityUsageResetPeriod=QUARTERLY PriorityDecayHalfLife=0" + partition, dump: lab,
-			want:    []string{`lab = { cpu_hours = 1.5 gpu_hours = 1 } } period = "quarter"`, "restriction GrpTRESMins: mem=5 is not enforced"},
-			without: "does not decay",
+			want: []string{`budget_minutes = "cpu=90,gres/gpu=60,mem=5"`, `period = "quarter"`, "restriction GrpTRESMins: energy=5 is not enforced"},
 		},
 		{
-			conf: partition, dump: "Cluster - c:GrpCPUMins=60\nParent - root\nAccount - a\nParent - a\nUser - ann:GrpCPUMins=5",
-			want: []string{`account "a" { parent = "root" }`, `period = "never"`, "stays spent", "only accounts have budgets"},
+			conf: partition,
+			dump: "QOS - q:GrpTRESMins=mem=1G,gres/gpu:A100=1K:Flags=NoDecay\nCluster - c:GrpWall=90\nParent - root\nUser - ann:GrpCPUMins=5",
+			want: []string{`"gres/gpu:A100=1024,mem=1024"`, "no_decay = true", `"wall=90"`, `"cpu=5"`, `period = "never"`},
 		},
-		{conf: partition, dump: large.String() + "User - ann", want: []string{"exceed the size"}, without: `plugin "budget"`},
+		{conf: partition, dump: large.String() + "User - ann", want: []string{`plugin "budget"`}, without: "restriction GrpCPUMins"},
 		{conf: "JobCompType=jobcomp/script JobCompLoc=/done" + partition, want: []string{"max_batch = 1 "}},
 		{conf: "JobCompType=jobcomp/filetxt" + partition, want: []string{"plugin activate export"}, without: `plugin "export"`},
 	} {

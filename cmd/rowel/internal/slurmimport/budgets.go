@@ -1,77 +1,60 @@
 package slurmimport
 
 import (
-	"maps"
-	"slices"
+	"cmp"
+	"strconv"
 	"strings"
+	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
 
-// maxBudgetHours is the limit of the schema of "budget".
-const maxBudgetHours = 1e13
-
-// budgetConfig is the configuration of the automation "budget".
-type budgetConfig struct {
-	Period   string                        `json:"period"`
-	Accounts map[string]map[string]float64 `json:"accounts"`
-}
-
-// readBudget takes an account's minutes, by the keys of budgetConfig.
-func (im *importer) readBudget(line settings) limits {
-	budget := limits{}
-	add := func(s *setting, name, text string) {
-		key := map[string]string{limitCPUs: "cpu_hours", limitGPUs: "gpu_hours", "billing": "billing_hours"}[name]
-		switch minutes, ok := scaled(text); {
+// readBudget takes the GrpTRESMins and GrpWall of an association or a QOS.
+func (im *importer) readBudget(line settings) (budget core.Budget) {
+	add := func(s *setting, resource, text string) {
+		minutes, ok := scaled(text)
+		if mib, err := notation.ParseMemory(text); resource == "mem" {
+			minutes, ok = mib, err == nil
+		}
+		switch next := budget.With(resource, int64(min(minutes, core.MaxAmount))); {
 		case isUnlimited(text):
-		case key == "" || !ok:
-			im.note(Restriction, s, "%s=%s is not enforced: a budget is a whole number of minutes of cpu, gres/gpu or billing", name, text)
+		case !ok || next.Validate() != nil:
+			im.note(Restriction, s, "%s=%s is not enforced: a budget is a whole number of minutes of cpu, mem, node, billing, "+
+				"a generic resource or a license", resource, text)
 		default:
-			budget[key] = limit{minutes, s}
+			budget, im.firstBudget = next, cmp.Or(im.firstBudget, s)
 		}
 	}
 	if s := im.take(line, "grpcpumins"); s != nil {
-		add(s, limitCPUs, s.Value)
+		add(s, "cpu", s.Value)
 	}
 	if s := im.take(line, "grptresmins"); s != nil && !isUnlimited(s.Value) {
-		for _, item := range split(lower(s)) {
+		for _, item := range split(s.Value) {
 			name, text, _ := strings.Cut(item, "=")
-			add(s, name, text)
+			kind, own, _ := strings.Cut(name, ":")
+			add(s, strings.TrimSuffix(strings.ToLower(kind)+":"+own, ":"), text)
 		}
+	}
+	if s := im.take(line, "grpwall"); s != nil && !isUnlimited(s.Value) {
+		text := s.Value
+		if strings.ContainsAny(text, ":-") {
+			text = strconv.FormatInt(int64(time.Duration(im.minutes(s))/time.Minute), 10)
+		}
+		add(s, core.ResourceWall, text)
 	}
 	return budget
 }
 
-// convertBudgets activates "budget" if an account has one.
+// convertBudgets activates "budget" if anything has one.
 func (im *importer) convertBudgets() {
-	config := budgetConfig{Accounts: map[string]map[string]float64{}}
-	var all []*setting
-	for _, name := range slices.Sorted(maps.Keys(im.accounts)) {
-		for key, l := range im.accounts[name].budget {
-			if config.Accounts[name] == nil {
-				config.Accounts[name] = map[string]float64{}
-			}
-			config.Accounts[name][key], all = min(float64(l.most)/60, maxBudgetHours), append(all, l.at)
-		}
-	}
-	if len(all) == 0 {
+	if im.firstBudget == nil {
 		return
 	}
-	config.Period = im.budgetPeriod()
-	if !im.useIfSmall(core.PluginUse{Name: "budget", Version: budgetVersion, Grants: []string{"action:allow"}}, config) {
-		im.noteAll(Restriction, all, "not enforced: the budgets of %d accounts exceed the size of a plugin's configuration",
-			len(config.Accounts))
-		return
-	}
-	im.noteAll(Changed, all, "the automation budget counts from zero, and starts a job only if its whole time limit fits, as with "+
-		"AccountingStorageEnforce=safe; it ignores UsageFactor. Jobs need a time limit")
-	switch decays := im.spec.Priority.HalfLife != core.Duration(core.MaxTimeLimit); {
-	case decays && config.Period == "never":
-		im.noteAll(Restriction, all, "usage does not decay as with PriorityDecayHalfLife, so a spent budget stays spent: set the "+
-			"period of the plugin budget")
-	case decays:
-		im.noteAll(Restriction, all, "usage does not decay as with PriorityDecayHalfLife; it is cleared each %s", config.Period)
-	}
+	im.use(core.PluginUse{Name: core.BudgetPlugin, Version: budgetVersion, Grants: []string{"action:allow"}},
+		map[string]string{"period": im.budgetPeriod()})
+	im.note(Changed, im.firstBudget, "this and all other budgets count from zero, until \"sacctmgr modify ... set GrpTRESRaw=\" gives "+
+		"them their usage. A job starts only if its whole time limit fits, as with AccountingStorageEnforce=safe")
 }
 
 func (im *importer) budgetPeriod() string {

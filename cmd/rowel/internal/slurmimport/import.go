@@ -64,6 +64,7 @@ type importer struct {
 	limits      limitsConfig
 	memoryLimit *setting // the first limit of an account or QOS on memory
 	sharedUsage *setting // the first of a user's further associations in one account
+	firstBudget *setting
 	daemons     daemons
 	topology    []byte // a data feed, if the topology is too large for a plugin's configuration
 

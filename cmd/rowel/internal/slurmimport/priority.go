@@ -42,7 +42,7 @@ func (im *importer) convertPriority() {
 		s := im.take(im.global, key)
 		if *period = im.minutes(s); s != nil && *period == 0 {
 			*period = core.Duration(core.MaxTimeLimit)
-			im.note(Changed, s, "imported as ten years")
+			im.note(Changed, s, "imported as ten years, the longest; as a half-life, that means no decay")
 		}
 	}
 }

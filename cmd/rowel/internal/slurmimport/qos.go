@@ -71,6 +71,7 @@ func (im *importer) readQOS(first *setting, line settings) {
 		Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(perUser), PerJob: im.bounds(im.jobLimits(line)),
 		PerAccount: im.bounds(perAccount), MinPerJob: im.bounds(least),
 	}
+	q.Limits.Budget = im.readBudget(line)
 	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
 	q.GraceTime = im.graceTime(im.take(line, "gracetime"))
 	q.MinRunTime = im.exemptTime(im.take(line, "preemptexempttime"))

@@ -96,11 +96,6 @@ func partitionRules() []rule {
 // associationRules apply to accounts, users and QOS.
 func associationRules() []rule {
 	return []rule{
-		{Restriction, "grptresmins grpcpumins", "-1", "not enforced: only accounts have budgets, not users or QOS"},
-		{
-			Restriction, "grpwall", "-1",
-			"not enforced: Rowel's only limit on usage over time is an account's budget, from GrpTRESMins",
-		},
 		{Unneeded, "maxtresrunmins", "-1", "Slurm does not enforce it for an association"},
 		{Restriction, "usagethres*", "-1", "not enforced: " + acctedit.Remedy("UsageThres")},
 		{Restriction, "minprio*", "-1", "not enforced: " + acctedit.Remedy("MinPrioThres")},

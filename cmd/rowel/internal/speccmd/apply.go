@@ -106,6 +106,7 @@ func apply(c *cli.Context) error {
 			return err
 		}
 		plugins.warnOfNames(c, client, spec, func(string) bool { return true })
+		warnOfUncountedBudgets(c, spec)
 		replaced := core.SpecReplaced{Index: seen, Unchanged: true}
 		if !diff.Empty() {
 			if _, err := client.ReplaceSpec(c.Context, plugins.withoutMissing(spec), seen, true); err != nil {

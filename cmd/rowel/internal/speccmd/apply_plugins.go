@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -107,6 +108,15 @@ func (p *pluginPlan) announce(c *cli.Context) {
 	}
 	for _, f := range p.fetched {
 		command.Warn(c.App.ErrWriter, fmt.Sprintf("%s %s to install; it is tried on installation", f.plugin.Kind, f.plugin.Ref()))
+	}
+}
+
+// warnOfUncountedBudgets says how to activate the automation that a specification's budgets lack.
+func warnOfUncountedBudgets(c *cli.Context, spec *core.ClusterSpec) {
+	counts := func(use core.PluginUse) bool { return slices.Contains(use.Grants, "action:"+core.ActionAllow) }
+	if !slices.ContainsFunc(spec.Plugins, counts) && len(acctedit.Budgets(spec)) > 0 {
+		command.Warn(c.App.ErrWriter, fmt.Sprintf(`jobs under a budget will wait until the automation budget counts their usage: `+
+			`add a block plugin "budget" with version = %q and grants = ["action:allow"]`, plugin.ShippedVersion(core.BudgetPlugin)))
 	}
 }
 

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"time"
@@ -94,12 +95,12 @@ func batchState(job *core.Job) core.JobState {
 	return core.JobCancelled
 }
 
-// Elapsed returns the run time at now. That of a batch script, like its job's, excludes suspensions.
+// Elapsed returns the run time at now, as End minus Start in whole seconds. That of a batch script, like its job's, excludes suspensions.
 func (r Record) Elapsed(now time.Time) time.Duration {
 	if r.Step == nil || r.Step.ID == core.BatchStep {
-		return r.Job.Ran(now)
+		return r.Job.Elapsed(now)
 	}
-	return r.Step.Elapsed(now)
+	return max(cmp.Or(r.Step.EndedAt, now).Truncate(time.Second).Sub(r.Step.StartedAt.Truncate(time.Second)), 0)
 }
 
 // Step is the JSON form of a job step.

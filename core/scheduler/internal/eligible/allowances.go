@@ -13,7 +13,7 @@ import (
 // allowances is the part of a Source that automations set. A synthetic cluster lacks it.
 type allowances interface {
 	Allowances() iter.Seq[*core.Allowance]
-	AllowancesOf(account string) []*core.Allowance
+	AllowancesFor(job *core.JobSpec) []*core.Allowance
 }
 
 var _ allowances = (*state.View)(nil)
@@ -23,20 +23,23 @@ func (q *Queue) checkAllowances() {
 	var current []*core.Allowance
 	if view, ok := q.Source.(allowances); ok {
 		current = slices.Collect(view.Allowances())
+		if current == nil && q.Limits.Rules.HasBudgets() { // their jobs wait until they have allowances
+			current = []*core.Allowance{}
+		}
 	}
-	if !slices.Equal(current, q.allowances) {
+	if !slices.Equal(current, q.allowances) || (current == nil) != (q.allowances == nil) {
 		q.allowances, q.Unchanged = current, false
 		q.records.markAll()
 	}
 }
 
-// affordable returns how many starts of a request the allowances of its account leave room for.
+// affordable returns how many starts of a request its allowances leave room for.
 func (q *Queue) affordable(r *Request) (uint32, cluster.Verdict) {
 	if q.allowances == nil || r.Count == 0 {
 		return math.MaxUint32, cluster.Verdict{}
 	}
 	size := r.charged()
-	return q.Limits.Rules.Affords(r.Spec, &size, q.Source.(allowances).AllowancesOf(r.Spec.Account))
+	return q.Limits.Rules.Affords(r.Spec, &size, q.Source.(allowances).AllowancesFor(r.Spec))
 }
 
 // charged returns the size for which a request draws on allowances.
@@ -44,6 +47,9 @@ func (r *Request) charged() cluster.Demand {
 	size := cluster.Asked(r.Spec, r.Nodes)
 	if r.Split == nil && r.Spec.Exclusive || r.Spec.On().Layout.HoldsCores() && r.Spec.Tasks%r.Nodes == 0 {
 		size.CPUs = max(size.CPUs, uint64(r.Allocation().CPUs)*uint64(r.Nodes))
+	}
+	if r.Split == nil && (r.Spec.Exclusive || r.Spec.On().NodeMemory) {
+		size.MemoryMiB = max(size.MemoryMiB, r.Allocation().MemoryMiB*uint64(r.Nodes))
 	}
 	return size
 }

@@ -16,37 +16,34 @@ func (q *Queue) CheckComponents(job *core.Job, candidates map[core.JobID]*Candid
 			return cluster.Why(core.ReasonResources, "component_waits", fmt.Sprintf("%d+%d", job.HetLeader(), id-job.HetLeader()))
 		}
 	}
-	usage, left := slices.Clone(q.Limits.Usage), map[*core.Allowance]*core.Allowance{}
+	usage, drawn := slices.Clone(q.Limits.Usage), map[core.Allowance]int64{}
 	for id := range job.Components() {
 		r := &candidates[id].Request
 		if _, limit := usage.Room(r.Takes); limit != nil {
 			return limit.Verdict()
 		}
 		usage.Add(r.Takes)
-		if reason := q.draw(r, left); refused(reason) {
+		if reason := q.draw(r, drawn); refused(reason) {
 			return reason
 		}
 	}
 	return q.componentsBesideReservedLicenses(job, candidates)
 }
 
-// draw takes a request from copies of its allowances, which it keeps in left, or returns why they do not afford it.
-func (q *Queue) draw(r *Request, left map[*core.Allowance]*core.Allowance) cluster.Verdict {
+// draw takes a request from its allowances, or returns why they do not afford it. drawn has what others have taken.
+func (q *Queue) draw(r *Request, drawn map[core.Allowance]int64) cluster.Verdict {
 	if q.allowances == nil {
 		return cluster.Verdict{}
 	}
-	var copies []*core.Allowance
-	for _, a := range q.Source.(allowances).AllowancesOf(r.Spec.Account) {
-		if left[a] == nil {
-			left[a] = new(*a)
-		}
-		copies = append(copies, left[a])
-	}
 	size := r.charged()
-	_, reason := q.Limits.Rules.Affords(r.Spec, &size, copies)
-	for _, a := range copies {
-		a.Left -= q.Limits.Rules.ResourceSeconds(r.Spec, &size, a.Resource)
+	var copies []*core.Allowance
+	for _, a := range q.Source.(allowances).AllowancesFor(r.Spec) {
+		key, rest := core.Allowance{Account: a.Account, Holder: a.Holder, Resource: a.Resource}, *a
+		rest.Left -= drawn[key]
+		drawn[key] += q.Limits.Rules.Draws(r.Spec, &size, a)
+		copies = append(copies, &rest)
 	}
+	_, reason := q.Limits.Rules.Affords(r.Spec, &size, copies)
 	return reason
 }
 

@@ -28,14 +28,19 @@ type Editor struct {
 	Notes  []string          // warnings for the caller
 	Resets []core.ResetUsage // for the caller to send
 
+	ActivatesBudget bool // the caller must activate that automation first
+
 	spec     *core.ClusterSpec
 	partial  bool
 	accounts table[core.Account]
 	users    table[core.User]
 	qos      table[core.QOS]
-	regraded []Association      // their QOS list or default QOS has changed
-	budgets  map[string][]limit // changes to GrpTRESMins, by account
+	regraded []Association // their QOS list or default QOS has changed
 	needsAll bool
+
+	budgetUse    *core.PluginUse // nil: the automation is not active
+	budgetConfig budgetConfig
+	reconfigured bool
 }
 
 // Association names an account or, with User, a membership in it.
@@ -44,11 +49,12 @@ type Association struct{ Account, User, Partition string }
 // New returns an editor of a specification. A partial one lacks some accounts and users, but not the first user.
 func New(spec *core.ClusterSpec, partial bool) *Editor {
 	e := &Editor{
-		spec: spec, partial: partial, budgets: map[string][]limit{},
+		spec: spec, partial: partial,
 		accounts: newTable(spec.Accounts, func(a *core.Account) string { return a.Name }),
 		users:    newTable(spec.Users, func(u *core.User) string { return u.Name }),
 		qos:      newTable(spec.QOS, func(q *core.QOS) string { return q.Name }),
 	}
+	e.budgetUse, e.budgetConfig = budgetOf(spec)
 	for _, u := range e.users.byName {
 		u.Accounts = slices.Clone(u.Accounts)
 	}

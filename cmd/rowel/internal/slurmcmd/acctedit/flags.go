@@ -15,7 +15,7 @@ const DenyOnLimit = "DenyOnLimit"
 // plainFlags returns the other flags of a QOS, by Slurm's name.
 func plainFlags(q *core.QOS) map[string]*bool {
 	return map[string]*bool{
-		"OverPartQOS": &q.OverridesPartition, "RequiresReservation": &q.RequiresReservation,
+		"OverPartQOS": &q.OverridesPartition, "RequiresReservation": &q.RequiresReservation, "NoDecay": &q.NoDecay,
 		"PartitionTimeLimit": &q.IgnoresMaxTime, "PartitionMinNodes": &q.IgnoresMinNodes, "PartitionMaxNodes": &q.IgnoresMaxNodes,
 	}
 }

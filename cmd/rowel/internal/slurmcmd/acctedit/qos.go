@@ -127,6 +127,10 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 			q.GraceTime, err = graceTime(s)
 		case "UsageFactor":
 			return e.setUsageFactor(q, s.Value)
+		case "RawUsage", "GrpTRESRaw":
+			return e.setUsage(core.ResetUsage{QOS: name}, s)
+		case "GrpTRESMins", "GrpCPUMins", "GrpWall":
+			return e.setBudget("", &q.Limits.Budget, s)
 		case "Flags":
 			return e.setFlags(q, s.items())
 		default:

@@ -90,13 +90,10 @@ func (e *Editor) setAssociation(a Association, v values, s Setting) (err error) 
 	switch s.Key {
 	case "Share":
 		return e.setShares(v, s)
-	case "RawUsage":
-		if s.Value != "0" {
-			return expected("0")
-		}
-		if e.Resets = append(e.Resets, core.ResetUsage{Account: a.Account, User: a.User}); a.User == "" && e.hasBudgets() {
-			e.notef("RawUsage=0 does not reset the usage of budgets; see docs/plugins/automations.md")
-		}
+	case "RawUsage", "GrpTRESRaw":
+		return e.setUsage(core.ResetUsage{Account: a.Account, User: a.User, Partition: a.Partition}, s)
+	case "GrpTRESMins", "GrpCPUMins", "GrpWall":
+		return e.setBudget("", &v.limits.Budget, s)
 	case "QOS":
 		e.regraded = append(e.regraded, a)
 		*v.qos, err = e.changedQOSList(*v.qos, s.items())

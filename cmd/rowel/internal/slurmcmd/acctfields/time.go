@@ -74,7 +74,7 @@ func duration(name string, format func(time.Duration) string, of func(view.Recor
 
 func seconds(d time.Duration) string { return strconv.FormatInt(int64(d/time.Second), 10) }
 
-func (o *Options) elapsed(r view.Record) time.Duration { return r.Elapsed(o.Now).Truncate(time.Second) }
+func (o *Options) elapsed(r view.Record) time.Duration { return r.Elapsed(o.Now) }
 
 func (o *Options) allocatedTime(r view.Record) time.Duration {
 	if r.Step != nil {

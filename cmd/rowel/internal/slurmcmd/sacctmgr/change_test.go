@@ -62,7 +62,7 @@ func TestSettingsOfAnAssociation(t *testing.T) {
 		"maxcpus=1k maxtres=GRES/nic=3":    "high|cpu=1024,gres/nic=3",
 		"maxcpus=9 maxtres=cpu=-1,mem=1T":  "high|cpu=4,gres/nic=2,mem=1T",
 		"grpwall=-1 priority=0":            "high|cpu=4,gres/nic=2",
-		"grpwall=0":                        "grpwall=0: GrpWall is not supported",
+		"grpwall=x":                        "grpwall=x: invalid",
 		"maxtres=billing=3":                "high|billing=3,cpu=4,gres/nic=2",
 		"maxtres=gres/nic=0,license/x=1":   "high|cpu=4,gres/nic=0,license/x=1",
 		"maxtres=energy=3":                 "maxtres=energy=3: a limit on energy",

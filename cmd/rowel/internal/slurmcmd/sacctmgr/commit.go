@@ -100,10 +100,11 @@ var (
 // commit makes a change, after confirmation. It fetches only what the filter selects, unless the change needs more.
 func (s *session) commit(filter client.SpecFilter, nothing outcome, change func(*transaction) error) error {
 	var t *transaction
+	var plugins []core.PluginUse // before the change
 	confirmed := ""
 	return remote.Do(s.Context, func(to *client.Client) error {
 		attempt := func(spec *core.ClusterSpec) error {
-			plugins := spec.Plugins
+			plugins = spec.Plugins
 			t = &transaction{Editor: acctedit.New(spec, filter.OnlyUsers), spec: spec, lines: map[string][]string{}}
 			if err := t.run(change); err != nil || len(t.headings) == 0 {
 				return cmp.Or[error](err, nothing)
@@ -113,12 +114,21 @@ func (s *session) commit(filter client.SpecFilter, nothing outcome, change func(
 					return discarded
 				}
 			}
-			return s.replacePlugins(to, plugins, spec.Plugins)
+			if t.ActivatesBudget {
+				return s.activateBudget() // the edit is then outdated, and is repeated
+			}
+			if t.OldBudgets() { // first, so that a new account never lacks its budget
+				return s.replacePlugins(to, plugins, spec.Plugins)
+			}
+			return nil
 		}
 		notes, err := to.EditSpec(s.ctx(), filter, attempt)
 		if errors.Is(err, acctedit.ErrPartial) {
 			filter = client.SpecFilter{}
 			notes, err = to.EditSpec(s.ctx(), filter, attempt)
+		}
+		if err == nil && !t.OldBudgets() { // last, so that a budget that moves to the specification always holds
+			err = s.replacePlugins(to, plugins, t.spec.Plugins)
 		}
 		for i := 0; err == nil && i < len(t.Resets); i++ {
 			err = to.ResetUsage(s.ctx(), t.Resets[i])
@@ -149,7 +159,7 @@ func (s *session) announce(summary string) (err error) {
 	return err
 }
 
-// replacePlugins commits changed budgets, which an edit cannot carry. They go first, so that a new account never lacks its own.
+// replacePlugins commits the budgets in the automation's configuration, which an edit cannot carry.
 func (s *session) replacePlugins(to *client.Client, before, after []core.PluginUse) error {
 	if reflect.DeepEqual(before, after) {
 		return nil

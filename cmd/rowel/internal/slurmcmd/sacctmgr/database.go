@@ -18,7 +18,7 @@ type database struct {
 	associations []*association // each account, then its users, then its sub-accounts
 	users        []*user        // sorted by name
 	coordinators map[*core.Account][]string
-	budgets      map[string]map[string]uint64 // minutes, by account and TRES
+	budgets      map[string]core.Budget // by holder
 
 	// Only for the entities cluster and tres:
 	nodes      []*core.Node

@@ -14,16 +14,17 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // The keys of each kind of line, in Slurm's order. A trailing apostrophe means that the value is quoted.
 const (
-	dumpedLimits = ` DefaultQOS' Fairshare GrpTRESMins GrpTRESRunMins GrpTRES GrpJobs GrpJobsAccrue GrpSubmitJobs
+	dumpedLimits = ` DefaultQOS' Fairshare GrpTRESMins GrpTRESRunMins GrpTRES GrpJobs GrpJobsAccrue GrpSubmitJobs GrpWall
 		MaxTRESMinsPerJob MaxTRESPerJob MaxTRESPerNode MaxJobs MaxJobsAccrue MaxSubmitJobs MaxWallDurationPerJob QOS'`
 	dumpedAccount = `Description' Organization'` + dumpedLimits
 	dumpedUser    = `Partition' DefaultAccount' AdminLevel' Coordinator'` + dumpedLimits
-	dumpedQOS     = `Description' Flags' GraceTime GrpJobs GrpJobsAccrue GrpSubmitJobs GrpTRES GrpTRESRunMins
+	dumpedQOS     = `Description' Flags' GraceTime GrpJobs GrpJobsAccrue GrpSubmitJobs GrpTRES GrpTRESMins GrpTRESRunMins GrpWall
 		MaxJobsPA MaxJobsPU MaxJobsAccruePA MaxJobsAccruePU MaxSubmitJobsPA MaxSubmitJobsPU MaxTRESMinsPerJob
 		MaxTRESPerAccount MaxTRESPerJob MaxTRESPerNode MaxTRESPerUser MaxTRESRunMinsPerAccount MaxTRESRunMinsPerUser
 		MaxWallDurationPerJob MinTRESPerJob
@@ -89,7 +90,11 @@ func lineWriter(b *bytes.Buffer, title, keys string) func(name string, r row) {
 	var columns []*Field
 	list, all := strings.Fields(keys), fields(false)
 	for _, key := range list {
-		columns = append(columns, slurmcli.FindField(all, strings.TrimSuffix(key, "'")))
+		column := *slurmcli.FindField(all, strings.TrimSuffix(key, "'"))
+		if key == "GrpWall" {
+			column.Value = func(r row) string { return r.minutesOf(core.ResourceWall) }
+		}
+		columns = append(columns, &column)
 	}
 	return func(name string, r row) {
 		r.name = name

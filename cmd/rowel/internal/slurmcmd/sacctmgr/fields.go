@@ -105,19 +105,6 @@ func (r row) description() string {
 	return r.name
 }
 
-// budget returns the GrpTRESMins of an account's own association. It is never nil.
-func (r row) budget() []tres {
-	list := []tres{}
-	for _, t := range []tres{{Type: "billing", ID: 5}, {Type: "cpu", ID: 1}, {Type: "gres", Name: "gpu"}} {
-		if a, limited := r.association, false; a != nil && a.user == nil {
-			if t.Count, limited = r.budgets[a.account.Name][t.key()]; limited {
-				list = append(list, t)
-			}
-		}
-	}
-	return list
-}
-
 // coordination returns the accounts that a user's row coordinates, or the coordinators of another row's account.
 func (r row) coordination() []string {
 	switch {
@@ -224,10 +211,9 @@ func rareFields() []Field {
 		6 LFT, 6 RGT, -20 Lineage, 20 Comment, 10 DefaultWCKey:Def+WCKey, 10 WCKey WCKeys, 9 Class Classification,
 		20 Features, 10 Federation, 12 FedState, 12 FedStateRaw, 14 PluginIDSelect`
 	values := map[string]func(row) string{
-		"GrpTRESMins": func(r row) string { return joinTRES(r.budget()) },
-		"GrpCPUMins": func(r row) string {
-			return strings.TrimPrefix(joinTRES(slices.DeleteFunc(r.budget(), func(t tres) bool { return t.Type != "cpu" })), "cpu=")
-		},
+		"GrpTRESMins":       func(r row) string { return joinTRES(r.budget()) },
+		"GrpCPUMins":        func(r row) string { return r.minutesOf("cpu") },
+		"GrpWall":           row.groupWall,
 		"PreemptExemptTime": of(qosOf, func(q *core.QOS) string { return duration(q.MinRunTime) }),
 		"Flags":             of(qosOf, func(q *core.QOS) string { return strings.Join(acctedit.Flags(q), ",") }),
 		"MaxTRESPA":         func(r row) string { return formatTRES(r.limits().PerAccount) },

@@ -107,7 +107,7 @@ func associationJSON(rows []row) object {
 		"priority": slurmfmt.Infinite(), "lineage": a.lineage(), "accounting": []object{},
 		"min": object{"priority_threshold": slurmfmt.Infinite()},
 		"max": object{
-			"per": object{"account": object{"wall_clock": slurmfmt.Infinite()}},
+			"per": object{"account": object{"wall_clock": rows[0].groupWallJSON()}},
 			"jobs": object{
 				"active": boundJSON(limits.PerUser.Jobs), "total": boundJSON(limits.PerUser.Submitted),
 				"accruing": boundJSON(limits.PerUser.Accruing),
@@ -129,12 +129,12 @@ func associationJSON(rows []row) object {
 func qosJSON(rows []row) object {
 	q, unlimited := rows[0].qos, slurmfmt.Infinite()
 	group, perUser, perJob := q.Limits.Group, q.Limits.PerUser, q.Limits.PerJob
-	exempt, none := unlimited, []tres{}
+	exempt := unlimited
 	if q.MinRunTime > 0 {
 		exempt = slurmfmt.Number(uint32(time.Duration(q.MinRunTime) / time.Second))
 	}
 	least := object{"priority_threshold": unlimited, "tres": object{"per": object{"job": limitTRES(q.Limits.MinPerJob)}}}
-	minutes := object{"total": none, "per": object{
+	minutes := object{"total": rows[0].budget(), "per": object{
 		"qos": listTRES(group.Minutes), "job": listTRES(perJob.Minutes),
 		"account": listTRES(q.Limits.PerAccount.Minutes), "user": listTRES(perUser.Minutes),
 	}}
@@ -157,7 +157,7 @@ func qosJSON(rows []row) object {
 			"tres": object{"total": limitTRES(group), "minutes": minutes, "per": object{
 				"account": limitTRES(q.Limits.PerAccount), "job": limitTRES(perJob), "node": listTRES(perJob.PerNode), "user": limitTRES(perUser),
 			}},
-			"wall_clock": object{"per": object{"qos": unlimited, "job": slurmfmt.Limit(time.Duration(perJob.Wall))}},
+			"wall_clock": object{"per": object{"qos": rows[0].groupWallJSON(), "job": slurmfmt.Limit(time.Duration(perJob.Wall))}},
 		}},
 	}
 }
@@ -166,6 +166,7 @@ func flagsJSON(q *core.QOS) []string {
 	names, flags := map[string]string{
 		"DenyOnLimit": "DENY_LIMIT", "OverPartQOS": "OVERRIDE_PARTITION_QOS", "RequiresReservation": "REQUIRED_RESERVATION",
 		"PartitionTimeLimit": "PARTITION_TIME_LIMIT", "PartitionMinNodes": "PARTITION_MINIMUM_NODE", "PartitionMaxNodes": "PARTITION_MAXIMUM_NODE",
+		"NoDecay": "NO_DECAY",
 	}, []string{}
 	for _, flag := range acctedit.Flags(q) {
 		flags = append(flags, names[flag])

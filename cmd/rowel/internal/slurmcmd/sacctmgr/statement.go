@@ -23,7 +23,7 @@ type keys []Field
 // settingKeys returns the fields, and the keys that are only written.
 func settingKeys() keys {
 	list := fields(false)
-	for names := range strings.SplitSeq("RawUsage, NewName, MaxTRESRunMins", ",") {
+	for names := range strings.SplitSeq("RawUsage, NewName, MaxTRESRunMins, GrpTRESRaw", ",") {
 		list = append(list, field(names, 0, nil))
 	}
 	return list

@@ -3,11 +3,13 @@ package scontrol
 import (
 	"cmp"
 	"fmt"
+	"os/user"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/balance"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -31,7 +33,17 @@ func showAssociations(s *session, args []string) error {
 		if err != nil {
 			return err
 		}
-		a := associations{v, jobs, filters}
+		tree, err := from.Shares(s.ctx(), false)
+		if err != nil {
+			return err
+		}
+		a := associations{inventory: v, jobs: jobs, filters: filters, shares: map[cluster.Payer]cluster.FairShare{}}
+		for _, share := range tree {
+			a.shares[share.Payer] = share
+		}
+		if a.sheet, err = balance.Read(s.ctx(), from, v.spec, tree); err != nil {
+			return err
+		}
 		err = s.printf("Current Association Manager state\n\n")
 		for _, section := range []struct {
 			flag, title string
@@ -50,10 +62,12 @@ type associations struct {
 	*inventory
 	jobs    []*core.Job // unfinished
 	filters map[string][]string
+	shares  map[cluster.Payer]cluster.FairShare
+	sheet   *balance.Sheet
 }
 
 func (a associations) passes(filter, name string) bool {
-	return len(a.filters[filter]) == 0 || slices.Contains(a.filters[filter], name)
+	return len(a.filters[filter]) == 0 || slices.ContainsFunc(a.filters[filter], func(s string) bool { return strings.EqualFold(s, name) })
 }
 
 func (a associations) users() (records []record) {
@@ -62,7 +76,7 @@ func (a associations) users() (records []record) {
 		level := cmp.Or(levels[a.rules.RoleOf(u.Name)], "None")
 		if a.passes("users", u.Name) && len(u.Accounts) > 0 {
 			records = append(records, record{{
-				"UserName", u.Name, "DefAccount", u.Accounts[0].Account, "DefWckey", "",
+				"UserName", withUID(u.Name), "DefAccount", u.Accounts[0].Account, "DefWckey", "",
 				"AdminLevel", level,
 			}})
 		}
@@ -85,10 +99,13 @@ func (a associations) associations() (records []record) {
 			GPUs: cmp.Or(own.GPUs, most.GPUs), Gres: cmp.Or(own.Gres, most.Gres), Wall: cmp.Or(own.Wall, most.Wall),
 		}
 		m.Limits.Max = most
+		share := a.shares[cluster.Payer{Account: m.Account, User: user}]
+		all := max(a.shares[cluster.Payer{}].Cost, 1)
 		records = append(records, append(record{
-			{"ClusterName", a.cluster, "Account", m.Account, "UserName", user, "Partition", m.Partition},
+			{"ClusterName", a.cluster, "Account", m.Account, "UserName", withUID(user), "Partition", m.Partition},
 			{"SharesRaw", max(m.Shares, 1), "ParentAccount", parent},
-		}, a.limits(m.Limits, counts)...))
+			{"UsageRaw/Norm/Efctv", fmt.Sprintf("%.2f/%.2f/%.2f", float64(share.Cost)/1000, float64(share.Cost)/float64(all), share.PartUsed)},
+		}, a.limits(m.Limits, a.sheet.Of(core.HolderOf(m.Account, user, m.Partition)), counts)...))
 	}
 	for _, account := range a.spec.Accounts {
 		own := core.Membership{Account: account.Name, Shares: account.Shares, Limits: account.Limits}
@@ -111,18 +128,21 @@ func (a associations) associations() (records []record) {
 }
 
 func (a associations) qos() (records []record) {
-	for _, q := range a.spec.QOS {
+	for i, q := range a.spec.QOS {
 		if a.passes("qos", q.Name) {
+			spent := a.sheet.Of(core.QOSHolder + q.Name)
 			records = append(records, append(record{
-				{"QOS", q.Name}, {"Priority", q.Priority, "PreemptMode", strings.ToUpper(cmp.Or(q.Preempt, core.PreemptOff))},
-			}, a.limits(q.Limits, func(job *core.JobSpec) bool { return job.QOS == q.Name })...))
+				{"QOS", fmt.Sprintf("%s(%d)", q.Name, i+1)},
+				{"UsageRaw", fmt.Sprintf("%d.000000", spent.Seconds("billing"))},
+				{"Priority", q.Priority, "PreemptMode", strings.ToUpper(cmp.Or(q.Preempt, core.PreemptOff))},
+			}, a.limits(q.Limits, spent, func(job *core.JobSpec) bool { return job.QOS == q.Name })...))
 		}
 	}
 	return records
 }
 
 // limits returns the lines of limits, with the usage of the jobs that count towards them.
-func (a associations) limits(limits core.Limits, counts func(*core.JobSpec) bool) record {
+func (a associations) limits(limits core.Limits, spent balance.Balance, counts func(*core.JobSpec) bool) record {
 	var running, submitted, cpus, memory, nodes, gpus uint64
 	for _, j := range a.jobs {
 		if !counts(j.Spec) {
@@ -140,9 +160,10 @@ func (a associations) limits(limits core.Limits, counts func(*core.JobSpec) bool
 		wall = fmt.Sprint(int64(time.Duration(limits.PerJob.Wall) / time.Minute))
 	}
 	return record{
-		{"GrpJobs", usage(group.Jobs, running), "GrpSubmitJobs", usage(group.Submitted, submitted)},
+		{"GrpJobs", usage(group.Jobs, running), "GrpSubmitJobs", usage(group.Submitted, submitted), "GrpWall", spent.Wall()},
 		{"GrpTRES", fmt.Sprintf("cpu=%s,mem=%s,node=%s,gres/gpu=%s",
 			usage(group.CPUs, cpus), usage(group.MemoryMiB, memory), usage(group.Nodes, nodes), usage(group.GPUs, gpus))},
+		{"GrpTRESMins", spent.LimitsAndUsed()},
 		{
 			"MaxJobs", when(limits.Max.Jobs != nil, usage(limits.Max.Jobs, running)),
 			"MaxSubmitJobs", when(limits.Max.Submitted != nil, usage(limits.Max.Submitted, submitted)),
@@ -151,6 +172,15 @@ func (a associations) limits(limits core.Limits, counts func(*core.JobSpec) bool
 		{"MaxTRESPU", boundTRES(limits.PerUser)},
 		{"MaxTRESPJ", boundTRES(limits.PerJob)},
 	}
+}
+
+// withUID returns NAME(UID), with Slurm's number for a user that this machine does not know.
+func withUID(name string) string {
+	if name == "" {
+		return ""
+	}
+	known, _ := user.Lookup(name)
+	return name + "(" + cmp.Or(known, &user.User{Uid: "4294967294"}).Uid + ")"
 }
 
 func bound[N uint32 | uint64](limit *N) string {

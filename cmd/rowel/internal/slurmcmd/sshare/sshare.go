@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/balance"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -32,6 +34,7 @@ type Share struct {
 	cluster.FairShare
 	clusterName, parent string
 	totalCost           uint64
+	balance             balance.Balance // only if it is printed
 }
 
 // Command returns the command "rowel sshare".
@@ -78,6 +81,12 @@ func run(c *cli.Context) error {
 			return err
 		}
 		shares := selectShares(c, annotate(tree, name))
+		ofBudgets := func(f *columns.Field[Share]) bool { return strings.HasPrefix(f.Name, "GrpTRES") }
+		if slurmcli.WantsDocument(c) || slices.ContainsFunc(layout.Fields(), ofBudgets) {
+			if err := addBalances(c.Context, from, tree, shares); err != nil {
+				return err
+			}
+		}
 		if slurmcli.WantsDocument(c) {
 			return slurmcli.WriteDocument(c, name, slurmfmt.Object{"shares": sharesJSON(shares)})
 		}
@@ -87,6 +96,18 @@ func run(c *cli.Context) error {
 		}
 		return jobflag.WriteRecords(c, layout, shares)
 	})
+}
+
+func addBalances(ctx context.Context, from *client.Client, tree []cluster.FairShare, shares []Share) error {
+	spec, _, err := from.Spec(ctx)
+	if err != nil {
+		return err
+	}
+	sheet, err := balance.Read(ctx, from, spec, tree)
+	for i := 0; err == nil && i < len(shares); i++ {
+		shares[i].balance = sheet.OfPayer(shares[i].Payer)
+	}
+	return err
 }
 
 func defaultFormat(c *cli.Context) string {
@@ -107,7 +128,7 @@ func annotate(tree []cluster.FairShare, clusterName string) []Share {
 	lastAtDepth := map[uint32]string{}
 	for i, s := range tree {
 		lastAtDepth[s.Depth] = cmp.Or(s.Account, "root")
-		shares[i] = Share{s, clusterName, lastAtDepth[s.Depth-1], tree[0].Cost}
+		shares[i] = Share{s, clusterName, lastAtDepth[s.Depth-1], tree[0].Cost, balance.Balance{}}
 	}
 	return shares
 }
@@ -138,13 +159,22 @@ func selectShares(c *cli.Context, shares []Share) []Share {
 // Shares returns the member "shares" of sshare --json. An empty list selects all.
 func Shares(ctx context.Context, from *client.Client, clusterName string, accounts, users []string) (slurmfmt.Object, error) {
 	tree, err := from.Shares(ctx, false)
-	return sharesJSON(slices.DeleteFunc(annotate(tree, clusterName), func(s Share) bool { return !s.matches(accounts, users) })), err
+	if err != nil {
+		return nil, err
+	}
+	shares := slices.DeleteFunc(annotate(tree, clusterName), func(s Share) bool { return !s.matches(accounts, users) })
+	err = addBalances(ctx, from, tree, shares)
+	return sharesJSON(shares), err
 }
 
 func (s Share) matches(accounts, users []string) bool {
-	return (len(accounts) == 0 || slices.Contains(accounts, cmp.Or(s.Account, "root"))) &&
+	named := func(account string) bool { return strings.EqualFold(account, cmp.Or(s.Account, "root")) }
+	return (len(accounts) == 0 || slices.ContainsFunc(accounts, named)) &&
 		(len(users) == 0 || s.User == "" || slices.Contains(users, s.User))
 }
+
+// rawUsage is rounded, because usage begins to decay at once.
+func (s Share) rawUsage() uint64 { return s.Cost/1000 + s.Cost%1000/500 }
 
 func (s Share) normalizedUsage() float64 { return float64(s.Cost) / float64(max(s.totalCost, 1)) }
 
@@ -156,7 +186,7 @@ func Fields() []columns.Field[Share] {
 		return columns.Field[Share]{Name: name, Title: name, Width: width, Value: value}
 	}
 	empty := func(Share) string { return "" }
-	usage := field("RawUsage", 11, func(s Share) string { return strconv.FormatUint(s.Cost/1000, 10) })
+	usage := field("RawUsage", 11, func(s Share) string { return strconv.FormatUint(s.rawUsage(), 10) })
 	usage.Overflow = columns.Widen
 	return []columns.Field[Share]{
 		field("Account", -20, func(s Share) string { return view.IndentedAccount(s.FairShare) }),
@@ -168,8 +198,8 @@ func Fields() []columns.Field[Share] {
 			}
 			return view.Fraction(s.Factor)
 		}),
-		field("GrpTRESMins", 30, empty),
-		field("GrpTRESRaw", 30, empty),
+		field("GrpTRESMins", 30, func(s Share) string { return s.balance.Limits() }),
+		field("GrpTRESRaw", 30, func(s Share) string { return s.balance.Used() }),
 		field("ID", 6, func(Share) string { return "0" }),
 		field("LevelFS", 10, func(s Share) string {
 			if s.PartUsed == 0 {
@@ -203,14 +233,23 @@ func sharesJSON(shares []Share) slurmfmt.Object {
 		if s.PartUsed > 0 {
 			level = slurmfmt.Number(s.level())
 		}
+		minutes, used := []object{}, []object{}
+		for _, resource := range s.balance.Resources {
+			limit := slurmfmt.Infinite()
+			if n := s.balance.Minutes.Of(resource); n >= 0 {
+				limit = slurmfmt.Number(uint64(n))
+			}
+			minutes = append(minutes, object{"name": resource, "value": limit})
+			used = append(used, object{"name": resource, "value": s.balance.Seconds(resource)})
+		}
 		total += uint64(s.Shares)
 		list = append(list, object{
 			"id": 0, "cluster": s.clusterName, "name": cmp.Or(s.User, s.Account, "root"), "parent": s.parent,
-			"partition": "", "type": []string{kind}, "usage": s.Cost / 1000,
+			"partition": "", "type": []string{kind}, "usage": s.rawUsage(),
 			"shares": slurmfmt.Number(s.Shares), "shares_normalized": slurmfmt.Number(s.Part),
 			"effective_usage": slurmfmt.Number(s.PartUsed), "usage_normalized": slurmfmt.Number(s.normalizedUsage()),
 			"fairshare": object{"factor": factor, "level": level},
-			"tres":      object{"run_seconds": []any{}, "group_minutes": []any{}, "usage": []any{}},
+			"tres":      object{"run_seconds": []any{}, "group_minutes": minutes, "usage": used},
 		})
 	}
 	return object{"shares": list, "total_shares": total}

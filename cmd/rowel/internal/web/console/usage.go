@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -80,7 +79,8 @@ func (r *request) budgets() (map[string][]budget, error) {
 	allowances, err := read(r, r.replicated(public("allowances")), func(c *client.Client) ([]core.Allowance, error) { return c.Allowances(r.ctx, true) })
 	minutes, all := acctedit.Budgets(spec), map[string][]budget{}
 	for _, a := range allowances {
-		total := 60 * float64(cmp.Or(minutes[a.Account][a.Resource], minutes[a.Account]["gres/"+a.Resource]))
+		own := minutes[core.AccountHolder+a.Account]
+		total := 60 * float64(max(own.Of(a.Resource), own.Of("gres/"+a.Resource), 0))
 		all[a.Account] = append(all[a.Account], budget{a.Resource, amount{total - float64(a.Left), total}, a.Left})
 	}
 	return all, err
