@@ -83,7 +83,7 @@ func TestScontrolShow(t *testing.T) {
 			"Reason=replacing the fan [root@2026-12-01T11:00:00]",
 		},
 		"show res":                {"Nodes=n2 NodeCnt=1 CoreCnt=64", "Flags=MAINT,SPEC_NODES", "State=ACTIVE"},
-		"show assoc_mgr":          {"GrpTRES=cpu=100(8),mem=N(4096)"},
+		"show assoc_mgr":          {"GrpTRES=cpu=100(8),mem=N(4096),energy=N(0),node=N(2),billing=N(8)", "GrpJobsAccrue=N(", "GrpTRESRunMins=cpu=N("},
 		"--json show node n1":     {`"alloc_cpus": 4,`, `"architecture": "x86_64",`},
 		"show partition --json":   {`"configured": "n[1-2]",`},
 		"ping":                    {"Slurmctld(primary) at ctl-1 is UP\n"},

@@ -1,4 +1,4 @@
-// Package balance formats budgets and their usage as sshare and scontrol show assoc_mgr print them.
+// Package balance formats budgets, limits and their usage as sshare and scontrol show assoc_mgr print them.
 package balance
 
 import (
@@ -23,6 +23,7 @@ type Sheet struct {
 	spent     map[string]map[string]float64
 	resources []string            // in Slurm's order, without wall time
 	members   map[string][]string // the holders of a user's partitions, by that of the user in the account
+	loads     map[string]Load     // nil before CountJobs
 }
 
 // Read returns the sheet of a cluster with a specification and a fair-share tree.
@@ -85,6 +86,7 @@ func (s *Sheet) listResources(spec *core.ClusterSpec, nodes []*core.Node) {
 
 // Balance is the budget and the usage of one holder.
 type Balance struct {
+	Load
 	Minutes   core.Budget
 	Resources []string // all that the cluster has
 	seconds   map[string]float64
@@ -92,18 +94,18 @@ type Balance struct {
 
 // Of returns a holder's balance.
 func (s *Sheet) Of(holder string) Balance {
-	return Balance{s.budgets[holder], s.resources, s.spent[holder]}
+	return Balance{s.loads[holder], s.budgets[holder], s.resources, s.spent[holder]}
 }
 
 // OfPayer returns the balance of a row of the fair-share tree, which adds up a user's partitions in an account.
 func (s *Sheet) OfPayer(p cluster.Payer) Balance {
 	holder := core.HolderOf(p.Account, p.User, "")
-	b := Balance{s.budgets[holder], s.resources, map[string]float64{}}
+	b := Balance{Load{}, s.budgets[holder], s.resources, map[string]float64{}}
 	if p == (cluster.Payer{}) {
 		b.Minutes = s.budgets[core.AccountHolder+acctedit.Root]
 	}
 	for _, part := range append([]string{holder}, s.members[holder]...) {
-		b.Minutes = cmp.Or(b.Minutes, s.budgets[part])
+		b.Minutes, b.Load = cmp.Or(b.Minutes, s.budgets[part]), b.plus(s.loads[part])
 		for resource, seconds := range s.spent[part] {
 			b.seconds[resource] += seconds
 		}

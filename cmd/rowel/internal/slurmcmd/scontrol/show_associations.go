@@ -37,13 +37,14 @@ func showAssociations(s *session, args []string) error {
 		if err != nil {
 			return err
 		}
-		a := associations{inventory: v, jobs: jobs, filters: filters, shares: map[cluster.Payer]cluster.FairShare{}}
+		a := associations{inventory: v, filters: filters, shares: map[cluster.Payer]cluster.FairShare{}}
 		for _, share := range tree {
 			a.shares[share.Payer] = share
 		}
 		if a.sheet, err = balance.Read(s.ctx(), from, v.spec, tree); err != nil {
 			return err
 		}
+		a.sheet.CountJobs(v.rules, jobs, s.now())
 		err = s.printf("Current Association Manager state\n\n")
 		for _, section := range []struct {
 			flag, title string
@@ -60,7 +61,6 @@ func showAssociations(s *session, args []string) error {
 
 type associations struct {
 	*inventory
-	jobs    []*core.Job // unfinished
 	filters map[string][]string
 	shares  map[cluster.Payer]cluster.FairShare
 	sheet   *balance.Sheet
@@ -85,18 +85,14 @@ func (a associations) users() (records []record) {
 }
 
 func (a associations) associations() (records []record) {
-	parents := map[string]string{}
-	for _, account := range a.spec.Accounts {
-		parents[account.Name] = account.Parent
-	}
-	add := func(m core.Membership, user, parent string, counts func(*core.JobSpec) bool) {
+	add := func(m core.Membership, user, parent string) {
 		if !a.passes("accounts", m.Account) || user != "" && !a.passes("users", user) {
 			return
 		}
 		most, own := a.rules.Inherit(m.Account, &m).Max, &m.Limits.PerJob
 		*own = core.Bounds{
-			CPUs: cmp.Or(own.CPUs, most.CPUs), MemoryMiB: cmp.Or(own.MemoryMiB, most.MemoryMiB), Nodes: cmp.Or(own.Nodes, most.Nodes),
-			GPUs: cmp.Or(own.GPUs, most.GPUs), Gres: cmp.Or(own.Gres, most.Gres), Wall: cmp.Or(own.Wall, most.Wall),
+			TRES: own.Resources().Or(most.Resources()), Wall: cmp.Or(own.Wall, most.Wall),
+			Minutes: own.Minutes.Or(most.Minutes), PerNode: own.PerNode.Or(most.PerNode),
 		}
 		m.Limits.Max = most
 		share := a.shares[cluster.Payer{Account: m.Account, User: user}]
@@ -105,23 +101,15 @@ func (a associations) associations() (records []record) {
 			{"ClusterName", a.cluster, "Account", m.Account, "UserName", withUID(user), "Partition", m.Partition},
 			{"SharesRaw", max(m.Shares, 1), "ParentAccount", parent},
 			{"UsageRaw/Norm/Efctv", fmt.Sprintf("%.2f/%.2f/%.2f", float64(share.Cost)/1000, float64(share.Cost)/float64(all), share.PartUsed)},
-		}, a.limits(m.Limits, a.sheet.Of(core.HolderOf(m.Account, user, m.Partition)), counts)...))
+		}, limitLines(m.Limits, a.sheet.Of(core.HolderOf(m.Account, user, m.Partition)))...))
 	}
 	for _, account := range a.spec.Accounts {
 		own := core.Membership{Account: account.Name, Shares: account.Shares, Limits: account.Limits}
-		add(own, "", cmp.Or(account.Parent, "root"), func(job *core.JobSpec) bool {
-			name := job.Account
-			for name != "" && name != account.Name {
-				name = parents[name]
-			}
-			return name != ""
-		})
+		add(own, "", cmp.Or(account.Parent, "root"))
 	}
 	for _, u := range a.spec.Users {
-		for i, m := range u.Accounts {
-			add(m, u.Name, "", func(job *core.JobSpec) bool {
-				return job.User == u.Name && a.rules.Membership(cluster.KeyOf(job)) == &u.Accounts[i]
-			})
+		for _, m := range u.Accounts {
+			add(m, u.Name, "")
 		}
 	}
 	return records
@@ -135,42 +123,47 @@ func (a associations) qos() (records []record) {
 				{"QOS", fmt.Sprintf("%s(%d)", q.Name, i+1)},
 				{"UsageRaw", fmt.Sprintf("%d.000000", spent.Seconds("billing"))},
 				{"Priority", q.Priority, "PreemptMode", strings.ToUpper(cmp.Or(q.Preempt, core.PreemptOff))},
-			}, a.limits(q.Limits, spent, func(job *core.JobSpec) bool { return job.QOS == q.Name })...))
+			}, slices.Concat(limitLines(q.Limits, spent), qosLimitLines(q.Limits))...))
 		}
 	}
 	return records
 }
 
-// limits returns the lines of limits, with the usage of the jobs that count towards them.
-func (a associations) limits(limits core.Limits, spent balance.Balance, counts func(*core.JobSpec) bool) record {
-	var running, submitted, cpus, memory, nodes, gpus uint64
-	for _, j := range a.jobs {
-		if !counts(j.Spec) {
-			continue
-		}
-		submitted += uint64(max(j.ArrayPending.Len(), 1))
-		if held := slurmfmt.Allocated(j); j.State.Allocated() {
-			running, cpus, memory, nodes = running+1, cpus+held.CPUs, memory+held.MemoryMiB, nodes+held.Nodes
-			gpus += uint64(held.Gres.Count("gpu"))
-		}
-	}
-	group := limits.Group
-	wall := ""
+// limitLines returns the lines of limits, with the usage of the jobs that count towards them.
+func limitLines(limits core.Limits, spent balance.Balance) record {
+	group, most, wall := limits.Group, limits.Max, ""
 	if limits.PerJob.Wall > 0 {
 		wall = fmt.Sprint(int64(time.Duration(limits.PerJob.Wall) / time.Minute))
 	}
 	return record{
-		{"GrpJobs", usage(group.Jobs, running), "GrpSubmitJobs", usage(group.Submitted, submitted), "GrpWall", spent.Wall()},
-		{"GrpTRES", fmt.Sprintf("cpu=%s,mem=%s,node=%s,gres/gpu=%s",
-			usage(group.CPUs, cpus), usage(group.MemoryMiB, memory), usage(group.Nodes, nodes), usage(group.GPUs, gpus))},
-		{"GrpTRESMins", spent.LimitsAndUsed()},
 		{
-			"MaxJobs", when(limits.Max.Jobs != nil, usage(limits.Max.Jobs, running)),
-			"MaxSubmitJobs", when(limits.Max.Submitted != nil, usage(limits.Max.Submitted, submitted)),
+			"GrpJobs", usage(group.Jobs, spent.Running), "GrpJobsAccrue", usage(group.Accruing, spent.Accruing),
+			"GrpSubmitJobs", usage(group.Submitted, spent.Submitted), "GrpWall", spent.Wall(),
+		},
+		{"GrpTRES", spent.HeldOf(group.Resources())},
+		{"GrpTRESMins", spent.LimitsAndUsed()},
+		{"GrpTRESRunMins", spent.RunMinutesOf(group.Minutes)},
+		{
+			"MaxJobs", when(most.Jobs != nil, usage(most.Jobs, spent.Running)),
+			"MaxJobsAccrue", when(most.Accruing != nil, usage(most.Accruing, spent.Accruing)),
+			"MaxSubmitJobs", when(most.Submitted != nil, usage(most.Submitted, spent.Submitted)),
 		},
 		{"MaxJobsPU", bound(limits.PerUser.Jobs), "MaxSubmitJobsPU", bound(limits.PerUser.Submitted), "MaxWallPJ", wall},
-		{"MaxTRESPU", boundTRES(limits.PerUser)},
-		{"MaxTRESPJ", boundTRES(limits.PerJob)},
+		{"MaxTRESPU", boundTRES(limits.PerUser.Resources())},
+		{"MaxTRESPJ", boundTRES(limits.PerJob.Resources())},
+		{"MaxTRESPN", boundTRES(limits.PerJob.PerNode)},
+		{"MaxTRESMinsPJ", boundTRES(limits.PerJob.Minutes)},
+	}
+}
+
+// qosLimitLines returns the lines that only a QOS has.
+func qosLimitLines(limits core.Limits) record {
+	user, account := limits.PerUser, limits.PerAccount
+	return record{
+		{"MinTRESPJ", boundTRES(limits.MinPerJob.Resources())},
+		{"MaxJobsAccruePU", bound(user.Accruing), "MaxTRESRunMinsPU", boundTRES(user.Minutes)},
+		{"MaxJobsPA", bound(account.Jobs), "MaxJobsAccruePA", bound(account.Accruing), "MaxSubmitJobsPA", bound(account.Submitted)},
+		{"MaxTRESPA", boundTRES(account.Resources()), "MaxTRESRunMinsPA", boundTRES(account.Minutes)},
 	}
 }
 
@@ -194,11 +187,13 @@ func usage[N uint32 | uint64](limit *N, used uint64) string {
 	return fmt.Sprintf("%s(%d)", cmp.Or(bound(limit), "N"), used)
 }
 
-func boundTRES(b core.Bounds) string {
-	pairs := []string{
-		"cpu=" + bound(b.CPUs), "mem=" + bound(b.MemoryMiB), "node=" + bound(b.Nodes),
-		"gres/gpu=" + bound(b.GPUs),
+// boundTRES formats a list in the order of Slurm's TRES IDs.
+func boundTRES(list core.Amounts) string {
+	var pairs []string
+	for _, name := range []string{"cpu", "mem", "node", "billing"} {
+		if most := list.Get(name); most != nil {
+			pairs, list = append(pairs, name+"="+bound(most)), list.With(name, nil)
+		}
 	}
-	pairs = slices.DeleteFunc(pairs, func(pair string) bool { return strings.HasSuffix(pair, "=") })
-	return join(append(pairs, slurmfmt.List(slurmfmt.TRES{Gres: b.Gres}.Format(slurmfmt.Units{}))...))
+	return join(append(pairs, slurmfmt.List(string(list))...))
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
 )
@@ -81,7 +83,7 @@ func run(c *cli.Context) error {
 			return err
 		}
 		shares := selectShares(c, annotate(tree, name))
-		ofBudgets := func(f *columns.Field[Share]) bool { return strings.HasPrefix(f.Name, "GrpTRES") }
+		ofBudgets := func(f *columns.Field[Share]) bool { return strings.Contains(f.Name, "TRES") }
 		if slurmcli.WantsDocument(c) || slices.ContainsFunc(layout.Fields(), ofBudgets) {
 			if err := addBalances(c.Context, from, tree, shares); err != nil {
 				return err
@@ -104,10 +106,19 @@ func addBalances(ctx context.Context, from *client.Client, tree []cluster.FairSh
 		return err
 	}
 	sheet, err := balance.Read(ctx, from, spec, tree)
-	for i := 0; err == nil && i < len(shares); i++ {
+	if err != nil {
+		return err
+	}
+	running, err := from.Jobs(ctx, client.JobFilter{States: []core.JobState{core.JobRunning, core.JobSuspended, core.JobCompleting}})
+	if err != nil {
+		return err
+	}
+	spec.Normalize()
+	sheet.CountJobs(cluster.New(spec), running, time.Now())
+	for i := range shares {
 		shares[i].balance = sheet.OfPayer(shares[i].Payer)
 	}
-	return err
+	return nil
 }
 
 func defaultFormat(c *cli.Context) string {
@@ -217,7 +228,7 @@ func Fields() []columns.Field[Share] {
 			return view.Decimal(s.Shares)
 		}),
 		usage,
-		field("TRESRunMins", 30, empty),
+		field("TRESRunMins", 30, func(s Share) string { return s.balance.RunMinutes() }),
 		field("User", 10, func(s Share) string { return s.User }),
 	}
 }
@@ -233,7 +244,7 @@ func sharesJSON(shares []Share) slurmfmt.Object {
 		if s.PartUsed > 0 {
 			level = slurmfmt.Number(s.level())
 		}
-		minutes, used := []object{}, []object{}
+		minutes, used, running := []object{}, []object{}, []object{}
 		for _, resource := range s.balance.Resources {
 			limit := slurmfmt.Infinite()
 			if n := s.balance.Minutes.Of(resource); n >= 0 {
@@ -241,6 +252,7 @@ func sharesJSON(shares []Share) slurmfmt.Object {
 			}
 			minutes = append(minutes, object{"name": resource, "value": limit})
 			used = append(used, object{"name": resource, "value": s.balance.Seconds(resource)})
+			running = append(running, object{"name": resource, "value": s.balance.RunSeconds(resource)})
 		}
 		total += uint64(s.Shares)
 		list = append(list, object{
@@ -249,7 +261,7 @@ func sharesJSON(shares []Share) slurmfmt.Object {
 			"shares": slurmfmt.Number(s.Shares), "shares_normalized": slurmfmt.Number(s.Part),
 			"effective_usage": slurmfmt.Number(s.PartUsed), "usage_normalized": slurmfmt.Number(s.normalizedUsage()),
 			"fairshare": object{"factor": factor, "level": level},
-			"tres":      object{"run_seconds": []any{}, "group_minutes": minutes, "usage": used},
+			"tres":      object{"run_seconds": running, "group_minutes": minutes, "usage": used},
 		})
 	}
 	return object{"shares": list, "total_shares": total}
