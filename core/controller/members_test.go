@@ -40,7 +40,8 @@ func TestControllerThatOnlyJoinsWaitsForTheOperator(t *testing.T) {
 		m := memberCalled(leader, "ctl-2")
 		return m.GetApiAddress() == waiting.APIAddress() && m.GetVersion() == "test" && m.GetLastContact() != nil
 	})
-	if m := memberCalled(waiting, "ctl-1"); m.GetRole() != "leader" || m.GetHealth() != "unknown" {
+	until(t, "the non-voter knows the leader", func() bool { return memberCalled(waiting, "ctl-1").GetRole() == "leader" })
+	if m := memberCalled(waiting, "ctl-1"); m.GetHealth() != "unknown" {
 		t.Errorf("a non-voter says of the leader: %v", m)
 	}
 
