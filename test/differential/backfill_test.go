@@ -34,8 +34,8 @@ func (s *scenario) isAhead(o outcome, a, b string) bool {
 	switch {
 	case s.sets("preempt/qos") && first.QOS != second.QOS:
 		return first.QOS == "fast"
-	case s.sets("PriorityTier") && first.Partition != second.Partition:
-		return first.Partition == "high"
+	case s.sets("PriorityTier") && strings.Contains(first.Partition, "high") != strings.Contains(second.Partition, "high"):
+		return strings.Contains(first.Partition, "high")
 	}
 	a, b = leaderOf(a), leaderOf(b)
 	return len(a) < len(b) || len(a) == len(b) && a < b

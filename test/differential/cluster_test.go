@@ -52,6 +52,7 @@ func onRowel(t *testing.T, r *recording) transcript {
 	defer os.RemoveAll(dir)
 	writeFile(t, dir+"/accounts.cfg", r.Accounts)
 	writeFile(t, dir+"/qos.txt", r.QOS)
+	writeJSON(t, dir+"/slurm.json", r.Slurm)
 	testguest.LinkCodeCache(t, dir+"/ctl/cache")
 	return runCluster(t, dir, "rowel", r.Scenario, "ROWEL="+testenv.Binary(t))
 }

@@ -86,13 +86,33 @@ func sameOthers(d *difference) bool {
 func firstDifference(s step, slurm, rowel outcome) (name, field string) {
 	if (slurm.Refusal == "") != (rowel.Refusal == "") {
 		return s.Job, "refusal"
+	} else if !slices.Equal(slurm.Listed, rowel.Listed) {
+		return "", fmt.Sprint("listed partitions ", slurm.Listed, rowel.Listed)
 	}
 	for _, name := range append([]string{s.Job}, slices.Sorted(maps.Keys(slurm.Jobs))...) {
 		if field := differingField(slurm.Jobs[name], rowel.Jobs[name]); field != "" {
 			return name, field
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(rowel.Jobs)) {
+		if rowel.hasFalseReason(name, slurm.Jobs[name]) {
+			return name, "reason"
+		}
+	}
 	return "", ""
+}
+
+// hasFalseReason reports whether a pending job has no reason, or blames an idle cluster where Slurm names a limit. If
+// several reasons are true, the systems may give different ones.
+func (o outcome) hasFalseReason(name string, slurm job) bool {
+	j := o.Jobs[name]
+	busy := slices.ContainsFunc(slices.Collect(maps.Values(o.Jobs)), func(other job) bool { return other.State == "RUNNING" })
+	return j.State == "PENDING" && !j.Requeued && (j.Reason == "None" || j.Reason == "Resources" && slurm.limited() && !busy)
+}
+
+// limited reports whether the job waits for a limit or a budget.
+func (j job) limited() bool {
+	return strings.HasPrefix(j.Reason, "QOS") || strings.HasPrefix(j.Reason, "Assoc") || strings.HasPrefix(j.Reason, "Max")
 }
 
 // finalDifference leaves out requeued jobs: Slurm does not record the end of one that it was keeping back.
@@ -110,10 +130,12 @@ func finalDifference(steps []step, outcomes []outcome, slurm, rowel map[string]s
 
 // differingField leaves out the pending reason and the choice of nodes.
 func differingField(a, b job) string {
+	// Of a list, Rowel leaves out the partitions that refuse the job. Cancelled, it shows the one that Slurm tried last.
+	listed := a.Nodes == "" && (a.State == "CANCELLED" || strings.Contains(a.Partition, ","))
 	switch {
 	case a.State != b.State || a.Requeued != b.Requeued:
 		return "state"
-	case a.Partition != b.Partition || a.QOS != b.QOS || a.Account != b.Account:
+	case a.Partition != b.Partition && !listed || a.QOS != b.QOS || a.Account != b.Account:
 		return "association"
 	case a.State != "RUNNING":
 		return ""

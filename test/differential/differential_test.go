@@ -67,19 +67,61 @@ func TestSeeds(t *testing.T) {
 			if *record {
 				writeJSON(t, "testdata/"+name+".json", r)
 			}
-			result := compare(r, onRowel(t, r))
-			t.Logf("%d steps agree; intended differences: %v", result.agreed, result.intended)
-			for _, d := range result.unexplained {
-				s := r.Scenario
-				if *shrink {
-					s, d = smallest(s, d, func(s *scenario) []difference {
-						r := onSlurm(t, s)
-						return compare(r, onRowel(t, r)).unexplained
-					})
-				}
-				t.Error(d.report(s))
-			}
+			judge(t, r, onRowel(t, r))
 		})
+	}
+}
+
+// TestRuleSeeds plays all the seeds of each site that has one of -seeds.
+func TestRuleSeeds(t *testing.T) {
+	if *seeds == "" {
+		return
+	}
+	set, err := core.ParseArray(*seeds)
+	must(t, err)
+	var firsts []int
+	for seed := range set.Indices.All() {
+		firsts = append(firsts, (int(seed)-1)/seedsPerSite*seedsPerSite+1)
+	}
+	for _, first := range slices.Compact(firsts) {
+		name := fmt.Sprint(first, "-", first+seedsPerSite-1)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := onSlurm(t, generateRules(uint64(first)))
+			if *record {
+				writeJSON(t, "testdata/rules-"+name+".json", r)
+			}
+			t.Run("rowel", func(t *testing.T) {
+				rowel := onRowel(t, r)
+				for i := range seedsPerSite {
+					t.Run(fmt.Sprint(first+i), func(t *testing.T) { judge(t, r.round(i), rowel.round(i)) })
+				}
+			})
+		})
+	}
+}
+
+func (r recording) round(i int) *recording {
+	s := *r.Scenario
+	s.Rounds = s.Rounds[i : i+1]
+	r.Scenario, r.Slurm = &s, r.Slurm.round(i)
+	return &r
+}
+
+func (t transcript) round(i int) transcript { return transcript{t.Rounds[i : i+1], t.Final} }
+
+func judge(t *testing.T, r *recording, rowel transcript) {
+	result := compare(r, rowel)
+	t.Logf("%d steps agree; intended differences: %v", result.agreed, result.intended)
+	for _, d := range result.unexplained {
+		s := r.Scenario
+		if *shrink {
+			s, d = smallest(s, d, func(s *scenario) []difference {
+				r := onSlurm(t, s)
+				return compare(r, onRowel(t, r)).unexplained
+			})
+		}
+		t.Error(d.report(s))
 	}
 }
 

@@ -1,6 +1,7 @@
 package differential
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -44,7 +45,7 @@ var intended = []exception{
 		"reserved limits",
 		"A waiting job's backfill reservation also keeps room for it under its limits. Slurm lets later jobs use that up.",
 		func(s *scenario, d *difference) bool {
-			reason, limits := d.rowel.Jobs[d.job].Reason, strings.Join(s.Accounting, " ")
+			reason, limits := d.rowel.Jobs[d.job].Reason, fmt.Sprint(s.Accounting, s.Rounds[d.round][:d.step+1])
 			return d.slurm.Jobs[d.job].State == "RUNNING" && (reason == "Policy" || reason == "Priority") &&
 				(strings.Contains(limits, "Grp") || strings.Contains(limits, "PerUser") || strings.Contains(limits, "MaxJobs"))
 		},
@@ -99,10 +100,13 @@ var intended = []exception{
 	{
 		"early refusal",
 		"A job that could never start, because of the size of the nodes or a limit with `DenyOnLimit`, is refused. Slurm often leaves it pending.",
-		func(_ *scenario, d *difference) bool {
+		func(s *scenario, d *difference) bool {
 			j := d.slurm.Jobs[d.job]
 			queued := slices.Contains([]string{"Resources", "Priority", "Licenses", "None"}, j.Reason)
 			says := func(text string) bool { return strings.Contains(d.rowel.Refusal, text) }
+			if says("accounting/QOS policy") && !s.deniesOnLimit(j.QOS) {
+				return false
+			}
 			impossible := says("counts whole nodes") || says("needs its own nodes") || says("components together")
 			return d.field == "refusal" && d.rowel.Refusal != "" && j.State == "PENDING" &&
 				(!queued || says("maximum time limit") || len(d.components) > 1 && impossible)
@@ -184,7 +188,7 @@ var intended = []exception{
 		"A new job does not delay the first waiting job of another partition, even by seconds. Slurm may start it.",
 		func(_ *scenario, d *difference) bool {
 			j := d.rowel.Jobs[d.job]
-			return d.slurm.Jobs[d.job].State == "RUNNING" && j.State == "PENDING" && d.job == d.played.Job &&
+			return d.slurm.Jobs[d.job].State == "RUNNING" && j.State == "PENDING" && !j.limited() && d.job == d.played.Job &&
 				slices.ContainsFunc(slices.Collect(maps.Values(d.slurm.Jobs)), func(other job) bool {
 					return other.Reason == "Resources" && other.Partition != j.Partition
 				})
@@ -220,6 +224,12 @@ var intended = []exception{
 
 func (s *scenario) sets(word string) bool {
 	return strings.Contains(strings.Join(s.Settings, " "), word)
+}
+
+func (s *scenario) deniesOnLimit(qos string) bool {
+	return !slices.ContainsFunc(s.Accounting, func(line string) bool {
+		return strings.HasSuffix(line, "Flags-=DenyOnLimit") && strings.Contains(line, qos)
+	})
 }
 
 func (s *scenario) threaded() bool { return strings.Contains(s.Nodes[0], "ThreadsPerCore=2") }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -18,6 +19,7 @@ import (
 type outcome struct {
 	Refusal string         `json:",omitempty"`
 	Jobs    map[string]job // those of the round, by name
+	Listed  []string       `json:",omitempty"` // the partitions that sinfo shows to the user of a "list"
 
 	Shares map[string][]share `json:",omitempty"` // of the running jobs, by name; Rowel only
 }
@@ -63,8 +65,14 @@ func play(system string) error {
 		return err
 	}
 	p, result := player{slurm: system == "slurm", all: map[string]string{}, locks: map[string]*os.File{}}, transcript{}
-	for _, round := range s.Rounds {
-		outcomes, err := p.round(round)
+	recorded := transcript{Rounds: make([][]outcome, len(s.Rounds))}
+	if !p.slurm {
+		if err := readJSON("slurm.json", &recorded); err != nil {
+			return err
+		}
+	}
+	for i, round := range s.Rounds {
+		outcomes, err := p.round(round, recorded.Rounds[i])
 		if err != nil {
 			return err
 		}
@@ -78,15 +86,29 @@ func play(system string) error {
 	return os.WriteFile("transcript.json", data, 0o644)
 }
 
-func (p *player) round(steps []step) (outcomes []outcome, err error) {
+// round plays the steps. On Rowel, recorded has Slurm's outcomes for as long as Rowel's are the same.
+func (p *player) round(steps []step, recorded []outcome) (outcomes []outcome, err error) {
 	p.ids = map[string]string{}
-	for _, s := range steps {
+	for i, s := range steps {
 		var o outcome
 		if o.Refusal, err = p.perform(s); err != nil {
 			return nil, err
 		}
+		if s.Verb == "list" {
+			if o.Listed, err = partitionsOf(s.User); err != nil {
+				return nil, err
+			}
+		}
 		if o.Jobs, err = p.settle(); err != nil {
 			return nil, fmt.Errorf("after %v: %w", s, err)
+		}
+		if recorded != nil {
+			if o.Jobs, err = p.awaitBudgets(o.Jobs, recorded[i].Jobs); err != nil {
+				return nil, err
+			}
+			if _, field := firstDifference(s, recorded[i], o); field != "" && (s.Verb != "probe" || uncounted(o.Jobs, recorded[i].Jobs)) {
+				recorded = nil
+			}
 		}
 		if o.Shares, err = p.shares(o.Jobs); err != nil {
 			return nil, err
@@ -105,7 +127,34 @@ func (p *player) round(steps []step) (outcomes []outcome, err error) {
 		_, _ = run("root", "scancel", wholeJobs(p.ids)...)
 	}
 	_, err = p.settle()
+	p.undo(steps)
 	return outcomes, err
+}
+
+// undo restores the site after a round. A command fails if its edit was refused, or is already undone.
+func (p *player) undo(steps []step) {
+	done := map[string]bool{}
+	for _, s := range steps {
+		if undone, ok := s.undo(); ok && !done[undone.String()] {
+			done[undone.String()] = true
+			p.edit(undone)
+		}
+	}
+}
+
+func (p *player) edit(s step) (refusal string) {
+	if _, err := run(s.User, s.Words[0], s.Words[1:]...); err != nil {
+		return err.Error()
+	}
+	if p.slurm && s.Words[0] == "sacctmgr" {
+		time.Sleep(500 * time.Millisecond) // slurmdbd tells slurmctld afterwards
+	}
+	return ""
+}
+
+func partitionsOf(user string) ([]string, error) {
+	out, err := run(user, "sinfo", "-h", "-o", "%R")
+	return slices.Compact(slices.Sorted(strings.FieldsSeq(out))), err
 }
 
 // wholeJobs returns the IDs without those of later components.
@@ -130,14 +179,17 @@ func (p *player) remove(jobs map[string]job, selected func(name string) bool) (e
 
 // perform runs a step's command and returns its error message, if any.
 func (p *player) perform(s step) (refusal string, err error) {
+	if s.submits() {
+		return p.submit(s)
+	} else if s.Verb == "edit" {
+		return p.edit(s), nil
+	}
 	jobs, err := p.queue()
 	if err != nil {
 		return "", err
 	}
 	var refused error
 	switch id, state := p.ids[s.Job], jobs[s.Job].State; {
-	case s.submits():
-		return p.submit(s)
 	case s.Verb == "exit" && state == "RUNNING":
 		_, err = p.locks[s.Job].WriteString(s.Words[0])
 		err = errors.Join(err, p.locks[s.Job].Close(), await("the exit of "+s.Job, func() bool {
@@ -206,11 +258,32 @@ func (p *player) settle() (jobs map[string]job, err error) {
 	return jobs, errors.Join(err, late)
 }
 
+// awaitBudgets gives Rowel's automation time to count a new budget or a refund, and returns the jobs afterwards.
+func (p *player) awaitBudgets(jobs, slurm map[string]job) (_ map[string]job, err error) {
+	for late := time.Now().Add(patience / 2); err == nil && uncounted(jobs, slurm) && time.Now().Before(late); {
+		time.Sleep(time.Second)
+		jobs, err = p.settle()
+	}
+	return jobs, err
+}
+
+var budgetReason = regexp.MustCompile(`Grp((CPU|Mem|Memory|Node|GRES|License|Billing)Minutes|Wall)`)
+
+// uncounted reports whether a job waits for a budget in Rowel, and runs in Slurm.
+func uncounted(rowel, slurm map[string]job) bool {
+	for name, j := range rowel {
+		if j.State == "PENDING" && budgetReason.MatchString(j.Reason) && slurm[name].State == "RUNNING" {
+			return true
+		}
+	}
+	return false
+}
+
 // awaitCycle returns once the scheduler has considered the queue, or has changed it.
 func (p *player) awaitCycle(jobs map[string]job) error {
 	if p.slurm { // both of its schedulers run every second
-		for range 8 {
-			time.Sleep(300 * time.Millisecond)
+		for _, pause := range []time.Duration{300 * time.Millisecond, 2100 * time.Millisecond} {
+			time.Sleep(pause)
 			if now, err := p.queue(); err != nil || !maps.Equal(now, jobs) {
 				return err
 			}

@@ -19,10 +19,10 @@ type scenario struct {
 // step is one command. Both systems choose among equal nodes as they like, so only a job that names its nodes stays in
 // the queue. Any other is a probe, which is cancelled once its outcome is noted.
 type step struct {
-	Verb  string // submit, probe, cancel, exit, hold, release or update
+	Verb  string // submit, probe, cancel, exit, hold, release or update; edit or list, which have no job
 	Job   string
 	User  string   `json:",omitempty"`
-	Words []string `json:",omitempty"` // options, an exit code or changes
+	Words []string `json:",omitempty"` // options, an exit code, changes or a command
 }
 
 func (s step) String() string {

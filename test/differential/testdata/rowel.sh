@@ -8,6 +8,7 @@ mkdir bin # the build's directory may be closed to other users
 for suffix in "" -lite; do
 	touch bin/rowel$suffix && mount --bind "$ROWEL$suffix" bin/rowel$suffix
 done
+ln -s "${ROWEL%/*}/../plugins" bin/plugins # from "make plugins"; budgets need one
 rowel slurm-links bin >/dev/null
 rowel import slurm slurm.conf --accounts accounts.cfg --qos qos.txt >import.log 2>&1
 if [[ $RESERVED ]]; then
