@@ -133,12 +133,13 @@ func (q *Queue) reassess(c *cohort) {
 	timed := q.Timed
 	q.Timed = false
 	requests, refusal := q.assess(c.submitted)
+	c.others = nil
 	if len(requests) > 1 {
 		q.orderAlternatives(requests)
 		requests = q.affordableOnly(requests)
+		c.others = requests[1:]
 	}
 	next := requests[0]
-	c.others = requests[1:]
 	c.reserved, q.Timed = q.Timed, q.Timed || timed
 	old, fresh := &c.request, c.generation != q.generation
 	if fresh {

@@ -27,6 +27,7 @@ type variantKey struct {
 type variants struct {
 	current, previous map[variantKey]*core.JobSpec
 	single            [1]*core.JobSpec
+	assessed          [1]Request
 }
 
 func (v *variants) nextCycle() { v.previous, v.current = v.current, map[variantKey]*core.JobSpec{} }
@@ -83,12 +84,12 @@ func (a *Assessor) variantsOf(spec *core.JobSpec) (specs []*core.JobSpec) {
 }
 
 // assess returns a request for each partition in which a job may start: the variant that has room first there. If there
-// is none, it returns one request with the Count 0, and perhaps a reason.
+// is none, it returns one request with the Count 0, and perhaps a reason. A single request is valid until the next call.
 func (a *Assessor) assess(submitted *core.JobSpec) (requests []Request, reason cluster.Verdict) {
 	specs := a.variantsOf(submitted)
 	if len(specs) == 1 {
-		r, reason := a.assessVariant(submitted, specs[0])
-		return []Request{r}, reason
+		a.variants.assessed[0], reason = a.assessVariant(submitted, specs[0])
+		return a.variants.assessed[:], reason
 	}
 	a.volatile = true
 	var waiting Request
