@@ -124,7 +124,7 @@ func (r *Rules) BudgetsOf(job *core.JobSpec) (budgets []*core.Allowance) {
 }
 
 // addBudgets limits each job to the whole of its budgets if a QOS has DenyOnLimit itself, so that a larger job is refused.
-// The wall time of a QOS also bounds the default time limit where such jobs would wait.
+// A budget of wall time also bounds the default time limit where such jobs would wait.
 func (c *Class) addBudgets(r *Rules, key Key) {
 	if !r.hasBudgets || c.Partition == nil {
 		return
@@ -135,7 +135,7 @@ func (c *Class) addBudgets(r *Rules, key Key) {
 	for _, a := range r.BudgetsOf(&core.JobSpec{Partition: key.Partition, Account: key.Account, QOS: key.QOS, User: key.User}) {
 		l := Limit{Most: uint64(a.Budget), Reason: budgetReason(a), perJob: true}
 		l.Count, _ = CountOf(a.Holder)
-		if a.Resource == core.ResourceWall && l.Scope == OfQOS && (denies || c.waits) && l.Most <= uint64(core.MaxTimeLimit/time.Second) {
+		if a.Resource == core.ResourceWall && (denies || c.waits) && l.Most <= uint64(core.MaxTimeLimit/time.Second) {
 			l.Measure = Wall
 			c.perJob = append(c.perJob, l)
 		} else if a.Resource != core.ResourceWall && denies && a.Budget != waived {

@@ -133,3 +133,17 @@ func TestDenyOnLimitRefusesAJobThatExceedsAWholeBudget(t *testing.T) {
 	id := r.submit(job(func(s *core.JobSpec) { s.TimeLimit = core.Unlimited }))[0]
 	want(t, "default time limit", r.View().Job(id).Spec.TimeLimit, 59*time.Minute)
 }
+
+func TestWallBudgetOfAnyHolderBoundsTheTimeLimit(t *testing.T) {
+	for holder := range 3 {
+		r := budgeted(t, func(qos *core.QOS, account, member *core.Limits) {
+			qos.DenyOnLimit = new(true)
+			[]*core.Limits{&qos.Limits, account, member}[holder].Budget = "wall=50"
+		})
+		id := r.submit(job(func(s *core.JobSpec) { s.TimeLimit = core.Unlimited }))[0]
+		spec := *r.View().Job(id).Spec
+		want(t, "the default", spec.TimeLimit, 50*time.Minute)
+		spec.TimeLimit = time.Hour
+		want(t, "a longer job", core.KindOf(r.View().Rules().Class(cluster.KeyOf(&spec)).Admit(&spec)), core.Denied)
+	}
+}
