@@ -22,7 +22,7 @@ func componentProblem(leader, other *core.Job) string {
 	case leader.State.Terminal() && (active(other) || other.State == core.JobPending):
 		return "a component is left after its job has ended"
 	case leader.StartedAt.IsZero() || other.StartedAt.IsZero():
-	case !leader.StartedAt.Equal(other.StartedAt):
+	case active(leader) && active(other) && !leader.StartedAt.Equal(other.StartedAt): // the end records a delayed launch
 		return "the components started at different times"
 	case leader.Placements[0].Node == other.Placements[0].Node:
 		return "the components share a node"
@@ -98,6 +98,7 @@ func TestComponentCheckerFindsAJobThatIsTornApart(t *testing.T) {
 		"one started":     {running, record(core.JobPending, 1, 0, ""), false},
 		"another attempt": {running, record(core.JobRunning, 2, 1, "n2"), false},
 		"another time":    {running, record(core.JobRunning, 1, 2, "n2"), false},
+		"launched late":   {record(core.JobCompleted, 1, 5, "n1"), record(core.JobCompleting, 1, 1, "n2"), true},
 		"one node":        {running, running, false},
 		"left running":    {ended, record(core.JobRunning, 1, 1, "n2"), false},
 		"left pending":    {ended, record(core.JobPending, 1, 0, ""), false},
