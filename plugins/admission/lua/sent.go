@@ -127,7 +127,7 @@ func (d *descriptor) restoreNodes() {
 	case d.hasOption("nodes"):
 	case d.NodeList != "" && !d.IsGiven("nodes"):
 		d.sent["min_nodes"] = lua.LNumber(d.Nodes)
-	case d.hasOption("gpus") && d.hasOption("gpus-per-node", "gres") && abi.Count(d.Gres, "gpu") > 0:
+	case d.nodesFollowGPUs():
 		d.sent["min_nodes"], d.sent["max_nodes"] = lua.LNumber(d.Nodes), lua.LNumber(d.Nodes)
 	case d.Nodes == 1 && (d.tasksFollowLayout() || d.tasksFollowGPUs() || d.hasOption("ntasks-per-gpu")):
 		d.sent["min_nodes"], d.sent["max_nodes"] = noVal, noVal
@@ -147,6 +147,10 @@ func (d *descriptor) tasksFollowLayout() bool {
 		!d.hasOption("ntasks", "ntasks-per-node") && d.Tasks <= d.Nodes*max(d.SocketsPerNode, 1)*perSocket
 }
 
+func (d *descriptor) nodesFollowGPUs() bool {
+	return !d.hasOption("nodes") && d.hasOption("gpus") && d.hasOption("gpus-per-node", "gres") && abi.Count(d.Gres, "gpu") > 0
+}
+
 func (d *descriptor) tasksFollowGPUs() bool {
 	return !d.hasOption("ntasks") && (d.hasOption("gpus") && d.GresPerTask != "" ||
 		d.hasOption("ntasks-per-gpu") && abi.Count(d.GresPerJob+","+d.Gres, "gpu") > 0)
@@ -154,8 +158,8 @@ func (d *descriptor) tasksFollowGPUs() bool {
 
 // restoreTasks reports whether Slurm counts the number of tasks as given.
 func (d *descriptor) restoreTasks() (given bool) {
-	isRange := d.IsGiven("nodes") && d.MaxNodes > d.Nodes
-	leastCPUs := lua.LNumber(d.CPUsPerTask) // Slurm's estimate without a task count
+	isRange := d.IsGiven("nodes") && d.MaxNodes > d.Nodes || d.nodesFollowGPUs() // neither counts for Slurm's estimate
+	leastCPUs := lua.LNumber(d.CPUsPerTask)                                      // Slurm's estimate without a task count
 	if !isRange {
 		leastCPUs *= lua.LNumber(d.Nodes)
 	}
