@@ -14,8 +14,8 @@ import (
 )
 
 // cohort holds the assessment shared by pending jobs with the same owner and request.
+// It fills one cache line, which is all that a pass over the queue reads.
 type cohort struct {
-	// A pass over the queue reads only these, which share a cache line.
 	update      uint64 // the last Queue.Updates that refreshed it
 	entry       Entry  // without Record and Priority
 	association uint32 // of the request, which decides its priority
@@ -23,11 +23,17 @@ type cohort struct {
 	limited     bool   // request.Takes is not empty
 	licensed    bool   // it includes licenses
 	reserved    bool   // an advance reservation restricts its jobs; see Assessor.Timed
-	generation  uint64 // of the caches that its numbers refer to
-	version     uint32 // changes with the reason; never 0 once assessed
 	volatile    bool   // depends on the time or on running jobs, so every cycle assesses it again
+	awaits      bool   // request.awaits is set
+	version     uint32 // changes with the reason; never 0 once assessed
 	affordable  uint32 // how many starts the allowances of its account leave room for
+	generation  uint64 // of the caches that its numbers refer to
 
+	*assessment
+}
+
+// assessment is the rest of a cohort.
+type assessment struct {
 	submitted *core.JobSpec
 	request   Request
 	others    []Request // in its other partitions
@@ -58,7 +64,7 @@ func (cs *cohorts) of(spec *core.JobSpec) *cohort {
 	hash := cs.hash(spec)
 	c := cs.known[hash]
 	if c == nil || !sameRequest(c.submitted, spec) {
-		c = &cohort{submitted: spec}
+		c = &cohort{assessment: &assessment{submitted: spec}}
 		cs.known[hash] = c
 	}
 	return c
@@ -164,7 +170,7 @@ func (q *Queue) reassess(c *cohort) {
 			c.entry.Kind = q.Groups.number(k)
 		}
 	}
-	c.limited = len(next.Takes) > 0
+	c.limited, c.awaits = len(next.Takes) > 0, next.awaits != nil
 	c.licensed = slices.ContainsFunc(next.Takes, func(t cluster.Take) bool { return t.Scope == cluster.OfLicense })
 	if !q.volatile {
 		q.watches.add(&q.associations, c.association, next.Takes, q.Limits.Usage)

@@ -16,7 +16,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	a.begin(scope)
 	a.resetCaches()
 	e := core.Explanation{Job: job, Total: uint32(len(a.Nodes.List)), Reason: job.Reason, Message: job.Message, Coded: job.Coded}
-	var assessed cohort
+	assessed := cohort{assessment: &assessment{}}
 	ready := checkReady(job, scope.Now, &arrayCounts{source: scope.Source})
 	if assessed.refusal = ready.reason; ready.starts > 0 {
 		var requests []Request

@@ -150,7 +150,7 @@ func (q *Queue) visit(record uint32, arrays *arrayCounts) (Entry, marks) {
 func (q *Queue) entryOf(record uint32) Entry {
 	r := &q.records.list[record]
 	c := r.cohort
-	if !c.eligible && !c.licensed && c.request.awaits == nil {
+	if !c.eligible && !c.licensed && !c.awaits {
 		return Entry{}
 	}
 	e := c.entry
@@ -160,7 +160,7 @@ func (q *Queue) entryOf(record uint32) Entry {
 		q.licenses.noteComponent(Rank{c.request.Tier, e.Priority, r.job.HetLeader()})
 	}
 	if !c.eligible {
-		if c.request.awaits != nil {
+		if c.awaits {
 			q.claimParts(&c.request, Rank{c.request.Tier, e.Priority, r.id})
 		}
 		if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense && !component {
