@@ -100,6 +100,8 @@ func readPartition(d *json.Decoder, p *abi.Partition) {
 			p.MaxMemPerCPU = d.Uint()
 		case "max_mem_per_node_mib":
 			p.MaxMemPerNode = d.Uint()
+		case "max_cpus_per_node":
+			p.MaxCPUsPerNode = uint32(d.Uint())
 		case "jobs_per_cpu":
 			p.JobsPerCPU = uint32(d.Uint())
 		case "force_oversubscribe":
@@ -123,7 +125,9 @@ func readAccess(d *json.Decoder) *abi.Access {
 	if !v.Exists() {
 		return nil
 	}
-	return &abi.Access{Accounts: v.Get("accounts").Texts(), Users: v.Get("users").Texts(), QOS: v.Get("qos").Texts()}
+	return &abi.Access{
+		Accounts: v.Get("accounts").Texts(), Users: v.Get("users").Texts(), QOS: v.Get("qos").Texts(), Groups: v.Get("groups").Texts(),
+	}
 }
 
 func readReservation(d *json.Decoder, r *abi.Reservation) {

@@ -48,7 +48,7 @@ func (r *Room) admissionRequest(view *state.View, c *candidate, inputs []string)
 func addAccess(request *abi.AdmissionRequest, spec *core.ClusterSpec) {
 	request.Partitions = slices.Clone(request.Partitions)
 	for i, p := range spec.Partitions {
-		request.Partitions[i].Allow, request.Partitions[i].Deny = accessOf(p.Allow), accessOf(p.Deny)
+		request.Partitions[i].Allow, request.Partitions[i].Deny = new(abi.Access(p.Allow)), new(abi.Access(p.Deny))
 	}
 	for _, reserved := range spec.Reservations {
 		reserved = reserved.At(time.Now())
@@ -88,7 +88,7 @@ func summarizePartition(view *state.View, p *core.Partition) abi.Partition {
 		DefaultMemPerCPU: rules.DefaultMemory.PerCPU, DefaultMemPerNode: rules.DefaultMemory.PerNode,
 		MaxMemPerCPU: rules.MaxMemory.PerCPU, MaxMemPerNode: rules.MaxMemory.PerNode,
 		JobsPerCPU: rules.Oversubscribe.Jobs, ForceOversubscribe: rules.Oversubscribe.Force,
-		Tier: p.Tier, Priority: p.Priority, QOS: p.QOS, NodeList: p.Nodes,
+		Tier: p.Tier, Priority: p.Priority, QOS: p.QOS, NodeList: p.Nodes, MaxCPUsPerNode: p.MaxCPUsPerNode,
 	}
 	partition, err := view.Rules().Partition(p.Name)
 	if err != nil {
@@ -116,8 +116,4 @@ func maxGres(a, b core.Gres) core.Gres {
 		return a
 	}
 	return a.Plus(b.Minus(a))
-}
-
-func accessOf(a core.Access) *abi.Access {
-	return &abi.Access{Accounts: a.Accounts, Users: a.Users, QOS: a.QOS}
 }

@@ -109,6 +109,9 @@ type Partition struct {
 	DefaultMemPerNode  uint64 `json:"default_mem_per_node_mib,omitempty"`
 	MaxMemPerCPU       uint64 `json:"max_mem_per_cpu_mib,omitempty"`
 	MaxMemPerNode      uint64 `json:"max_mem_per_node_mib,omitempty"`
+
+	// Since ABI 1.5.
+	MaxCPUsPerNode uint32 `json:"max_cpus_per_node,omitempty"` // of all its jobs together
 }
 
 // Access is the allow list or the deny list of a partition.
@@ -116,6 +119,8 @@ type Access struct {
 	Accounts []string `json:"accounts,omitempty"`
 	Users    []string `json:"users,omitempty"`
 	QOS      []string `json:"qos,omitempty"`
+
+	Groups []string `json:"groups,omitempty"` // Unix groups; since ABI 1.5
 }
 
 // Reservation is a reservation of the cluster's specification.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -58,12 +59,12 @@ func partitionFields(p *abi.Partition) map[string]lua.LValue {
 		"max_nodes": maxNodes, "max_nodes_orig": maxNodes,
 		"total_nodes": lua.LNumber(p.Nodes), "total_cpus": lua.LNumber(p.TotalCPUs),
 		"priority_tier": lua.LNumber(p.Tier), "priority": lua.LNumber(p.Tier), "priority_job_factor": lua.LNumber(p.Priority),
-		"allow_accounts": commaList(p.Allow.Accounts), "allow_qos": commaList(p.Allow.QOS),
+		"allow_accounts": commaList(p.Allow.Accounts), "allow_qos": commaList(p.Allow.QOS), "allow_groups": commaList(p.Allow.Groups),
 		"deny_accounts": commaList(p.Deny.Accounts), "deny_qos": commaList(p.Deny.QOS),
 		"def_mem_per_cpu": lua.LNil, "def_mem_per_node": lua.LNumber(p.DefaultMemPerNode),
 		"max_share": lua.LNumber(maxShare), "max_oversubscribe": lua.LNumber(maxShare),
 		"max_mem_per_cpu": lua.LNil, "max_mem_per_node": lua.LNumber(p.MaxMemPerNode),
-		"max_cpus_per_node": infinite, "max_cpus_per_socket": infinite, // Rowel's partitions have neither limit
+		"max_cpus_per_node": lua.LNumber(cmp.Or(p.MaxCPUsPerNode, math.MaxUint32)), "max_cpus_per_socket": infinite,
 	}
 	if p.MaxMemPerCPU > 0 {
 		values["max_mem_per_cpu"], values["max_mem_per_node"] = lua.LNumber(p.MaxMemPerCPU), lua.LNil
