@@ -12,7 +12,7 @@ import (
 type Level struct {
 	Tier    uint32 // of the partition
 	QOS     string
-	Preempt string // what becomes of jobs that make way: never core.PreemptOff, but empty
+	Preempt string // what becomes of jobs that be preempted: never core.PreemptOff, but empty
 	QOSOnly bool   // a higher tier alone does not preempt its jobs
 
 	// Also is a further level that must make way, for a running heterogeneous job whose components differ.

@@ -157,7 +157,7 @@ func (h *hetJob) assign(sets [][]uint64, at int64, rank func(int, uint32) pair) 
 	return nodes
 }
 
-// preempt has others make way for all components, or keeps their places where they are doing so.
+// preempt has others be preempted for all components, or keeps their places where they are doing so.
 func (h *hetJob) preempt() bool {
 	c := h.c
 	mayPreempt := func(job uint32) bool { return h.above[c.Jobs.Level[job]] }
