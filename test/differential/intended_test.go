@@ -212,14 +212,6 @@ var intended = []exception{
 				(strings.HasPrefix(reason, "QOS") || strings.HasPrefix(reason, "Assoc"))
 		},
 	},
-	{
-		"longer than its reservation",
-		"A job whose time limit is longer than a reservation without `shorten_jobs` is refused. Slurm starts it, and " +
-			"ends it with the reservation.",
-		func(_ *scenario, d *difference) bool {
-			return d.field == "refusal" && strings.Contains(d.rowel.Refusal, "longer than reservation")
-		},
-	},
 }
 
 func (s *scenario) sets(word string) bool {

@@ -11,8 +11,8 @@ done
 ln -s "${ROWEL%/*}/../plugins" bin/plugins # from "make plugins"; budgets need one
 rowel slurm-links bin >/dev/null
 rowel import slurm slurm.conf --accounts accounts.cfg --qos qos.txt >import.log 2>&1
-if [[ $RESERVED ]]; then
-	printf 'reservation "booked" {\nnodes = "%s"\nusers = ["ann"]\nstart = "%s"\nend = "%s"\n}\n' \
+if [[ $RESERVED ]]; then # as "scontrol create" makes it
+	printf 'reservation "booked" {\nnodes = "%s"\nusers = ["ann"]\nshorten_jobs = true\nstart = "%s"\nend = "%s"\n}\n' \
 		"$RESERVED" "$(date -Is -d '-1 min')" "$(date -Is -d '+1 year')" >>rowel-import/spec.hcl
 fi
 
