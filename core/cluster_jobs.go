@@ -38,7 +38,7 @@ type JobRules struct {
 	RequeueFinishedElements *bool `json:"requeue_finished_elements,omitempty"` // also of an array that has unfinished ones
 
 	// DenyOnLimit refuses a job that alone exceeds a limit; otherwise it waits. It requires feature level 6. Unset, it is
-	// false only in strict mode.
+	// false only in strict mode, and there only if the cluster entered that mode at level 6 or later.
 	DenyOnLimit *bool `json:"deny_on_limit,omitempty"`
 
 	// These require feature level 6. JobRulesOf has their defaults.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -65,11 +66,14 @@ type Class struct {
 }
 
 // Class returns what the rules say of a key. It is made anew each time: see Classes.
-func (r *Rules) Class(key Key) *Class {
+func (r *Rules) Class(key Key) *Class { return r.class(key, false) }
+
+func (r *Rules) class(key Key, denyByDefault bool) *Class {
 	c := &Class{Partition: r.partitions[key.Partition], licenses: r.licenses}
 	c.Level = r.levelOf(c.Partition, key.QOS)
 	if c.Partition != nil {
-		c.addQOS(r.qos[key.QOS], r.qos[c.Partition.QOS], key)
+		denies := cmp.Or(c.Partition.Jobs.DenyOnLimit, r.spec.Jobs.DenyOnLimit, new(denyByDefault || *r.jobs.DenyOnLimit))
+		c.addQOS(r.qos[key.QOS], r.qos[c.Partition.QOS], key, *denies)
 	} else if q := r.qos[key.QOS]; q != nil {
 		c.addLimits(&q.Limits, OfQOS, q.Name, key)
 	}

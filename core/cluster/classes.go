@@ -23,8 +23,9 @@ type Classes struct {
 	// RoundUp counts requests as clusters below SharesLevel do. It must be set before the first call of Of.
 	RoundUp bool
 
-	// AlwaysDeny refuses jobs over a limit, as clusters below WaitingLevel do. It must be set as early.
-	AlwaysDeny bool
+	// DenyByDefault refuses jobs over a limit also in strict mode, as clusters below WaitingLevel do, unless the
+	// specification says otherwise. It must be set as early.
+	DenyByDefault bool
 
 	rules   *Rules
 	known   map[Key]*Class
@@ -62,7 +63,7 @@ func (c *Classes) number(limits []Limit) {
 // Of returns the class of a job by the rules.
 func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	if c.rules != rules || !c.Unbounded && len(c.known) > maxClasses {
-		*c = Classes{Unbounded: c.Unbounded, RoundUp: c.RoundUp, AlwaysDeny: c.AlwaysDeny, rules: rules}
+		*c = Classes{Unbounded: c.Unbounded, RoundUp: c.RoundUp, DenyByDefault: c.DenyByDefault, rules: rules}
 		c.known, c.numbers = map[Key]*Class{}, map[numbered]uint32{}
 	}
 	key := KeyOf(job)
@@ -71,11 +72,8 @@ func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	}
 	class := c.known[key]
 	if class == nil {
-		class = rules.Class(key)
+		class = rules.class(key, c.DenyByDefault)
 		class.licenses, class.roundsUp = slices.Clone(class.licenses), c.RoundUp
-		if c.AlwaysDeny {
-			class.waits, class.waitsForJobs = false, false
-		}
 		c.number(class.held)
 		c.number(class.licenses)
 		c.known[key] = class

@@ -23,7 +23,8 @@ type storedSpec struct {
 	at      time.Time
 	billing bool // what jobs use is billed
 
-	level uint32 // see View.SpecLevel
+	level  uint32 // see View.SpecLevel
+	denies bool   // only with a level: see strictBeforeWaiting
 }
 
 // specKey is the key of the one record.
@@ -59,9 +60,19 @@ func (v *View) SpecLevel() uint32 {
 func (e *entry) noteSpecLevel() {
 	stored := *first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey))
 	if e.level >= levelOfSpecLevels && stored.level != e.level {
-		stored.level = e.level
+		stored.level, stored.denies = e.level, e.classes.DenyByDefault
 		must(e.txn.Insert(tableSpec, &stored))
 	}
+}
+
+// strictBeforeWaiting reports whether the cluster has been in strict mode since before cluster.WaitingLevel. It then
+// keeps the default of that time, and refuses a job that alone exceeds a limit.
+func (e *entry) strictBeforeWaiting() bool {
+	if !e.rules.Spec().Slurm.Strict {
+		return false
+	}
+	stored := first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey))
+	return stored.level == 0 || stored.denies
 }
 
 func specOf(txn *memdb.Txn, rules *cluster.Rules) (spec core.ClusterSpec, index uint64) {
@@ -235,7 +246,9 @@ func (e *entry) assignWaiting() {
 func fromStoredSpec(s *storedSpec) *wire.StoredSpec {
 	text, err := wire.FromClusterSpec(&s.spec)
 	must(err) // it came out of such a text
-	return &wire.StoredSpec{Spec: text, Index: s.index, By: s.by, TimeUnixNano: unixNano(s.at), Bills: s.billing, FeatureLevel: s.level}
+	return &wire.StoredSpec{
+		Spec: text, Index: s.index, By: s.by, TimeUnixNano: unixNano(s.at), Bills: s.billing, FeatureLevel: s.level, DenyOnLimit: s.denies,
+	}
 }
 
 func (b *restoration) addSpec(m *wire.StoredSpec) error {
@@ -247,7 +260,7 @@ func (b *restoration) addSpec(m *wire.StoredSpec) error {
 		return err
 	}
 	stored := &storedSpec{spec: spec, index: m.GetIndex(), by: m.GetBy(), at: fromUnixNano(m.GetTimeUnixNano()), billing: m.GetBills()}
-	stored.level = m.GetFeatureLevel()
+	stored.level, stored.denies = m.GetFeatureLevel(), m.GetDenyOnLimit()
 	if b.renew > 0 {
 		stored.index = b.renew
 	}

@@ -4645,6 +4645,7 @@ type StoredSpec struct {
 	TimeUnixNano  int64                  `protobuf:"varint,4,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
 	Bills         bool                   `protobuf:"varint,5,opt,name=bills,proto3" json:"bills,omitempty"`                                   // usage accounting for fair share is enabled
 	FeatureLevel  uint32                 `protobuf:"varint,6,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the cluster at the last replacement or edit; 0: below 6
+	DenyOnLimit   bool                   `protobuf:"varint,7,opt,name=deny_on_limit,json=denyOnLimit,proto3" json:"deny_on_limit,omitempty"`  // the default of that key stays true, because strict mode dates from below level 6
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4719,6 +4720,13 @@ func (x *StoredSpec) GetFeatureLevel() uint32 {
 		return x.FeatureLevel
 	}
 	return 0
+}
+
+func (x *StoredSpec) GetDenyOnLimit() bool {
+	if x != nil {
+		return x.DenyOnLimit
+	}
+	return false
 }
 
 // Fields are those of core.AgentCertificate.
@@ -5798,7 +5806,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\bnext_job\x18\x04 \x01(\x04R\anextJob\x12%\n" +
 	"\x0eplugins_seeded\x18\x14 \x01(\bR\rpluginsSeeded\x12%\n" +
 	"\x0erestored_index\x18\x15 \x01(\x04R\rrestoredIndex\x12\x1a\n" +
-	"\brestores\x18\x16 \x01(\rR\brestores\"\xa7\x01\n" +
+	"\brestores\x18\x16 \x01(\rR\brestores\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -5806,7 +5814,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12$\n" +
 	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\x12\x14\n" +
 	"\x05bills\x18\x05 \x01(\bR\x05bills\x12#\n" +
-	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\"\xcd\x01\n" +
+	"\rfeature_level\x18\x06 \x01(\rR\ffeatureLevel\x12\"\n" +
+	"\rdeny_on_limit\x18\a \x01(\bR\vdenyOnLimit\"\xcd\x01\n" +
 	"\x11StoredCertificate\x127\n" +
 	"\vcertificate\x18\x01 \x01(\v2\x15.rowel.v1.CertificateR\vcertificate\x12!\n" +
 	"\ffirst_serial\x18\x02 \x01(\tR\vfirstSerial\x12\x14\n" +

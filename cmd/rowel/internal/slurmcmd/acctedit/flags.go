@@ -50,7 +50,7 @@ func SetFlag(q *core.QOS, name string, set bool) bool {
 }
 
 // setFlags replaces the flags, or changes them if the first has a sign.
-func (e *Editor) setFlags(q *core.QOS, items []string) error {
+func setFlags(q *core.QOS, items []string) error {
 	if len(items) == 0 || !strings.ContainsAny(items[0], "+-") {
 		for _, flag := range plainFlags(q) {
 			*flag = false
@@ -62,9 +62,6 @@ func (e *Editor) setFlags(q *core.QOS, items []string) error {
 			return fmt.Errorf("the flag %.80s is not supported: %s. The flags are %s, %s", name, Remedy(name), DenyOnLimit,
 				strings.Join(slices.Sorted(maps.Keys(plainFlags(q))), ", "))
 		}
-	}
-	if q.DenyOnLimit != nil && !*q.DenyOnLimit && !*e.spec.JobRulesOf(&core.Partition{}).DenyOnLimit {
-		q.DenyOnLimit = nil // the default
 	}
 	return nil
 }

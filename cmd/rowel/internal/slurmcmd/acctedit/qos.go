@@ -132,7 +132,7 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 		case "GrpTRESMins", "GrpCPUMins", "GrpWall":
 			return e.setBudget("", &q.Limits.Budget, s)
 		case "Flags":
-			return e.setFlags(q, s.items())
+			return setFlags(q, s.items())
 		default:
 			return setQOSLimit(&q.Limits, s)
 		}

@@ -61,8 +61,8 @@ func (s *session) dump(args []string) error {
 
 func formatDump(d *database) []byte {
 	b := bytes.NewBufferString("# Load this file with: sacctmgr load file=FILE\n")
-	qos, cluster := lineWriter(b, "QOS", dumpedQOS), lineWriter(b, "Cluster", dumpedLimits)
-	account, user := lineWriter(b, "Account", dumpedAccount), lineWriter(b, "User", dumpedUser)
+	qos, cluster := d.lineWriter(b, "QOS", dumpedQOS), d.lineWriter(b, "Cluster", dumpedLimits)
+	account, user := d.lineWriter(b, "Account", dumpedAccount), d.lineWriter(b, "User", dumpedUser)
 	for _, r := range qosRows(d) {
 		qos(r.name, r)
 	}
@@ -86,8 +86,9 @@ func formatDump(d *database) []byte {
 	return b.Bytes()
 }
 
-func lineWriter(b *bytes.Buffer, title, keys string) func(name string, r row) {
+func (d *database) lineWriter(b *bytes.Buffer, title, keys string) func(name string, r row) {
 	var columns []*Field
+	denies := *d.spec.JobRulesOf(&core.Partition{}).DenyOnLimit
 	list, all := strings.Fields(keys), fields(false)
 	for _, key := range list {
 		column := *slurmcli.FindField(all, strings.TrimSuffix(key, "'"))
@@ -102,7 +103,7 @@ func lineWriter(b *bytes.Buffer, title, keys string) func(name string, r row) {
 		for i, column := range columns {
 			key, quoted := strings.CutSuffix(list[i], "'")
 			value := dumpedValue(column.Name, column.Value(r))
-			if key == "Flags" && r.qos.DenyOnLimit != nil && !*r.qos.DenyOnLimit {
+			if key == "Flags" && denies && r.qos.DenyOnLimit != nil && !*r.qos.DenyOnLimit {
 				value = strings.TrimPrefix(value+",-"+acctedit.DenyOnLimit, ",")
 			}
 			if value != "" && quoted {
