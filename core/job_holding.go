@@ -32,6 +32,10 @@ func (s *JobSpec) Charged(need Resources, threads uint32) Resources {
 // StartsAlone reports whether the job takes all of some resource of its nodes, and so needs idle ones.
 func (s *JobSpec) StartsAlone() bool { return s.Exclusive || s.On().NodeMemory }
 
+// StartsBesideSuspended reports whether a job that starts alone may still do so, from feature level 6, where jobs are
+// suspended. It then holds the memory and the generic resources that those leave.
+func (s *JobSpec) StartsBesideSuspended() bool { return s.Exclusive && !s.On().NodeMemory }
+
 // Takes returns what a job with this charged request takes of a node's free resources.
 func (s *JobSpec) Takes(charged, free Resources) Resources {
 	on, held := s.On(), free

@@ -134,6 +134,7 @@ func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligi
 	}
 	scope := eligible.Scope{
 		Source: a.sourceOf(view), Now: now, Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel,
+		OnlyEmpty: view.Level() < state.LevelOfStartsBesideSuspended,
 		Schedules: a.schedules, SeesAlternatives: a.alternatives,
 	}
 	agents, known := s.absent.agents.(ShareAgents)

@@ -98,7 +98,7 @@ func (e *entry) admits(start core.Start) error {
 		if e.sharesCPUs(start.Nodes[i], job.Spec.Partition, e.rules.JobsPerCPU(job.Spec), need.CPUs) {
 			need.CPUs = 0
 		}
-		if err := e.nodeAdmits(start.Nodes[i], need, job.Spec.StartsAlone()); err != nil {
+		if err := e.nodeAdmits(start.Nodes[i], need, job.Spec); err != nil {
 			return core.Refuse(core.KindOf(err), "in_job", job.DisplayID(), err)
 		}
 		if start.GPUs == nil {
@@ -188,14 +188,14 @@ func (e *entry) needs(spec *core.JobSpec, start core.Start) (needs []core.Resour
 	return needs
 }
 
-func (e *entry) nodeAdmits(name string, need core.Resources, alone bool) error {
+func (e *entry) nodeAdmits(name string, need core.Resources, spec *core.JobSpec) error {
 	node := e.node(name)
 	switch {
 	case node == nil:
 		return core.Refuse(core.NotFound, "node_not_found", name)
 	case !node.Schedulable():
 		return core.Refuse(core.Conflict, "node_state_conflict", name, node.State())
-	case alone && node.Jobs > 0:
+	case spec.StartsAlone() && node.Jobs > e.toleratedJobs(name, spec):
 		return core.Refuse(core.Conflict, "node_not_exclusive", name, node.Jobs)
 	case !need.FitsIn(node.Free()):
 		return core.Refuse(core.Conflict, "node_full", name, node.Free(), need)

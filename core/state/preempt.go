@@ -63,7 +63,7 @@ func (e *entry) fitsWithout(start core.Start, victims []core.JobID) error {
 	job := e.job(start.Job)
 	needs := e.needs(job.Spec, start)
 	for i, name := range start.Nodes {
-		if !e.suffices(name, victims, needs[i], job.Spec.StartsAlone()) || !e.sharesAfter(job, name, victims) {
+		if !e.suffices(name, victims, needs[i], job.Spec) || !e.sharesAfter(job, name, victims) {
 			return core.Refuse(core.Conflict, "victims_insufficient", job.DisplayID(), name, len(victims))
 		}
 	}
@@ -127,7 +127,7 @@ func (e *entry) yieldsToPeer(victim, job *core.Job, own, level cluster.Level) bo
 
 // suffices reports whether a node has room for a need once the victims have made way and those
 // that are ending are gone.
-func (e *entry) suffices(name string, victims []core.JobID, need core.Resources, alone bool) bool {
+func (e *entry) suffices(name string, victims []core.JobID, need core.Resources, spec *core.JobSpec) bool {
 	node := e.node(name)
 	if node == nil || !node.Schedulable() {
 		return false
@@ -145,13 +145,35 @@ func (e *entry) suffices(name string, victims []core.JobID, need core.Resources,
 			given := on.Holds(placement)
 			if isVictim && e.fate(on) == core.PreemptSuspend {
 				given = core.Resources{CPUs: given.CPUs}
-				left++
+				if !e.toleratesSuspended(spec) {
+					left++
+				}
 			}
 			held = held.Minus(given)
 			left--
 		}
 	}
-	return need.FitsIn(node.Capacity.Minus(held)) && (!alone || left == 0)
+	return need.FitsIn(node.Capacity.Minus(held)) && (!spec.StartsAlone() || left == 0)
+}
+
+// LevelOfStartsBesideSuspended is the feature level from which [core.JobSpec.StartsBesideSuspended] applies.
+const LevelOfStartsBesideSuspended = 6
+
+func (e *entry) toleratesSuspended(spec *core.JobSpec) bool {
+	return e.level >= LevelOfStartsBesideSuspended && spec.StartsBesideSuspended()
+}
+
+// toleratedJobs counts the jobs on a node that do not keep a job from starting alone there.
+func (e *entry) toleratedJobs(node string, spec *core.JobSpec) (count uint32) {
+	if !e.toleratesSuspended(spec) {
+		return 0
+	}
+	for on := range e.tables.jobs.on(node) {
+		if e.job(on.ID).State == core.JobSuspended {
+			count++
+		}
+	}
+	return count
 }
 
 // fate is what becomes of a job that makes way.

@@ -76,6 +76,16 @@ func TestSuspendedJobMakesWayAtOnceAndRunsOnAfterwards(t *testing.T) {
 	want(t, "held", r.View().Node("n1").Allocated, core.Resources{CPUs: 2, MemoryMiB: 600})
 }
 
+func TestExclusiveJobStartsBesideSuspendedOnesFromLevel6(t *testing.T) {
+	for level, state := range map[uint32]core.JobState{5: core.JobPending, 6: core.JobRunning} {
+		r, runs, _ := tiered(t, "suspend")
+		r.Reach(level)
+		alone := r.submit(job(in("urgent"), func(s *core.JobSpec) { s.Exclusive, s.MemoryMiB = true, 300 }))[0]
+		r.preempt(alone, "n1", runs)
+		wantState(r, alone, state)
+	}
+}
+
 func TestNobodyMakesWayInVain(t *testing.T) {
 	r, runs, _ := tiered(t, "suspend")
 	large := r.submit(job(in("urgent"), func(s *core.JobSpec) { s.MemoryMiB = 500 }))[0]

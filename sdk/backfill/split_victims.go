@@ -2,8 +2,6 @@ package backfill
 
 import (
 	"slices"
-
-	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // eviction finds the jobs to preempt for a request with unequal shares.
@@ -71,8 +69,7 @@ func (e *eviction) measure(n uint32) {
 				e.soon[i] += amount
 			}
 		}
-		stays := c.Levels.Preempt[c.Running.Level[row]] == abi.PreemptSuspend || !chosen && !c.Leaving(row)
-		idle = idle && (c.Running.Ending[row] != 0 || !stays)
+		idle = idle && (chosen || c.Leaving(row))
 	}
 	e.set(n, e.x.capacity(uint32(e.soon[0]), func(r request) bool {
 		if c.Whole(r.more) && !(idle && roomOf(c.Nodes.CPUs[n], c.Nodes.Memory[n]).holds(r.need)) {

@@ -55,6 +55,15 @@ func TestSuspendedJobsGiveTheirCPUsAlone(t *testing.T) {
 	easy(t, c).Preempts(9, []uint64{1}, 0)
 }
 
+func TestExclusiveJobNeedsTheMemoryThatSuspendedJobsLeave(t *testing.T) {
+	c := sdktest.New().Nodes(1, 8, 1000).Run(low(1, 8, abi.PreemptSuspend), 0).
+		Queue(job{ID: 9, CPUs: 8, Memory: 200, Exclusive: true, Tier: 1})
+	easy(t, c).Preempts(9, []uint64{1}, 0)
+	c = sdktest.New().Nodes(1, 8, 1000).Run(low(1, 8, abi.PreemptSuspend), 0).
+		Queue(job{ID: 9, CPUs: 8, Memory: 201, Exclusive: true, Tier: 1, Limit: time.Hour})
+	easy(t, c).Reserves(9, time.Hour, 0)
+}
+
 func TestWholeNodesAreClearedForWhoWantsThem(t *testing.T) {
 	c := sdktest.New().Nodes(2, 8, 1000).
 		Run(low(1, 1, abi.PreemptCancel), 0).Run(low(2, 1, abi.PreemptNever), 0).

@@ -72,8 +72,8 @@ func (c *Cycle) Soon(node uint32, to []uint64) []uint64 {
 // Releasing returns what Soon adds to Free: Amounts values for each node. It is shared: do not change it.
 func (c *Cycle) Releasing() []uint64 { return c.makeWay().soon }
 
-// Asked appends the resource vector that a job needs on a node. An exclusive job needs all its CPUs and
-// memory.
+// Asked appends the resource vector that a job needs on a node. An exclusive job needs all its CPUs, and
+// the memory that jobs would not keep if they were suspended.
 func (c *Cycle) Asked(job, node uint32, to []uint64) []uint64 {
 	return c.Vector(c.evenNeed(job), node, to)
 }
@@ -81,7 +81,7 @@ func (c *Cycle) Asked(job, node uint32, to []uint64) []uint64 {
 // Vector is Asked for any need. Both leave out divided GPUs, for which there is GPUs.FitsWithout.
 func (c *Cycle) Vector(need Need, node uint32, to []uint64) []uint64 {
 	if c.Whole(need.Demand) {
-		to = append(to, uint64(max(c.Nodes.CPUs[node], need.CPUs)), uint64(max(c.Nodes.Memory[node], need.Memory)))
+		to = append(to, uint64(max(c.Nodes.CPUs[node], need.CPUs)), uint64(max(c.memoryBesideSuspended(node), need.Memory)))
 	} else {
 		to = append(to, uint64(need.CPUs), uint64(need.Memory))
 	}
@@ -91,6 +91,16 @@ func (c *Cycle) Vector(need Need, node uint32, to []uint64) []uint64 {
 		}
 	}
 	return to
+}
+
+func (c *Cycle) memoryBesideSuspended(node uint32) uint32 {
+	memory := c.Nodes.Memory[node]
+	for _, row := range c.On(node) {
+		if c.Running.Ending[row] == 0 && c.Levels.Preempt[c.Running.Level[row]] == abi.PreemptSuspend {
+			memory -= min(memory, c.Running.Memory[row])
+		}
+	}
+	return memory
 }
 
 // Given appends the resource vector that preempting a running row frees. A suspended job frees only its CPUs.
@@ -204,12 +214,9 @@ func (c *Cycle) roomSoon(nodes []uint32, needs []Need) bool {
 	return true
 }
 
-// emptySoon reports whether nothing is left on a node once those are gone that are ending or make way.
+// emptySoon reports whether every job on a node is ending or preempted.
 func (c *Cycle) emptySoon(node uint32) bool {
-	return !slices.ContainsFunc(c.making.on[node], func(row uint32) bool {
-		going := c.making.going[row]
-		return c.Running.Ending[row] == 0 && !(going && c.Levels.Preempt[c.Running.Level[row]] != abi.PreemptSuspend)
-	})
+	return !slices.ContainsFunc(c.making.on[node], func(row uint32) bool { return !c.Leaving(row) })
 }
 
 // keep takes what a job needs of a node: what is free first, and the rest of what will be.

@@ -139,3 +139,8 @@ func (q *Queue) Covers(c *Candidate, start core.Start) bool {
 func reservationOf(start core.Start) *core.ExpectedStart {
 	return &core.ExpectedStart{Job: start.Job, Nodes: start.Nodes, Shares: start.Shares, Partition: start.Partition}
 }
+
+// NeedsEmptyNodes reports whether a job could not start beside the victims that it has suspended.
+func (q *Queue) NeedsEmptyNodes(c *Candidate) bool {
+	return c.Whole && q.Limits.HasLevels && (q.OnlyEmpty || !c.Spec.StartsBesideSuspended())
+}

@@ -128,7 +128,7 @@ func (b *Builder) addJobs(w *window.Window) {
 	for i, job := range w.Jobs {
 		shared := &b.associations[job.Association]
 		if !shared.known {
-			*shared = associationColumns{true, b.strings.add(job.Spec.User), b.levels.row(q.Limits.Level(job.Spec))}
+			*shared = associationColumns{true, b.strings.add(job.Spec.User), b.levels.row(q.Limits.Level(job.Spec), false)}
 		}
 		if b.sets[job.Set] == 0 {
 			p.Sets = append(p.Sets, q.Match.Sets.Nodes(job.Set)...)
@@ -138,6 +138,9 @@ func (b *Builder) addJobs(w *window.Window) {
 		c.Nodes[i], c.CPUs[i], c.Memory[i] = job.Nodes, job.Need.CPUs, eligible.MiB(job.Need.MemoryMiB)
 		c.Limit[i], c.Set[i], c.Count[i] = job.TimeLimit, b.sets[job.Set]-1, job.Count
 		c.User[i], c.Level[i] = shared.user, shared.level
+		if q.NeedsEmptyNodes(job) {
+			c.Level[i] = b.levels.row(b.levels.all[shared.level].Level, true)
+		}
 		c.Demand[i] = b.gres.demandRow(&p.Demands, b.gres.withCPUs(demand{gres: job.Need.Gres, whole: job.Whole}, job.Spec.Partition, job.Allocation().CPUs))
 		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
 		if job.Missing != nil {
@@ -163,7 +166,7 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 			b.until = until
 			q.WakeAt(until)
 		}
-		level, ending := b.levels.row(current), uint8(0)
+		level, ending := b.levels.row(current, false), uint8(0)
 		end, priority := abi.Never, q.Priorities.Of(job)
 		if at, limited := job.ExpectedEnd(); limited {
 			if since := job.Paused().Since; !since.IsZero() {

@@ -13,14 +13,20 @@ var preemptModes = map[string]uint8{
 
 // levelTable collects the preemption levels of a cycle's jobs.
 type levelTable struct {
-	rows map[cluster.Level]uint32
-	all  []cluster.Level
+	rows map[levelKey]uint32
+	all  []levelKey
 	last uint32 // consecutive jobs are often alike
 }
 
-func (t *levelTable) reset() { *t = levelTable{rows: map[cluster.Level]uint32{}, all: t.all[:0]} }
+type levelKey struct {
+	cluster.Level
+	needsEmptyNodes bool // suspended victims would be in its way, so it preempts none that way
+}
 
-func (t *levelTable) row(level cluster.Level) uint32 {
+func (t *levelTable) reset() { *t = levelTable{rows: map[levelKey]uint32{}, all: t.all[:0]} }
+
+func (t *levelTable) row(of cluster.Level, needsEmptyNodes bool) uint32 {
+	level := levelKey{of, needsEmptyNodes}
 	if len(t.all) == 0 || t.all[t.last] != level {
 		var isNew bool
 		if t.last, isNew = buffer.Number(t.rows, level); isNew {
@@ -37,7 +43,7 @@ func (t *levelTable) write(c *abi.LevelColumns, rules *cluster.Rules) {
 	for i, level := range t.all {
 		c.Tier, c.Preempt = append(c.Tier, level.Tier), append(c.Preempt, preemptModes[level.Preempt])
 		for j, other := range t.all {
-			if rules.Preempts(level, other) {
+			if rules.Preempts(level.Level, other.Level) && !(level.needsEmptyNodes && other.Preempt == core.PreemptSuspend) {
 				c.Over[i*words+j/64] |= 1 << (j % 64)
 			}
 		}

@@ -125,12 +125,18 @@ func addLabels(c *abi.NodeColumns, d *dictionary, q *eligible.Queue) {
 func addPeers(p *abi.Picture, w *window.Window) {
 	limits, running, row := &w.Queue.Limits, &p.Running, 0
 	p.Jobs.Peers, running.Peers = make([]uint32, len(w.Jobs)), make([]uint32, running.Len())
-	for i, c := range w.Jobs {
-		p.Jobs.Peers[i] = limits.Rules.PeerGroup(c.Spec.Partition)
-	}
+	suspends := map[uint32]bool{} // by group
 	for job := range w.Queue.Source.Allocated() {
 		for group := limits.VictimGroup(job); row < running.Len() && running.Job[row] == uint64(job.ID); row++ {
 			running.Peers[row] = group
+			if p.Levels.Preempt[running.Level[row]] == abi.PreemptSuspend {
+				suspends[group] = true
+			}
+		}
+	}
+	for i, c := range w.Jobs {
+		if group := limits.Rules.PeerGroup(c.Spec.Partition); !w.Queue.NeedsEmptyNodes(c) || !suspends[group] {
+			p.Jobs.Peers[i] = group
 		}
 	}
 }
