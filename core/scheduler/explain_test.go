@@ -101,3 +101,23 @@ func BenchmarkExplain(b *testing.B) {
 		s.Explain(c.job(id))
 	}
 }
+
+func TestExplainCountsTheJobsAheadInEveryPartitionOfAList(t *testing.T) {
+	c := newCluster(t, size(1, 0), size(1, 0))
+	c.specify(func(s *core.ClusterSpec) {
+		s.Partitions = []core.Partition{{Name: "main", Default: true, Nodes: "n1"}, {Name: "other", Nodes: "n2"}}
+	})
+	c.occupy("n1", 1)
+	both := terms(core.Terms{Partitions: "main,other"})
+	c.submit(1)
+	c.submit(1)
+	c.submit(1, both)
+	list, single := c.submit(1, both), c.submit(1, inPartition("other"))
+	s := c.scheduler(scheduler.Config{}, forgetful(), forgetful())
+	if e := s.Explain(c.job(list)); e.Ahead != 1 || e.Free != 1 || e.Rules[0].Rule != "are not in partition other" {
+		t.Errorf("for the list: %+v", e)
+	}
+	if ahead := s.Explain(c.job(single)).Ahead; ahead != 2 {
+		t.Errorf("%d jobs are ahead in the second partition, want the two with a list", ahead)
+	}
+}

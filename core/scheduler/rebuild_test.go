@@ -72,12 +72,20 @@ func (s *Scheduler) RebuildRanking(number uint64) string {
 		priority[job] = int64(priorities.Of(job))
 	}
 	slices.SortStableFunc(jobs, func(a, b *core.Job) int { return int(priority[b] - priority[a]) })
-	own, ahead := int(number%uint64(len(jobs))), uint32(0)
+	priorityIn := func(partition string, job core.Job) int64 {
+		spec, terms := *job.Spec, *job.Spec.On()
+		spec.Partition, spec.Terms, terms.Partitions, job.Spec = partition, &terms, "", &spec
+		return int64(priorities.Of(&job))
+	}
+	own, ahead := int(number%uint64(len(jobs))), map[string]uint32{}
 	var want, got []core.JobID
-	for i, job := range jobs {
+	for _, job := range jobs {
 		placeable := job.Reason == core.ReasonNone || eligible.HasQueueReason(job)
-		if i < own && job.Spec.Partition == jobs[own].Spec.Partition && (placeable || job.Reason == core.ReasonResources) {
-			ahead += job.Startable()
+		for _, partition := range job.Spec.Partitions() {
+			lead := priorityIn(partition, *job) - priorityIn(partition, *jobs[own])
+			if (lead > 0 || lead == 0 && job.ID < jobs[own].ID) && (placeable || job.Reason == core.ReasonResources) {
+				ahead[partition] += job.Startable()
+			}
 		}
 		if placeable && len(want) < 5 {
 			want = append(want, job.ID)
@@ -88,5 +96,6 @@ func (s *Scheduler) RebuildRanking(number uint64) string {
 	for _, job := range first {
 		got = append(got, job.ID)
 	}
-	return cmp.Diff([]any{ahead, want}, []any{s.Explain(jobs[own]).Ahead, got})
+	fewest := slices.MinFunc(jobs[own].Spec.Partitions(), func(a, b string) int { return int(ahead[a]) - int(ahead[b]) })
+	return cmp.Diff([]any{ahead[fewest], want}, []any{s.Explain(jobs[own]).Ahead, got})
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -56,7 +57,7 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 	if j.Spec.User != "" {
 		owner = j.Spec.Name + ", user " + j.Spec.User
 	}
-	fmt.Fprintf(w, "Job %s (%s, partition %s) is pending: %s", j.DisplayID(), owner, j.Spec.Partition, e.Reason)
+	fmt.Fprintf(w, "Job %s (%s, partition %s) is pending: %s", j.DisplayID(), owner, strings.Join(j.Spec.Partitions(), ","), e.Reason)
 	if e.Message != "" {
 		fmt.Fprintf(w, ", %s", e.Message)
 	}
@@ -76,6 +77,11 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 	ahead := "\nNo job is ahead of it"
 	if e.Ahead > 0 {
 		ahead = fmt.Sprintf("\n%d jobs of its partition are ahead of it", e.Ahead)
+	}
+	if j.Spec.On().Partitions != "" && e.Ahead > 0 {
+		ahead = fmt.Sprintf("\nAt least %d jobs are ahead of it in each of its partitions", e.Ahead)
+	} else if j.Spec.On().Partitions != "" {
+		ahead += " in one of its partitions"
 	}
 	expected := "its start time is not known yet"
 	if from, known := j.Earliest(); known && j.Held == core.NotHeld && from.After(now) {

@@ -19,7 +19,7 @@ type Explanation struct {
 	TotalNodes      uint32       `json:"total_nodes"`       // number of nodes in the cluster
 	FreeNodes       uint32       `json:"free_nodes"`        // number of nodes that can run the job now
 	Rules           []ruleOutput `json:"rules"`             // scheduling rules; each node counts under the first rule that excludes it
-	JobsAhead       uint32       `json:"jobs_ahead"`        // number of jobs of its partition ahead of it
+	JobsAhead       uint32       `json:"jobs_ahead"`        // number of jobs of its partition ahead of it; for a list, the lowest
 	ExpectedStartAt *time.Time   `json:"expected_start_at"` // estimated start; null: unknown
 	ExpectedNodes   []string     `json:"expected_nodes"`    // nodes of the estimate
 }

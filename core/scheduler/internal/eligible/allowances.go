@@ -38,18 +38,28 @@ func (q *Queue) affordable(r *Request) (uint32, cluster.Verdict) {
 	if q.allowances == nil || r.Count == 0 {
 		return math.MaxUint32, cluster.Verdict{}
 	}
-	size := r.charged()
+	size := q.charged(r)
 	return q.Limits.Rules.Affords(r.Spec, &size, q.Source.(allowances).AllowancesFor(r.Spec))
 }
 
-// charged returns the size for which a request draws on allowances.
-func (r *Request) charged() cluster.Demand {
+// charged returns the size for which a request draws on allowances. For whole nodes that is the least that it can get.
+func (q *Queue) charged(r *Request) cluster.Demand {
 	size := cluster.Asked(r.Spec, r.Nodes)
-	if r.Split == nil && r.Spec.Exclusive || r.Spec.On().Layout.HoldsCores() && r.Spec.Tasks%r.Nodes == 0 {
+	if r.Spec.On().Layout.HoldsCores() && r.Spec.Tasks%r.Nodes == 0 {
 		size.CPUs = max(size.CPUs, uint64(r.Allocation().CPUs)*uint64(r.Nodes))
 	}
-	if r.Split == nil && (r.Spec.Exclusive || r.Spec.On().NodeMemory) {
-		size.MemoryMiB = max(size.MemoryMiB, r.Allocation().MemoryMiB*uint64(r.Nodes))
+	if !r.Spec.StartsAlone() {
+		return size
+	}
+	nodes, need := r.Nodes, r.Allocation()
+	if r.Split != nil {
+		nodes, need = r.Spec.Nodes, r.Split.Least
+	}
+	held := r.Spec.Takes(need, q.Match.Sets.Least(r.Set))
+	size.CPUs = max(size.CPUs, uint64(held.CPUs)*uint64(nodes))
+	size.MemoryMiB = max(size.MemoryMiB, held.MemoryMiB*uint64(nodes))
+	if gres := held.Gres.Times(nodes); r.Spec.Exclusive && gres.Count(core.GresGPU) >= size.Gres.Count(core.GresGPU) {
+		size.Gres = gres
 	}
 	return size
 }

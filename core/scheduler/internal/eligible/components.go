@@ -35,7 +35,7 @@ func (q *Queue) draw(r *Request, drawn map[core.Allowance]int64) cluster.Verdict
 	if q.allowances == nil {
 		return cluster.Verdict{}
 	}
-	size := r.charged()
+	size := q.charged(r)
 	var copies []*core.Allowance
 	for _, a := range q.Source.(allowances).AllowancesFor(r.Spec) {
 		key, rest := core.Allowance{Account: a.Account, Holder: a.Holder, Resource: a.Resource}, *a

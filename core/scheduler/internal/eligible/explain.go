@@ -30,11 +30,15 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	if by := r.Narrowed; by != nil && r.Count > 0 && a.availableAt(r) > 0 {
 		e.Reason, e.Message, e.Coded = by.Reason, by.Message, by.Coded
 	}
-	if partition := a.Limits.class(job.Spec).Partition; partition != nil {
-		ground, _ := a.Limits.Rules.Ground(job.Spec, scope.Now)
+	spec := job.Spec
+	if r.Count > 0 && r.Spec.Partition != spec.Partition { // of a list, the partition that has room first
+		spec = r.Spec
+	}
+	if partition := a.Limits.class(spec).Partition; partition != nil {
+		ground, _ := a.Limits.Rules.Ground(spec, scope.Now)
 		region := a.Match.Region(partition, ground, job.Spec.On())
 		if r.Count == 0 {
-			r.Shape = a.shape(job.Spec, region)
+			r.Shape = a.shape(spec, region)
 		}
 		e.Nodes, e.Need = r.Nodes, r.Need
 		a.Match.CountNodes(&e, region)
@@ -63,6 +67,9 @@ func (a *Assessor) forecast(id core.JobID, r *Request) core.ExpectedStart {
 		if node := a.Nodes.List[row]; r.Split == nil || r.Need.FitsIn(node.Capacity) {
 			rooms = append(rooms, room{a.Nodes.AvailableAt(row, r.Need, r.Whole), node.Name})
 		}
+	}
+	if len(rooms) < int(r.Nodes) { // a limit on nodes has left only those that take unequal shares
+		return a.forecastSplit(id, r)
 	}
 	slices.SortStableFunc(rooms, func(x, y room) int { return cmp.Compare(x.at, y.at) })
 	start := core.ExpectedStart{Job: id}

@@ -62,8 +62,11 @@ func (a *Assessor) dividedNodes(s match.Shape) (divided inventory.Set, found boo
 // splitBesideParts keeps unequal shares off partly reserved nodes, where a policy would take all that is free. The job
 // takes them on the other nodes if those have room now, or if even shares are not possible.
 func (a *Assessor) splitBesideParts(even, s match.Shape) match.Shape {
+	if s.Split == nil { // it may be impossible, and then has no set
+		return s
+	}
 	divided, found := a.dividedNodes(s)
-	if s.Split == nil || !found {
+	if !found {
 		return s
 	}
 	a.volatile = true
@@ -141,10 +144,13 @@ func (a *Assessor) partFreeAt(s match.Shape, node *core.Node) (at int64) {
 // besideReservedLicenses refuses a request whose licenses are reserved for others.
 func (a *Assessor) besideReservedLicenses(r *Request) cluster.Verdict {
 	ground := a.Match.Ground(r.Region)
-	if !ground.Partial() || r.Count == 0 || r.Spec.On().Licenses == "" {
+	if !ground.Partial() || r.Spec.On().Licenses == "" {
 		return cluster.Verdict{}
 	}
-	a.volatile = true
+	a.volatile = true // also at a limit: a cached request would become eligible without this check
+	if r.Count == 0 {
+		return cluster.Verdict{}
+	}
 	return a.Limits.Rules.LeavesLicenses(ground, r.Spec, a.Holdings(), a.Now)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 )
 
 // onSharedNodes serves a request that has reached a limit on nodes. It is offered the nodes that already count, and as
@@ -50,7 +51,12 @@ func (a *Assessor) onSharedNodes(r Request, spent map[cluster.Count]uint64) Requ
 	if len(rows) < int(r.Nodes) {
 		return r
 	}
-	r.Set, r.Size, r.Takes, r.atNodeLimit = a.Match.Sets.AddRows(rows), uint32(len(rows)), takes, true
+	shape := r.Shape
+	shape.Set, shape.Size = a.Match.Sets.AddRows(rows), uint32(len(rows))
+	if r.Split != nil && !a.Match.SplitFitsAt(shape, inventory.Never) { // they hold some shares, but not all
+		return r
+	}
+	r.Shape, r.Takes, r.atNodeLimit = shape, takes, true
 	r.Count, r.reached = a.Limits.room(takes)
 	r.Narrowed = narrowed
 	return r

@@ -52,6 +52,7 @@ func (m *Matcher) suitable(q query, c *constraint, option int) (rows []int) {
 	options := c.Options()
 	for row := range m.regions.all[q.region].nodes.All() {
 		if node := m.nodes.List[row]; node.Schedulable() && q.need.FitsIn(node.Capacity) &&
+			m.regions.leaves(m.regions.all[q.region].ground, node, q.need) &&
 			(len(options) <= 1 || options[option].Match(m.regions.constraints.featuresOf(row))) {
 			rows = append(rows, row)
 		}

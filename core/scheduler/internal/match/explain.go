@@ -27,7 +27,7 @@ const maxExamples = 3
 func (m *Matcher) CountNodes(e *core.Explanation, region uint32) {
 	in, spec := &m.regions.all[region], e.Job.Spec
 	counts := []core.RuleCount{
-		byPartition:   {Rule: "are not in partition " + spec.Partition},
+		byPartition:   {Rule: "are not in partition " + in.partition.Name},
 		byConstraint:  {Rule: "are not among the nodes" + in.key.String()},
 		byReservation: {Rule: "are reserved during the job's time limit"},
 		bySize:        {Rule: "are too small for " + e.Need.String()},

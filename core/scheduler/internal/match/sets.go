@@ -1,7 +1,6 @@
 package match
 
 import (
-	"math"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -22,8 +21,8 @@ type Sets struct {
 }
 
 type setInfo struct {
-	size    uint32
-	minCPUs uint32 // 0 until needed
+	size  uint32
+	least *core.Resources // nil until needed
 }
 
 // request is a job's need on each node of a region.
@@ -73,15 +72,30 @@ func (s *Sets) AddRows(rows []int) uint32 {
 }
 
 // MinCPUs returns the CPUs of the smallest node in a set.
-func (s *Sets) MinCPUs(set uint32) uint32 {
+func (s *Sets) MinCPUs(set uint32) uint32 { return s.Least(set).CPUs }
+
+// Least returns the fewest CPUs and the least memory of any node in a set, and the generic resources of the node with
+// the fewest GPUs.
+func (s *Sets) Least(set uint32) core.Resources {
 	info := &s.all[set]
-	if info.minCPUs == 0 && info.size > 0 {
-		info.minCPUs = math.MaxUint32
-		for row := range s.Nodes(set).All() {
-			info.minCPUs = min(info.minCPUs, s.nodes.List[row].Capacity.CPUs)
+	if info.size == 0 {
+		return core.Resources{}
+	}
+	if info.least != nil {
+		return *info.least
+	}
+	for row := range s.Nodes(set).All() {
+		has := s.nodes.List[row].Capacity
+		if info.least == nil {
+			info.least = new(has)
+		}
+		least := info.least
+		least.CPUs, least.MemoryMiB = min(least.CPUs, has.CPUs), min(least.MemoryMiB, has.MemoryMiB)
+		if has.Gres != least.Gres && has.Gres.Count(core.GresGPU) < least.Gres.Count(core.GresGPU) {
+			least.Gres, least.Shards = has.Gres, has.Shards
 		}
 	}
-	return info.minCPUs
+	return *info.least
 }
 
 func (s *Sets) find(r request) (set, size uint32) {

@@ -4,6 +4,7 @@ package ranking
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -47,8 +48,9 @@ func byID(a, b row) int { return cmp.Compare(a.id, b.id) }
 
 type classKey struct {
 	cluster.Key
-	placeable bool // the jobs do not lack nodes altogether
-	aging     bool // their weights give their priorities
+	list      string // of partitions, if the jobs have several
+	placeable bool   // the jobs do not lack nodes altogether
+	aging     bool   // their weights give their priorities
 }
 
 type class struct {
@@ -57,25 +59,57 @@ type class struct {
 	priority uint64        // the part that they share
 }
 
-// Ahead counts the jobs of the same partition that precede a job, which need not be in the state.
-func (r *Ranking) Ahead(job *core.Job, now time.Time) (ahead uint32) {
+// Ahead counts the jobs that precede a job, which need not be in the state, in its partition. For a partition list it
+// returns the lowest count.
+func (r *Ranking) Ahead(job *core.Job, now time.Time) uint32 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	x := r.current(now)
-	own, rivals := x.priorities.Of(job), make([]bool, len(x.classes))
-	for i := range x.classes {
-		rivals[i] = x.classes[i].spec.Partition == job.Spec.Partition
+	x, ahead := r.current(now), uint32(math.MaxUint32)
+	for _, partition := range job.Spec.Partitions() {
+		ahead = min(ahead, x.aheadIn(partition, job))
 	}
+	return ahead
+}
+
+func (x *index) aheadIn(partition string, job *core.Job) (ahead uint32) {
+	rivals, shared := make([]bool, len(x.classes)), make([]uint64, len(x.classes))
+	for i, c := range x.classes {
+		rivals[i], shared[i] = slices.Contains(c.spec.Partitions(), partition), c.priority
+		if rivals[i] && c.list != "" && x.priorities.Moving() {
+			shared[i] = x.priorities.OfClass(onlyIn(partition, c.spec))
+		}
+	}
+	priorityOf := func(job core.Job) uint32 {
+		job.Spec = onlyIn(partition, job.Spec)
+		return x.priorities.Of(&job)
+	}
+	own := priorityOf(*job)
 	for _, chunk := range x.rows {
 		for i := range chunk {
-			if other := &chunk[i]; rivals[other.class] {
-				if priority := x.priority(other); priority > own || priority == own && other.id < job.ID {
-					ahead += other.starts
-				}
+			other := &chunk[i]
+			if !rivals[other.class] || other.id == job.ID {
+				continue
+			}
+			priority := x.priorities.At(other.weight, shared[other.class])
+			if !x.classes[other.class].aging {
+				priority = priorityOf(*x.view.Job(other.id))
+			}
+			if priority > own || priority == own && other.id < job.ID {
+				ahead += other.starts
 			}
 		}
 	}
 	return ahead
+}
+
+// onlyIn returns a job's spec as a candidate in one of its partitions.
+func onlyIn(partition string, spec *core.JobSpec) *core.JobSpec {
+	if spec.On().Partitions == "" {
+		return spec
+	}
+	there, terms := *spec, *spec.On()
+	there.Partition, there.Terms, terms.Partitions = partition, &terms, ""
+	return &there
 }
 
 // First returns the n jobs of the highest priority for which nodes exist, by ID, and the view that they are from.
@@ -154,8 +188,9 @@ func competes(job *core.Job) bool {
 func (x *index) rowOf(job *core.Job) row {
 	_, known := job.Earliest()
 	key := classKey{
-		Key: cluster.KeyOf(job.Spec), placeable: job.Reason == core.ReasonNone || eligible.HasQueueReason(job),
-		aging: known && job.Held == core.NotHeld && job.StartedAt.IsZero(),
+		Key: cluster.KeyOf(job.Spec), list: job.Spec.On().Partitions,
+		placeable: job.Reason == core.ReasonNone || eligible.HasQueueReason(job),
+		aging:     known && job.Held == core.NotHeld && job.StartedAt.IsZero(),
 	}
 	number, isNew := buffer.Number(x.numbers, key)
 	if isNew {

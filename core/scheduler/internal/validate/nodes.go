@@ -19,13 +19,17 @@ type nodeAccounts struct {
 
 func (n *nodeAccounts) reset(q *eligible.Queue) {
 	rows := len(q.Nodes.List)
-	*n = nodeAccounts{q, append(n.free[:0], q.Nodes.Free...), buffer.Zeroed(n.closed, rows), buffer.Zeroed(n.listed, rows), 0, nil}
+	*n = nodeAccounts{q, append(n.free[:0], q.Nodes.Free...), buffer.Zeroed(n.closed, rows), buffer.Zeroed(n.listed, rows), 0, cpusLeftIn(q)}
+}
+
+func cpusLeftIn(q *eligible.Queue) (left map[string][]uint32) {
 	for _, p := range q.Nodes.CPULimits() {
-		if n.cpusLeft == nil {
-			n.cpusLeft = map[string][]uint32{}
+		if left == nil {
+			left = map[string][]uint32{}
 		}
-		n.cpusLeft[p.Name] = q.Nodes.CPUsLeft(p)
+		left[p.Name] = q.Nodes.CPUsLeft(p)
 	}
+	return left
 }
 
 // checkAllowed checks that the nodes exist, are distinct and are in the job's set.

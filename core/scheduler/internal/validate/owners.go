@@ -56,10 +56,12 @@ type ownedNodes struct {
 	owners  map[uint32]*inventory.Owner // by node row
 	rows    map[uint32][]uint32         // by UID
 	awaited inventory.Set               // by a job earlier in the queue
+
+	cpusLeft map[string][]uint32 // as in nodeAccounts
 }
 
 func newOwnedNodes(q *eligible.Queue) *ownedNodes {
-	o := &ownedNodes{q, map[uint32]*inventory.Owner{}, map[uint32][]uint32{}, q.Nodes.NewSet()}
+	o := &ownedNodes{q, map[uint32]*inventory.Owner{}, map[uint32][]uint32{}, q.Nodes.NewSet(), cpusLeftIn(q)}
 	for _, name := range slices.Sorted(maps.Keys(q.Nodes.Owners)) {
 		if row, known := q.Nodes.Rows[name]; known && q.Nodes.List[row].Schedulable() {
 			o.add(row, *q.Nodes.Owners[name])
@@ -98,6 +100,9 @@ func (o *ownedNodes) find(c *eligible.Candidate) (rows []uint32) {
 	}
 	end, set := o.endIfStarted(c), o.queue.Match.Sets.Nodes(c.Set)
 	for _, row := range o.rows[c.Spec.UID] {
+		if left := o.cpusLeft[c.Spec.Partition]; left != nil && c.Allocation().CPUs > left[row] {
+			continue
+		}
 		owner := o.owners[row]
 		prolongs := end == inventory.Never || end > owner.Until
 		if set.Has(int(row)) && c.Allocation().FitsIn(owner.Free) && !(prolongs && o.awaited.Has(int(row))) {
@@ -116,6 +121,9 @@ func (o *ownedNodes) allocate(c *eligible.Candidate, rows []uint32, shares []cor
 			need = c.Spec.Charged(c.Spec.Need(shares[i]), c.Split.Threads)
 		}
 		owner.Free = owner.Free.Minus(need.From(owner.Free))
+		if left := o.cpusLeft[c.Spec.Partition]; left != nil {
+			left[row] -= min(left[row], need.CPUs)
+		}
 		if c.Spec.On().ExclusiveUser {
 			owner.Until = max(owner.Until, o.endIfStarted(c))
 		}
