@@ -35,7 +35,7 @@ func (d *Dispatch) CheckTimeLimitChange(job *core.Job) (note string, err error) 
 
 // tellTimeLimit sends a launched job's time limit unless this session's agent already has it.
 func (r *router) tellTimeLimit(s *session, view *state.View, job *core.Job) {
-	over := time.Duration(*view.Rules().JobRules(job.Spec.Partition).OverTimeLimit)
+	over := overtime(view, job)
 	if !s.setsTimeLimits || !s.ledger.setLimit(job, over) {
 		return
 	}
@@ -43,6 +43,17 @@ func (r *router) tellTimeLimit(s *session, view *state.View, job *core.Job) {
 		Job: uint64(job.ID), Attempt: job.Attempt, Seconds: uint64(job.Spec.TimeLimit / time.Second),
 		OverSeconds: uint64(over / time.Second),
 	}}})
+}
+
+// overtime returns how long a job may run after its time limit: over_time_limit, but not past the end of its reservation.
+func overtime(view *state.View, job *core.Job) time.Duration {
+	over := time.Duration(*view.Rules().JobRules(job.Spec.Partition).OverTimeLimit)
+	if limit, limited := job.ExpectedEnd(); limited && over > 0 {
+		if end, bound := view.Rules().ReservationEnd(job.Spec, job.StartedAt); bound {
+			return min(over, max(end.Sub(limit), 0))
+		}
+	}
+	return over
 }
 
 // tellGrace sends SIGTERM to the steps of a job whose grace time has begun, once in a session.

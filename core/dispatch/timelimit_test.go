@@ -93,3 +93,37 @@ func TestOverTimeLimitReachesRunningAndNewJobs(t *testing.T) {
 		a.nothing()
 	})
 }
+
+func TestOverTimeLimitEndsWithTheReservation(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		r.timeLimits = &wire.TimeLimitSupport{}
+		a := r.connect("n1", "a1")
+		defer a.hangUp()
+		now := r.job(r.submit(1)).SubmittedAt.Truncate(time.Second) // the time of the log
+		reserve := func(length time.Duration, flex bool) {
+			_, seen := r.store.View().Spec()
+			r.apply(core.ReplaceSpec{By: "root", Seen: seen, Spec: core.ClusterSpec{
+				Jobs:         core.JobRules{OverTimeLimit: new(core.Duration(time.Hour))},
+				Reservations: []core.Reservation{{Name: "r", Start: now, End: now.Add(length), Nodes: "n1", Users: []string{"ada"}, Flex: flex}},
+			}})
+		}
+		reserve(15*time.Minute, false)
+		id := r.apply(core.SubmitJobs{RequestKey: "reserved", Jobs: []core.Submission{{Payload: core.Payload{Argv: []string{"true"}}, Spec: core.JobSpec{
+			Name: "job", User: "ada", Partition: core.DefaultPartition, Nodes: 1, Tasks: 1, CPUsPerTask: 1, TimeLimit: 10 * time.Minute,
+			Terms: &core.Terms{Reservation: "r"},
+		}}}}).(core.Submitted).Jobs[0]
+		r.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{{Job: id, Nodes: []string{"n1"}}}}})
+		a.launched()
+		wants := func(seconds uint64) {
+			t.Helper()
+			if order := a.next().GetTimeLimit(); order == nil || order.GetOverSeconds() != seconds {
+				t.Errorf("the agent is told %v, want %d s of overtime", order, seconds)
+			}
+		}
+		wants(300 - uint64(r.job(id).StartedAt.Sub(now)/time.Second))
+		reserve(5*time.Minute, false)
+		wants(0)
+		reserve(5*time.Minute, true)
+		wants(3600)
+	})
+}
