@@ -184,6 +184,8 @@ func TestConversions(t *testing.T) {
 		},
 		{conf: "DefMemPerNode=500" + partition + " MaxMemPerNode=100", want: "changed DefMemPerNode: exceeds MaxMemPerNode"},
 		{conf: "SelectTypeParameters=CR_CPU_Memory" + partition, want: "exclusive_memory = false default_memory { all = true }"},
+		{conf: "SelectTypeParameters=CR_CPU_Memory DefMemPerCPU=100" + partition, want: "exclusive_memory = false default_memory { per_cpu_mib = 100 }"},
+		{conf: "EnforcePartLimits=ALL" + partition, want: "changed EnforcePartLimits: as with ANY"},
 		{conf: "SelectTypeParameters=CR_CPU" + partition, want: "whole_cores = false count_memory = false"},
 		{conf: partition + " QOS=long", want: "qos_overrides = true"},
 		{

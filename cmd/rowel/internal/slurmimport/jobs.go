@@ -12,8 +12,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// convertJobRules converts the cluster's defaults and limits for requests, except its default memory per CPU or node,
-// which each partition gets.
+// convertJobRules converts the cluster's defaults and limits for requests, except its default memory per CPU or node:
+// see keepDefaultMemory.
 func (im *importer) convertJobRules() {
 	rules := im.sharedJobRules(im.global)
 	requeue := true // Slurm's default
@@ -153,12 +153,25 @@ func (im *importer) partitionJobRules(p *partition, line settings, defaults part
 	switch {
 	case most.PerNode > 0 && standard > most.PerNode:
 		im.note(Changed, cmp.Or(perCPU, perNode), "exceeds MaxMemPerNode of partition %s, which is used instead", p.Name)
-		p.MemPerCPU, p.Jobs.DefaultMemory.PerNode = 0, 0
+		p.MemPerCPU, p.Jobs.DefaultMemory.PerNode = 0, most.PerNode
 	case !rules.CountsMemory() && im.memoryLimit != nil:
 		im.note(Restriction, p.at, "does not count memory, so memory limits such as that of %s apply only to the "+
 			"request of a single job", im.memoryLimit.Position)
 	case standard == 0 && most.PerCPU+most.PerNode > 0:
 		im.note(Changed, p.at, "has no default memory, so a job that asks for none gets the maximum")
+	}
+}
+
+// keepDefaultMemory makes the default memory of slurm.conf the cluster's too, for partitions that are created later.
+func (im *importer) keepDefaultMemory(defaults partitionDefaults) {
+	rules := &im.spec.Jobs
+	standard := core.MemoryRule{PerCPU: im.memory(defaults.memPerCPU), PerGPU: rules.DefaultMemory.PerGPU}
+	if standard.PerCPU == 0 {
+		standard.PerNode = im.memory(defaults.memPerNode)
+	}
+	amount, most := standard.PerCPU+standard.PerNode, rules.MaxMemory.PerNode
+	if amount > 0 && (most == 0 || amount <= most) {
+		rules.DefaultMemory = standard
 	}
 }
 

@@ -29,6 +29,7 @@ func (im *importer) convertPartitions() {
 		im.take(im.global, "defmempercpu"), im.take(im.global, "defmempernode"),
 		im.take(im.global, "disablerootjobs"), im.take(im.global, "preemptmode"),
 	}
+	im.keepDefaultMemory(defaults)
 	preemptType := im.take(im.global, "preempttype")
 	var all []*partition
 	for first, line := range im.withDefaults(im.records["partitionname"]) {

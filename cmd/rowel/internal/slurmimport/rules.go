@@ -31,7 +31,7 @@ func globalRules() []rule {
 		{Restriction, "selecttype", "select/cons_res select/cons_tres", "jobs share nodes unless they use --exclusive"},
 		{Restriction, "propagateresourcelimits*", "", "jobs get the core, CPU, file size and stack limits of the " +
 			"submitting shell, and the agent's other limits"},
-		{Changed, "enforcepartlimits", "all yes", "Rowel refuses jobs that exceed a partition's limits"},
+		{Changed, "enforcepartlimits", "any yes", "as with ANY, Rowel refuses a job that exceeds the limits of all its partitions"},
 		{Changed, "returntoservice", "2", "a node returns to service when its agent reconnects, unless it is drained"},
 		{Changed, "healthchecknodestate", "any", "the check runs whatever the node's state; see routine.when"},
 		{Unsupported, "epilogslurmctld srunprolog srunepilog resvprolog resvepilog unkillablestepprogram " +
