@@ -128,3 +128,11 @@ func TestSinfoAnswersTools(t *testing.T) {
 		}
 	}
 }
+
+// The allocation bank sbank passes its cluster's name.
+func TestSinfoIgnoresArguments(t *testing.T) {
+	got := withNodeStates(t, false).run(t, strings.Fields("sinfo -h -n n10 -o %c site")...)
+	if got.code != 0 || got.stdout != "8\n" || !strings.Contains(got.stderr, `"site" is ignored`) {
+		t.Errorf("got %+v", got)
+	}
+}

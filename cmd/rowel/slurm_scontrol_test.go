@@ -58,6 +58,7 @@ func TestScontrolChanges(t *testing.T) {
 		"hold":                            "too few arguments",
 		"update NodeName=n1 State=FUTURE": "State=FUTURE is not supported", "update x": "write KEY=VALUE",
 		"update NodeName=n1 State=DRAIN": "must specify a reason", "create reservation": "needs StartTime",
+		"create reservation StartTime=now Duration=5 Nodes=n1 Users=root MaxStartDelay=5": "--time-min",
 		"power": "invalid power request", "power up asap n1": "invalid power request", "power up n1 Reason=x": "invalid power request",
 		"power down n1 Action=x": "takes only Reason", "update NodeName=n1 NodeAddr=": "cannot be empty",
 	} {
@@ -68,8 +69,9 @@ func TestScontrolChanges(t *testing.T) {
 func TestScontrolShow(t *testing.T) {
 	f := populated(t)
 	f.payload = &core.Payload{Script: []byte("#!/bin/sh\ntrue\n")}
-	f.jobs[0].Spec.Account = "optics"
+	f.jobs[0].Spec.Account, f.jobs[0].Spec.QOS = "optics", "gold"
 	f.spec = []byte(`{"accounts":[{"name":"optics","parent":"physics"},{"name":"physics","limits":{"group":{"cpus":100}}}],
+		"qos":[{"name":"gold","limits":{"per_user":{"cpus":20},"per_account":{"jobs":3}}},{"name":"idle"}],
 		"reservations":[{"name":"fans","start":"2026-12-01T08:00:00Z","end":"2026-12-01T18:00:00Z","nodes":"n2","maintenance":true}]}`)
 	for request, want := range map[string][]string{
 		"show job": {
@@ -82,8 +84,13 @@ func TestScontrolShow(t *testing.T) {
 			"State=IDLE+DRAIN+MAINTENANCE+RESERVED ",
 			"Reason=replacing the fan [root@2026-12-01T11:00:00]",
 		},
-		"show res":                {"Nodes=n2 NodeCnt=1 CoreCnt=64", "Flags=MAINT,SPEC_NODES", "State=ACTIVE"},
-		"show assoc_mgr":          {"GrpTRES=cpu=100(8),mem=N(4096),energy=N(0),node=N(2),billing=N(8)", "GrpJobsAccrue=N(", "GrpTRESRunMins=cpu=N("},
+		"show res":       {"Nodes=n2 NodeCnt=1 CoreCnt=64", "Flags=MAINT,SPEC_NODES", "State=ACTIVE"},
+		"show assoc_mgr": {"GrpTRES=cpu=100(8),mem=N(4096),energy=N(0),node=N(2),billing=N(8)", "GrpJobsAccrue=N(", "GrpTRESRunMins=cpu=N("},
+		"show assoc_mgr flags=qos": {
+			"Account Limits\n      optics\n        MaxJobsPA=3(1) ", "User Limits\n      alice(", "\n        MaxTRESPU=cpu=20(8),",
+			"User Limits\n        No Users\n",
+		},
+		"-o show assoc_mgr":       {"Account Limits= optics={MaxJobsPA=3(1) ", "User Limits=No Users\n"},
 		"--json show node n1":     {`"alloc_cpus": 4,`, `"architecture": "x86_64",`},
 		"show partition --json":   {`"configured": "n[1-2]",`},
 		"ping":                    {"Slurmctld(primary) at ctl-1 is UP\n"},

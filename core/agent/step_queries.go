@@ -27,6 +27,10 @@ func (c *conversation) answer(ctx context.Context, query *wire.StepQuery) {
 func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.StepAnswer {
 	attempt := spool.Attempt{Job: core.JobID(query.GetJob()), Number: query.GetAttempt()}
 	answer := &wire.StepAnswer{Request: query.GetRequest()}
+	if query.GetAssignment() {
+		answer.Assignment = assignmentOf(a.shares.of(attempt))
+		return answer
+	}
 	var running []*wire.StepRecord
 	if j := a.registry.find(attempt); j != nil {
 		ctx, cancel := context.WithTimeout(ctx, stepQueryTimeout)
@@ -60,6 +64,17 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 		}
 	}
 	return answer
+}
+
+func assignmentOf(share *wire.Share) *wire.NodeAssignment {
+	if share == nil {
+		return nil
+	}
+	assignment := &wire.NodeAssignment{Cpus: share.GetCpus()}
+	for _, d := range share.GetDevices() {
+		assignment.Devices = append(assignment.Devices, &wire.AssignedDevice{Name: d.GetName(), Type: d.GetType(), Index: d.GetIndex()})
+	}
+	return assignment
 }
 
 // scriptUsage measures a batch script with its descendants, except for srun and the tasks that it runs.

@@ -54,6 +54,10 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 	answer := &wire.ListStepsResponse{Strict: sight.rules.Spec().Slurm.Strict}
 	var steps []core.Step
 	var err error
+	if q.GetAssignments() {
+		answer.Assignments, err = s.assignments(ctx, ids, sight)
+		return answer, err
+	}
 	if !q.GetStale() {
 		release, err := s.server.limitStepQuery(callerOf(ctx))
 		if err != nil {
@@ -80,6 +84,24 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 	steps, err = s.visibleSteps(ctx, sight, steps, q.GetArchive())
 	answer.Steps = wire.FromSteps(steps)
 	return answer, err
+}
+
+// assigner is the part of StepManagers that *dispatch.Dispatch has gained since that interface was released.
+type assigner interface {
+	Assignments(ctx context.Context, jobs []*core.Job) ([]*wire.NodeAssignment, error)
+}
+
+func (s stepService) assignments(ctx context.Context, ids []core.JobID, sight sight) ([]*wire.NodeAssignment, error) {
+	nodes, ok := s.server.config.Steps.Managers.(assigner)
+	if !ok {
+		return nil, nil
+	}
+	release, err := s.server.limitStepQuery(callerOf(ctx))
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	return nodes.Assignments(ctx, runningJobs(s.server.config.View(), ids, sight))
 }
 
 // runningJobs returns the jobs among ids that hold nodes and that the caller may know of.

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -35,8 +36,9 @@ type stepQuery struct {
 }
 
 type stepAnswer struct {
-	steps []core.Step
-	err   error
+	steps      []core.Step
+	assignment *wire.NodeAssignment
+	err        error
 }
 
 func (q *stepQueries) open(query stepQuery) (request uint64, ok bool) {
@@ -66,7 +68,7 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 	if !ok {
 		return
 	}
-	answer := stepAnswer{steps: s.toSteps(query.job, m.GetSteps())}
+	answer := stepAnswer{steps: s.toSteps(query.job, m.GetSteps()), assignment: m.GetAssignment()}
 	if text := m.GetError(); text != "" {
 		answer.err = core.Errorf(core.Conflict, "%s", cut(text, core.MaxCommentBytes))
 	} else if query.changes && !m.GetApplied() {
@@ -82,21 +84,25 @@ func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuer
 		m.Component = uint64(job.ID)
 		job = managing(t.view(), job)
 	}
-	node := firstNode(job)
+	answer, err := t.queryNode(ctx, firstNode(job), job, m)
+	return answer.steps, cmp.Or(err, answer.err)
+}
+
+func (t *tenure) queryNode(ctx context.Context, node string, job *core.Job, m *wire.StepQuery) (none stepAnswer, _ error) {
 	s := t.session(node)
 	if s == nil || !s.welcomed.Load() || s.over() {
-		return nil, core.Refuse(core.Unavailable, "job_node_unreachable", node, job.DisplayID())
+		return none, core.Refuse(core.Unavailable, "job_node_unreachable", node, job.DisplayID())
 	}
 	if !s.queries.supported {
-		return nil, core.Refuse(core.NotFound, "steps_need_upgrade", job.DisplayID(), node)
+		return none, core.Refuse(core.NotFound, "steps_need_upgrade", job.DisplayID(), node)
 	}
 	if err := t.awaitTold(ctx, node); err != nil {
-		return nil, core.Refuse(core.Unavailable, "job_node_not_asked", node, job.DisplayID(), err)
+		return none, core.Refuse(core.Unavailable, "job_node_not_asked", node, job.DisplayID(), err)
 	}
 	query := stepQuery{job: job, changes: m.GetNotice() != "" || m.GetTimeLimit() != nil, answer: make(chan stepAnswer, 1)}
 	request, ok := s.queries.open(query)
 	if !ok {
-		return nil, core.Refuse(core.Unavailable, "node_step_queries_too_many", node)
+		return none, core.Refuse(core.Unavailable, "node_step_queries_too_many", node)
 	}
 	defer s.queries.close(request)
 	m.Request, m.Job, m.Attempt = request, uint64(job.ID), job.Attempt
@@ -105,11 +111,11 @@ func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuer
 	defer cancel()
 	select {
 	case answer := <-query.answer:
-		return answer.steps, answer.err
+		return answer, nil
 	case <-s.done:
 	case <-ctx.Done():
 	}
-	return nil, core.Refuse(core.Unavailable, "job_node_silent", node, job.DisplayID())
+	return none, core.Refuse(core.Unavailable, "job_node_silent", node, job.DisplayID())
 }
 
 // LiveSteps asks the first nodes of jobs for their running steps. With finished they add the finished steps that

@@ -412,6 +412,7 @@ type StepQuery struct {
 	Component     uint64                 `protobuf:"varint,22,opt,name=component,proto3" json:"component,omitempty"`                  // of a heterogeneous job: the one whose step the signal or time limit is for
 	Notice        string                 `protobuf:"bytes,200,opt,name=notice,proto3" json:"notice,omitempty"`                        // instead of the above: a line for the error file of the batch script
 	TimeLimit     *StepTimeLimit         `protobuf:"bytes,201,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"` // instead of the above
+	Assignment    bool                   `protobuf:"varint,202,opt,name=assignment,proto3" json:"assignment,omitempty"`               // instead of the above, to any node of the job: its CPUs and devices there
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -507,6 +508,13 @@ func (x *StepQuery) GetTimeLimit() *StepTimeLimit {
 		return x.TimeLimit
 	}
 	return nil
+}
+
+func (x *StepQuery) GetAssignment() bool {
+	if x != nil {
+		return x.Assignment
+	}
+	return false
 }
 
 type StepTimeLimit struct {
@@ -626,7 +634,8 @@ type StepAnswer struct {
 	Request       uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
 	Steps         []*StepRecord          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
 	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
-	Applied       bool                   `protobuf:"varint,200,opt,name=applied,proto3" json:"applied,omitempty"` // the query's notice or time limit; an older agent or shim ignores them
+	Applied       bool                   `protobuf:"varint,200,opt,name=applied,proto3" json:"applied,omitempty"`      // the query's notice or time limit; an older agent or shim ignores them
+	Assignment    *NodeAssignment        `protobuf:"bytes,201,opt,name=assignment,proto3" json:"assignment,omitempty"` // not set: the agent is older, or has not assigned the job anything yet
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -689,6 +698,142 @@ func (x *StepAnswer) GetApplied() bool {
 	return false
 }
 
+func (x *StepAnswer) GetAssignment() *NodeAssignment {
+	if x != nil {
+		return x.Assignment
+	}
+	return nil
+}
+
+// The CPUs and devices that a node's agent has assigned to a job.
+type NodeAssignment struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"` // set by the leader, like node
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Cpus          []uint32               `protobuf:"varint,3,rep,packed,name=cpus,proto3" json:"cpus,omitempty"` // as the kernel numbers them; none: any
+	Devices       []*AssignedDevice      `protobuf:"bytes,4,rep,name=devices,proto3" json:"devices,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeAssignment) Reset() {
+	*x = NodeAssignment{}
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeAssignment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeAssignment) ProtoMessage() {}
+
+func (x *NodeAssignment) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeAssignment.ProtoReflect.Descriptor instead.
+func (*NodeAssignment) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *NodeAssignment) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *NodeAssignment) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *NodeAssignment) GetCpus() []uint32 {
+	if x != nil {
+		return x.Cpus
+	}
+	return nil
+}
+
+func (x *NodeAssignment) GetDevices() []*AssignedDevice {
+	if x != nil {
+		return x.Devices
+	}
+	return nil
+}
+
+type AssignedDevice struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`    // "gpu"
+	Type          string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`    // "a100", or empty
+	Index         uint32                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"` // among the node's devices of that name
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AssignedDevice) Reset() {
+	*x = AssignedDevice{}
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AssignedDevice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AssignedDevice) ProtoMessage() {}
+
+func (x *AssignedDevice) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AssignedDevice.ProtoReflect.Descriptor instead.
+func (*AssignedDevice) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *AssignedDevice) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AssignedDevice) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
+}
+
+func (x *AssignedDevice) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 // Finished steps from an agent's spool. The agent repeats them until their range is acknowledged.
 type StepReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -700,7 +845,7 @@ type StepReport struct {
 
 func (x *StepReport) Reset() {
 	*x = StepReport{}
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +857,7 @@ func (x *StepReport) String() string {
 func (*StepReport) ProtoMessage() {}
 
 func (x *StepReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +870,7 @@ func (x *StepReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepReport.ProtoReflect.Descriptor instead.
 func (*StepReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StepReport) GetRange() *StepRange {
@@ -755,7 +900,7 @@ type StepRange struct {
 
 func (x *StepRange) Reset() {
 	*x = StepRange{}
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +912,7 @@ func (x *StepRange) String() string {
 func (*StepRange) ProtoMessage() {}
 
 func (x *StepRange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +925,7 @@ func (x *StepRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepRange.ProtoReflect.Descriptor instead.
 func (*StepRange) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StepRange) GetJob() uint64 {
@@ -822,7 +967,7 @@ type StepBatch struct {
 
 func (x *StepBatch) Reset() {
 	*x = StepBatch{}
-	mi := &file_core_wire_step_record_proto_msgTypes[9]
+	mi := &file_core_wire_step_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -834,7 +979,7 @@ func (x *StepBatch) String() string {
 func (*StepBatch) ProtoMessage() {}
 
 func (x *StepBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[9]
+	mi := &file_core_wire_step_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -847,7 +992,7 @@ func (x *StepBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepBatch.ProtoReflect.Descriptor instead.
 func (*StepBatch) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StepBatch) GetIndex() uint64 {
@@ -912,7 +1057,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x03max\x18\x01 \x01(\rR\x03max\x12\x19\n" +
 	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +
 	"\bmax_node\x18\x03 \x01(\tR\amaxNode\x12\x14\n" +
-	"\x05total\x18\x04 \x01(\x04R\x05total\"\xa1\x02\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\"\xc2\x02\n" +
 	"\tStepQuery\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -923,7 +1068,10 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\tcomponent\x18\x16 \x01(\x04R\tcomponent\x12\x17\n" +
 	"\x06notice\x18\xc8\x01 \x01(\tR\x06notice\x127\n" +
 	"\n" +
-	"time_limit\x18\xc9\x01 \x01(\v2\x17.rowel.v1.StepTimeLimitR\ttimeLimit\"=\n" +
+	"time_limit\x18\xc9\x01 \x01(\v2\x17.rowel.v1.StepTimeLimitR\ttimeLimit\x12\x1f\n" +
+	"\n" +
+	"assignment\x18\xca\x01 \x01(\bR\n" +
+	"assignment\"=\n" +
 	"\rStepTimeLimit\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x18\n" +
 	"\aseconds\x18\x02 \x01(\rR\aseconds\"L\n" +
@@ -931,13 +1079,25 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"StepSignal\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\x05R\x06signal\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\"\x83\x01\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"\xbe\x01\n" +
 	"\n" +
 	"StepAnswer\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12*\n" +
 	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12\x14\n" +
 	"\x05error\x18\x03 \x01(\tR\x05error\x12\x19\n" +
-	"\aapplied\x18\xc8\x01 \x01(\bR\aapplied\"c\n" +
+	"\aapplied\x18\xc8\x01 \x01(\bR\aapplied\x129\n" +
+	"\n" +
+	"assignment\x18\xc9\x01 \x01(\v2\x18.rowel.v1.NodeAssignmentR\n" +
+	"assignment\"~\n" +
+	"\x0eNodeAssignment\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
+	"\x04cpus\x18\x03 \x03(\rR\x04cpus\x122\n" +
+	"\adevices\x18\x04 \x03(\v2\x18.rowel.v1.AssignedDeviceR\adevices\"N\n" +
+	"\x0eAssignedDevice\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\rR\x05index\"c\n" +
 	"\n" +
 	"StepReport\x12)\n" +
 	"\x05range\x18\x01 \x01(\v2\x13.rowel.v1.StepRangeR\x05range\x12*\n" +
@@ -964,7 +1124,7 @@ func file_core_wire_step_record_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 	file_core_wire_step_record_proto_goTypes  = []any{
 		(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
 		(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
@@ -973,33 +1133,37 @@ var (
 		(*StepTimeLimit)(nil),         // 4: rowel.v1.StepTimeLimit
 		(*StepSignal)(nil),            // 5: rowel.v1.StepSignal
 		(*StepAnswer)(nil),            // 6: rowel.v1.StepAnswer
-		(*StepReport)(nil),            // 7: rowel.v1.StepReport
-		(*StepRange)(nil),             // 8: rowel.v1.StepRange
-		(*StepBatch)(nil),             // 9: rowel.v1.StepBatch
-		JobState(0),                   // 10: rowel.v1.JobState
-		(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
+		(*NodeAssignment)(nil),        // 7: rowel.v1.NodeAssignment
+		(*AssignedDevice)(nil),        // 8: rowel.v1.AssignedDevice
+		(*StepReport)(nil),            // 9: rowel.v1.StepReport
+		(*StepRange)(nil),             // 10: rowel.v1.StepRange
+		(*StepBatch)(nil),             // 11: rowel.v1.StepBatch
+		JobState(0),                   // 12: rowel.v1.JobState
+		(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_step_record_proto_depIdxs = []int32{
-	10, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
-	11, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
-	11, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
+	12, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
+	13, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
+	13, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
 	1,  // 3: rowel.v1.StepRecord.usage:type_name -> rowel.v1.StepUsage
-	11, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
+	13, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
 	2,  // 5: rowel.v1.StepUsage.gpu_memory:type_name -> rowel.v1.TaskUsage
 	2,  // 6: rowel.v1.StepUsage.gpu_utilization:type_name -> rowel.v1.TaskUsage
 	5,  // 7: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
 	4,  // 8: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
 	0,  // 9: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
-	8,  // 10: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
-	0,  // 11: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
-	0,  // 12: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	7,  // 10: rowel.v1.StepAnswer.assignment:type_name -> rowel.v1.NodeAssignment
+	8,  // 11: rowel.v1.NodeAssignment.devices:type_name -> rowel.v1.AssignedDevice
+	10, // 12: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
+	0,  // 13: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
+	0,  // 14: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_record_proto_init() }
@@ -1014,7 +1178,7 @@ func file_core_wire_step_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_record_proto_rawDesc), len(file_core_wire_step_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -130,12 +130,13 @@ func (x *SetStepTimeLimitRequest) GetLimit() *StepTimeLimit {
 
 type ListStepsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Jobs          []uint64               `protobuf:"varint,1,rep,packed,name=jobs,proto3" json:"jobs,omitempty"` // at most 10,000 job IDs; an array's ID does not include its elements
-	Running       bool                   `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`  // omit finished steps
-	Batch         bool                   `protobuf:"varint,3,opt,name=batch,proto3" json:"batch,omitempty"`      // also measure running batch scripts, and return them as step 4294967291
-	Archive       bool                   `protobuf:"varint,4,opt,name=archive,proto3" json:"archive,omitempty"`  // read finished steps from PostgreSQL instead of the controller's history
-	Stale         bool                   `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`      // answer from this replica, without running steps
-	From          *StepPosition          `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`         // the "next" of the previous response
+	Jobs          []uint64               `protobuf:"varint,1,rep,packed,name=jobs,proto3" json:"jobs,omitempty"`        // at most 10,000 job IDs; an array's ID does not include its elements
+	Running       bool                   `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`         // omit finished steps
+	Batch         bool                   `protobuf:"varint,3,opt,name=batch,proto3" json:"batch,omitempty"`             // also measure running batch scripts, and return them as step 4294967291
+	Archive       bool                   `protobuf:"varint,4,opt,name=archive,proto3" json:"archive,omitempty"`         // read finished steps from PostgreSQL instead of the controller's history
+	Stale         bool                   `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`             // answer from this replica, without running steps
+	From          *StepPosition          `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`                // the "next" of the previous response
+	Assignments   bool                   `protobuf:"varint,7,opt,name=assignments,proto3" json:"assignments,omitempty"` // instead of steps, return the CPUs and devices of the running jobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -212,12 +213,20 @@ func (x *ListStepsRequest) GetFrom() *StepPosition {
 	return nil
 }
 
+func (x *ListStepsRequest) GetAssignments() bool {
+	if x != nil {
+		return x.Assignments
+	}
+	return false
+}
+
 type ListStepsResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Steps            []*StepRecord          `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`                                               // of all attempts, by job, attempt and step
 	Next             *StepPosition          `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`                                                 // not set: the list is complete
 	UnreachableNodes []string               `protobuf:"bytes,3,rep,name=unreachable_nodes,json=unreachableNodes,proto3" json:"unreachable_nodes,omitempty"` // did not answer, so running steps of their jobs are missing
 	Strict           bool                   `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`                                            // the specification sets slurm.strict
+	Assignments      []*NodeAssignment      `protobuf:"bytes,5,rep,name=assignments,proto3" json:"assignments,omitempty"`                                   // of the nodes that answered
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -278,6 +287,13 @@ func (x *ListStepsResponse) GetStrict() bool {
 		return x.Strict
 	}
 	return false
+}
+
+func (x *ListStepsResponse) GetAssignments() []*NodeAssignment {
+	if x != nil {
+		return x.Assignments
+	}
+	return nil
 }
 
 type StepPosition struct {
@@ -462,19 +478,21 @@ const file_core_wire_step_service_proto_rawDesc = "" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"l\n" +
 	"\x17SetStepTimeLimitRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12-\n" +
-	"\x05limit\x18\x02 \x01(\v2\x17.rowel.v1.StepTimeLimitR\x05limit\"\xb2\x01\n" +
+	"\x05limit\x18\x02 \x01(\v2\x17.rowel.v1.StepTimeLimitR\x05limit\"\xd4\x01\n" +
 	"\x10ListStepsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\x04R\x04jobs\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\bR\arunning\x12\x14\n" +
 	"\x05batch\x18\x03 \x01(\bR\x05batch\x12\x18\n" +
 	"\aarchive\x18\x04 \x01(\bR\aarchive\x12\x14\n" +
 	"\x05stale\x18\x05 \x01(\bR\x05stale\x12*\n" +
-	"\x04from\x18\x06 \x01(\v2\x16.rowel.v1.StepPositionR\x04from\"\xb0\x01\n" +
+	"\x04from\x18\x06 \x01(\v2\x16.rowel.v1.StepPositionR\x04from\x12 \n" +
+	"\vassignments\x18\a \x01(\bR\vassignments\"\xec\x01\n" +
 	"\x11ListStepsResponse\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12*\n" +
 	"\x04next\x18\x02 \x01(\v2\x16.rowel.v1.StepPositionR\x04next\x12+\n" +
 	"\x11unreachable_nodes\x18\x03 \x03(\tR\x10unreachableNodes\x12\x16\n" +
-	"\x06strict\x18\x04 \x01(\bR\x06strict\"N\n" +
+	"\x06strict\x18\x04 \x01(\bR\x06strict\x12:\n" +
+	"\vassignments\x18\x05 \x03(\v2\x18.rowel.v1.NodeAssignmentR\vassignments\"N\n" +
 	"\fStepPosition\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -519,10 +537,11 @@ var (
 		(*JobRef)(nil),                  // 7: rowel.v1.JobRef
 		(*StepTimeLimit)(nil),           // 8: rowel.v1.StepTimeLimit
 		(*StepRecord)(nil),              // 9: rowel.v1.StepRecord
-		(*JobSelection)(nil),            // 10: rowel.v1.JobSelection
-		(*StepBatch)(nil),               // 11: rowel.v1.StepBatch
-		(*EndedRequest)(nil),            // 12: rowel.v1.EndedRequest
-		(*ControlResponse)(nil),         // 13: rowel.v1.ControlResponse
+		(*NodeAssignment)(nil),          // 10: rowel.v1.NodeAssignment
+		(*JobSelection)(nil),            // 11: rowel.v1.JobSelection
+		(*StepBatch)(nil),               // 12: rowel.v1.StepBatch
+		(*EndedRequest)(nil),            // 13: rowel.v1.EndedRequest
+		(*ControlResponse)(nil),         // 14: rowel.v1.ControlResponse
 	}
 )
 
@@ -533,23 +552,24 @@ var file_core_wire_step_service_proto_depIdxs = []int32{
 	4,  // 3: rowel.v1.ListStepsRequest.from:type_name -> rowel.v1.StepPosition
 	9,  // 4: rowel.v1.ListStepsResponse.steps:type_name -> rowel.v1.StepRecord
 	4,  // 5: rowel.v1.ListStepsResponse.next:type_name -> rowel.v1.StepPosition
-	10, // 6: rowel.v1.SignalStepRequest.jobs:type_name -> rowel.v1.JobSelection
-	11, // 7: rowel.v1.EndedStepsResponse.batches:type_name -> rowel.v1.StepBatch
-	2,  // 8: rowel.v1.StepService.List:input_type -> rowel.v1.ListStepsRequest
-	5,  // 9: rowel.v1.StepService.Signal:input_type -> rowel.v1.SignalStepRequest
-	12, // 10: rowel.v1.StepService.Ended:input_type -> rowel.v1.EndedRequest
-	0,  // 11: rowel.v1.LiveJobService.Notify:input_type -> rowel.v1.NotifyJobRequest
-	1,  // 12: rowel.v1.LiveJobService.SetStepTimeLimit:input_type -> rowel.v1.SetStepTimeLimitRequest
-	3,  // 13: rowel.v1.StepService.List:output_type -> rowel.v1.ListStepsResponse
-	13, // 14: rowel.v1.StepService.Signal:output_type -> rowel.v1.ControlResponse
-	6,  // 15: rowel.v1.StepService.Ended:output_type -> rowel.v1.EndedStepsResponse
-	13, // 16: rowel.v1.LiveJobService.Notify:output_type -> rowel.v1.ControlResponse
-	13, // 17: rowel.v1.LiveJobService.SetStepTimeLimit:output_type -> rowel.v1.ControlResponse
-	13, // [13:18] is the sub-list for method output_type
-	8,  // [8:13] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	10, // 6: rowel.v1.ListStepsResponse.assignments:type_name -> rowel.v1.NodeAssignment
+	11, // 7: rowel.v1.SignalStepRequest.jobs:type_name -> rowel.v1.JobSelection
+	12, // 8: rowel.v1.EndedStepsResponse.batches:type_name -> rowel.v1.StepBatch
+	2,  // 9: rowel.v1.StepService.List:input_type -> rowel.v1.ListStepsRequest
+	5,  // 10: rowel.v1.StepService.Signal:input_type -> rowel.v1.SignalStepRequest
+	13, // 11: rowel.v1.StepService.Ended:input_type -> rowel.v1.EndedRequest
+	0,  // 12: rowel.v1.LiveJobService.Notify:input_type -> rowel.v1.NotifyJobRequest
+	1,  // 13: rowel.v1.LiveJobService.SetStepTimeLimit:input_type -> rowel.v1.SetStepTimeLimitRequest
+	3,  // 14: rowel.v1.StepService.List:output_type -> rowel.v1.ListStepsResponse
+	14, // 15: rowel.v1.StepService.Signal:output_type -> rowel.v1.ControlResponse
+	6,  // 16: rowel.v1.StepService.Ended:output_type -> rowel.v1.EndedStepsResponse
+	14, // 17: rowel.v1.LiveJobService.Notify:output_type -> rowel.v1.ControlResponse
+	14, // 18: rowel.v1.LiveJobService.SetStepTimeLimit:output_type -> rowel.v1.ControlResponse
+	14, // [14:19] is the sub-list for method output_type
+	9,  // [9:14] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_service_proto_init() }

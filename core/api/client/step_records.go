@@ -59,6 +59,23 @@ func (c *Client) Steps(ctx context.Context, f StepFilter) (list StepList, err er
 	return list, nil
 }
 
+// Assignments returns the CPUs and devices that running jobs have on their nodes. It omits the nodes that do not answer,
+// and returns none if the controller is too old.
+func (c *Client) Assignments(ctx context.Context, jobs []core.JobID) (all []*wire.NodeAssignment, err error) {
+	for some := range slices.Chunk(jobs, stepJobsPerRequest) {
+		request := &wire.ListStepsRequest{Jobs: rpc.FromJobIDs(some), Running: true, Assignments: true}
+		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
+			page, err := message(e.Steps().List(ctx, connect.NewRequest(request)))
+			all = append(all, page.GetAssignments()...)
+			return unlessUnimplemented(err)
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
 // SignalStep sends a signal to one step of each job that jobs.Refs names. Signal 0 cancels the step.
 func (c *Client) SignalStep(
 	ctx context.Context, jobs core.JobSelection, step core.StepID, signal int32,

@@ -24,6 +24,8 @@ type Sheet struct {
 	resources []string            // in Slurm's order, without wall time
 	members   map[string][]string // the holders of a user's partitions, by that of the user in the account
 	loads     map[string]Load     // nil before CountJobs
+
+	ofUsers, ofAccounts loadsInQOS // likewise
 }
 
 // Read returns the sheet of a cluster with a specification and a fair-share tree.

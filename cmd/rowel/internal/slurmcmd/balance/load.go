@@ -3,9 +3,12 @@ package balance
 import (
 	"cmp"
 	"fmt"
+	"iter"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -23,7 +26,7 @@ type Load struct {
 
 // CountJobs adds unfinished jobs to the balances of their holders.
 func (s *Sheet) CountJobs(rules *cluster.Rules, jobs []*core.Job, now time.Time) {
-	s.loads = map[string]Load{}
+	s.loads, s.ofUsers, s.ofAccounts = map[string]Load{}, loadsInQOS{}, loadsInQOS{}
 	factors := map[string]float64{}
 	for _, q := range rules.Spec().QOS {
 		factors[q.Name] = float64(q.UsageFactor) / 100
@@ -37,6 +40,39 @@ func (s *Sheet) CountJobs(rules *cluster.Rules, jobs []*core.Job, now time.Time)
 		}
 		for _, holder := range holdersOf(rules, job.Spec) {
 			s.loads[holder] = s.loads[holder].plus(own)
+			if qos, ok := strings.CutPrefix(holder, core.QOSHolder); ok {
+				s.ofUsers.add(qos, job.Spec.User, own)
+				s.ofAccounts.add(qos, job.Spec.Account, own)
+			}
+		}
+	}
+}
+
+// loadsInQOS has the loads of users or of accounts, by QOS and name.
+type loadsInQOS map[string]map[string]Load
+
+func (l loadsInQOS) add(qos, name string, load Load) {
+	if name == "" { // it has no account, or the controller hides its owner
+		return
+	}
+	if l[qos] == nil {
+		l[qos] = map[string]Load{}
+	}
+	l[qos][name] = l[qos][name].plus(load)
+}
+
+// UsersIn yields the users who have unfinished jobs in a QOS, by name, with the load of those jobs.
+func (s *Sheet) UsersIn(qos string) iter.Seq2[string, Balance] { return s.sorted(s.ofUsers[qos]) }
+
+// AccountsIn is UsersIn for accounts, without their sub-accounts.
+func (s *Sheet) AccountsIn(qos string) iter.Seq2[string, Balance] { return s.sorted(s.ofAccounts[qos]) }
+
+func (s *Sheet) sorted(loads map[string]Load) iter.Seq2[string, Balance] {
+	return func(yield func(string, Balance) bool) {
+		for _, name := range slices.Sorted(maps.Keys(loads)) {
+			if !yield(name, Balance{Load: loads[name], Resources: s.resources}) {
+				return
+			}
 		}
 	}
 }

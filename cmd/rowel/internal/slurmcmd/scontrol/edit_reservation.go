@@ -178,7 +178,7 @@ func (b *booking) setters() []setter {
 		{"Accounts", accessList(&r.Accounts, &r.DenyAccounts, b.foldAccount)},
 		{"Groups", nameList(&r.Groups, nil)},
 		{"Licenses", parsed(&r.Licenses, func(text string) (core.Gres, error) { return core.ParseGres(strings.TrimPrefix(text, null)) })},
-	}, append(fixed("BurstBuffer=(null) MaxStartDelay=(null) Watts=n/a Comment=(null)"), []setter{
+	}, append(fixed("BurstBuffer=(null) Watts=n/a Comment=(null)"), []setter{
 		{"CoreCnt", b.setCores},
 		{"CoreCount", b.setCores},
 		{"CoreIDs", b.setCoreIDs},
@@ -192,6 +192,13 @@ func (b *booking) setters() []setter {
 			}
 			return true, nil
 		})},
+		{"MaxStartDelay", func(a assignment) error {
+			if strings.Trim(strings.TrimPrefix(a.value, null), "0:-") != "" {
+				return errors.New("not supported: no job starts that would run into a reservation; " +
+					"to fill the time before one, submit jobs with --time-min")
+			}
+			return nil
+		}},
 	}...)...)
 }
 

@@ -17,6 +17,9 @@ import (
 // record is the output of show for one item: lines of alternating keys and values. A nil value omits its pair.
 type record [][]any
 
+// verbatim is a value that is already formatted. It follows its key without "=".
+type verbatim string
+
 // Slurm's placeholders for missing values.
 const (
 	null         = "(null)"
@@ -53,7 +56,9 @@ func (r record) format(separator string) string {
 	for _, line := range r {
 		var pairs []string
 		for i := 0; i < len(line); i += 2 {
-			if line[i+1] != nil {
+			if text, isVerbatim := line[i+1].(verbatim); isVerbatim {
+				pairs = append(pairs, line[i].(string)+string(text))
+			} else if line[i+1] != nil {
 				pairs = append(pairs, line[i].(string)+"="+r.escape(fmt.Sprint(line[i+1])))
 			}
 		}

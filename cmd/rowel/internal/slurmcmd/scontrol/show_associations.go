@@ -3,6 +3,7 @@ package scontrol
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"os/user"
 	"slices"
 	"strings"
@@ -37,7 +38,7 @@ func showAssociations(s *session, args []string) error {
 		if err != nil {
 			return err
 		}
-		a := associations{inventory: v, filters: filters, shares: map[cluster.Payer]cluster.FairShare{}}
+		a := associations{inventory: v, filters: filters, oneLine: s.Bool("oneliner"), shares: map[cluster.Payer]cluster.FairShare{}}
 		for _, share := range tree {
 			a.shares[share.Payer] = share
 		}
@@ -64,6 +65,7 @@ type associations struct {
 	filters map[string][]string
 	shares  map[cluster.Payer]cluster.FairShare
 	sheet   *balance.Sheet
+	oneLine bool
 }
 
 func (a associations) passes(filter, name string) bool {
@@ -123,10 +125,40 @@ func (a associations) qos() (records []record) {
 				{"QOS", fmt.Sprintf("%s(%d)", q.Name, i+1)},
 				{"UsageRaw", fmt.Sprintf("%d.000000", spent.Seconds("billing"))},
 				{"Priority", q.Priority, "PreemptMode", strings.ToUpper(cmp.Or(q.Preempt, core.PreemptOff))},
-			}, slices.Concat(limitLines(q.Limits, spent), qosLimitLines(q.Limits))...))
+			}, slices.Concat(limitLines(q.Limits, spent), qosLimitLines(q.Limits), record{
+				{"Account Limits", a.usageInQOS(a.sheet.AccountsIn(q.Name), q.Limits.PerAccount, "PA", "No Accounts")},
+				{"User Limits", a.usageInQOS(a.sheet.UsersIn(q.Name), q.Limits.PerUser, "PU", "No Users")},
+			})...))
 		}
 	}
 	return records
+}
+
+// usageInQOS returns the section of a QOS that lists accounts (suffix PA) or users (PU), each with its usage of the limits.
+func (a associations) usageInQOS(loads iter.Seq2[string, balance.Balance], most core.Bounds, suffix, none string) verbatim {
+	var entries []string
+	for name, load := range loads {
+		if suffix == "PU" {
+			name = withUID(name)
+		}
+		lines := record{
+			{
+				"MaxJobs" + suffix, usage(most.Jobs, load.Running), "MaxJobsAccrue" + suffix, usage(most.Accruing, load.Accruing),
+				"MaxSubmitJobs" + suffix, usage(most.Submitted, load.Submitted),
+			},
+			{"MaxTRES" + suffix, load.HeldOf(most.Resources())},
+			{"MaxTRESRunMins" + suffix, load.RunMinutesOf(most.Minutes)},
+		}
+		if name = lines.escape(name); a.oneLine {
+			entries = append(entries, " "+name+"={"+lines.format(" ")+"}")
+		} else {
+			entries = append(entries, "\n      "+name+"\n        "+lines.format("\n        "))
+		}
+	}
+	if a.oneLine {
+		return verbatim("=" + cmp.Or(strings.Join(entries, ""), none))
+	}
+	return verbatim(cmp.Or(strings.Join(entries, ""), "\n        "+none))
 }
 
 // limitLines returns the lines of limits, with the usage of the jobs that count towards them.

@@ -46,12 +46,16 @@ func writeJobs(s *session, from *client.Client, jobs []*slurmjob.Job, cluster st
 	if err == nil && s.Bool("details") {
 		err = slurmjob.LoadDerived(s.ctx(), from, jobs)
 	}
+	var details jobAssignments
+	if err == nil && s.Bool("details") {
+		details, err = loadAssignments(s, from, jobs)
+	}
 	if err != nil {
 		return err
 	}
 	records := make([]record, len(jobs))
 	for i, j := range jobs {
-		records[i] = slices.Concat(jobState(j, s.now(), s.Bool("details")), jobResources(j, s.Bool("details")), jobFiles(j))
+		records[i] = slices.Concat(jobState(j, s.now(), s.Bool("details")), jobResources(j, details), jobFiles(j))
 	}
 	return s.writeRecords("jobs", records)
 }
@@ -100,7 +104,8 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 	}
 }
 
-func jobResources(j *slurmjob.Job, details bool) record {
+// jobResources adds a line for each node unless details is nil.
+func jobResources(j *slurmjob.Job, details jobAssignments) record {
 	spec, on := j.Spec, j.Spec.On()
 	total, units, star := j.TRES(), slurmfmt.Units{}, slurmjob.Star
 	nodes := fmt.Sprint(j.NodeCount())
@@ -121,10 +126,10 @@ func jobResources(j *slurmjob.Job, details bool) record {
 			"NtasksPerN:B:S:C", fmt.Sprintf("%d:0:%s:*", on.TasksPerNode, star(on.Layout.TasksPerSocket)), "CoreSpec", "*",
 		},
 	}
-	if details && len(j.Placements) > 0 {
+	if details != nil && len(j.Placements) > 0 {
 		r = append(r, []any{"JOB_GRES", orNull(total.Gres)})
 		for _, p := range j.Placements {
-			r = append(r, []any{"  Nodes", p.Node, "CPU_IDs", "", "Mem", p.MemoryMiB, "GRES", p.Gres})
+			r = append(r, details.nodeLine(j.ID, p))
 		}
 	}
 	return append(r, record{

@@ -42,9 +42,11 @@ func Command(now command.Clock) *cli.Command {
 		Description: command.Manual("Lists nodes by partition. Nodes that are equal in the displayed fields share a line.",
 			`rowel sinfo -p main -t idle
 			rowel sinfo -h -N -o "%N %t %C"`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
-		Flags:  remote.Flags(slices.Concat(flags(), slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
-		Before: command.Args(0, 0),
+		Flags: remote.Flags(slices.Concat(flags(), slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
 		Action: func(c *cli.Context) error {
+			if c.NArg() > 0 { // Slurm ignores arguments, and scripts pass some
+				command.Warn(c.App.ErrWriter, fmt.Sprintf("sinfo takes no arguments: %.80q is ignored", c.Args().First()))
+			}
 			switch {
 			case c.Bool("helpformat"):
 				return slurmcli.WriteNames(c, letters())
