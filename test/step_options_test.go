@@ -122,6 +122,16 @@ var stepCases = []stepCase{
 		"2 143",
 	},
 	{
+		"",
+		`t='trap "" INT; touch up; until [ -e done ]; do sleep 0.1; done'; rm -f up done; srun -wn2 -n1 sh -c "$t" 2>e &
+		await '[ -e up ]'; await '! kill -INT $!' 2>/dev/null; wait $!; grep -c forcing e | grep -c '^[1-9]'
+		rm up; timeout -s INT 600 srun -wn2 -n1 sh -c "$t" 2>e &
+		await '[ -e up ]'; kill -ALRM $!; await 'grep -q interrupt e'; touch done; wait $!; grep -c forcing e; rm done`,
+		"1 0",
+	},
+	{"", `for i in 1 2; do srun printenv SLURM_SRUN_COMM_PORT | sort -u; done | sort -u | grep -c '^6[1-5]...$'`, "2"},
+	{"", `scontrol -d show job $SLURM_JOB_ID | grep -o ' Nodes=n1 .*' | grep -o 'GRES=.*'`, "GRES=gpu:2(IDX:0-1)"},
+	{
 		"task-prolog task-epilog prolog epilog",
 		`printf '#!/bin/sh\necho export A=$SLURM_PROCID\n' >tp; printf '#!/bin/sh\ntouch ended$SLURM_PROCID\n' >te
 		printf '#!/bin/sh\necho hook $SLURM_STEP_ID "$@"\n' >h; chmod +x tp te h

@@ -45,11 +45,19 @@ func stepVariables(order *wire.StartTasks) []string {
 	}
 	if id := launch.GetContext().GetStep(); launch.GetShare() != nil {
 		set = append(set, twins("STEP_ID", id, "STEPID", id)...)
+		set = append(set, fmt.Sprint("SLURM_SRUN_COMM_PORT=", stepPort(launch.GetContext().GetJob(), id)))
 	}
 	if launch.GetJob() != 0 {
 		set = append(set, heterogeneousVariables(order)...)
 	}
 	return append(set, launch.GetVariables()...)
+}
+
+// stepPort returns a port number that differs between nearby jobs and steps. Programs listen on it to find each other, so
+// nothing else does, and it lies above Linux's ephemeral ports.
+func stepPort(job uint64, step uint32) uint64 {
+	const first, count, stepsPerJob = 61000, 4523, 67 // count is prime
+	return first + (job%count*stepsPerJob+uint64(step))%count
 }
 
 // PartNodesVariable lists the nodes of a task's own part in a heterogeneous step.

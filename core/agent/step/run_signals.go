@@ -1,18 +1,24 @@
 package step
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"syscall"
 	"time"
 )
 
-// A second SIGINT within abortWindow kills the tasks. One within duplicateWindow is no second key press: timeout(1)
-// signals both its command and its process group.
+// A second SIGINT within abortWindow kills the tasks. Under timeout(1), one within duplicateWindow is no second request:
+// that program signals both its command and its process group.
 const (
 	abortWindow     = time.Second
-	duplicateWindow = 20 * time.Millisecond
+	duplicateWindow = 200 * time.Millisecond
 )
+
+func runsUnderTimeout() bool {
+	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", os.Getppid()))
+	return string(name) == "timeout\n"
+}
 
 func (c *Call) ignores(signal os.Signal) bool {
 	return slices.Contains(c.options().IgnoredSignals, signal)
@@ -31,7 +37,7 @@ func (r *run) forward(signal os.Signal, now time.Time) {
 
 func (r *run) interrupt(now time.Time) {
 	options, since := r.call.Options, now.Sub(r.interruptedAt)
-	if since < duplicateWindow {
+	if since < duplicateWindow && runsUnderTimeout() {
 		return
 	}
 	switch r.interruptedAt = now; {
