@@ -1,6 +1,7 @@
 package scheduler_test
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/scheduler"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/sdk/plancheck"
 )
 
 // listPolicy declares abi.InputAlternatives.
@@ -239,6 +241,52 @@ func TestOrderOfAListChangesNoStart(t *testing.T) {
 		}
 		if forward, backward := run(false), run(true); len(forward) == 0 || !slices.Equal(forward, backward) {
 			t.Errorf("seed %d:\n%v\n%v", seed, forward, backward)
+		}
+	}
+}
+
+// checkedPolicy fails a test if plancheck refuses a plan.
+type checkedPolicy struct {
+	listPolicy
+	t *testing.T
+}
+
+func (p checkedPolicy) Cycle(ctx context.Context, input *abi.Picture) (*abi.Plan, error) {
+	plan, err := p.listPolicy.Cycle(ctx, input)
+	if err == nil {
+		err = plancheck.Check(input, plan)
+	}
+	if err != nil {
+		p.t.Error(err)
+	}
+	return plan, err
+}
+
+// The SDK's planner, plancheck, the validator and Apply each count a start against all rows of a job.
+func TestPlannerAndCheckersAgreeOnLists(t *testing.T) {
+	for seed := range uint64(60) {
+		random, c := rand.New(rand.NewPCG(seed, 0)), newCluster(t, size(4, 0), size(4, 0), size(4, 0), size(4, 0))
+		c.partitions(core.Partition{Name: "a", Nodes: "n[1-3]", Preempt: core.PreemptCancel},
+			core.Partition{Name: "b", Nodes: "n[3-4]", Tier: random.Uint32N(2)}, core.Partition{Name: "c", Nodes: "n[1,4]"})
+		policy := checkedPolicy{listPolicy{newComponentPolicy("lists@1", backfill.Mode(seed%3))}, t}
+		s, elements, started := c.scheduler(scheduler.Config{}, policy, policy), 0, 0
+		for range 8 {
+			count := 1 + random.IntN(5)
+			c.submit(1+random.Uint32N(4), inAny([]string{"a,b", "c,b", "b,c,a"}[random.IntN(3)]), array(fmt.Sprint("1-", count)))
+			elements += count
+		}
+		for range 4 * elements {
+			out, err := s.Cycle(t.Context())
+			if err != nil || out.Refused > 0 || out.Fault != nil {
+				t.Fatalf("seed %d: %+v, %v", seed, out, err)
+			}
+			started += out.Started
+			if running := slices.Collect(c.store.View().Allocated()); len(running) > 0 {
+				c.end(running[random.IntN(len(running))].ID)
+			}
+		}
+		if started != elements {
+			t.Errorf("seed %d: %d starts of %d elements", seed, started, elements)
 		}
 	}
 }
