@@ -6,7 +6,7 @@ import (
 )
 
 // Apply cannot look up Unix groups. The API therefore records in Terms.Groups which of the specification's groups a
-// job's user belongs to, when the job is submitted or moved.
+// job's user belongs to, when the job is submitted or moved, and while it is pending.
 
 // NamedGroups returns the Unix groups that the specification refers to, sorted.
 func (s *ClusterSpec) NamedGroups() (groups []string) {

@@ -13,13 +13,17 @@ const (
 	OmittedExclusive
 	OmittedRequeue
 	OmittedNodes // the node count follows from the tasks
-	OmittedTime  // only of a job with a partition list, from feature level 6
+	OmittedTime  // only where the default may still change, as with a partition list; from feature level 6
 
 	OmittedExclusiveUser // and its partition has added it; from feature level 6
 )
 
 // OmittedReservation marks a running job that a magnetic reservation has taken. It is set from feature level 6.
 const OmittedReservation Omitted = 1 << 16
+
+// OmittedWallLimits marks a job whose time limit an operator has set in strict mode, so that no maximum of wall time
+// applies to it. It is set from feature level 6.
+const OmittedWallLimits Omitted = 1 << 17
 
 // Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.
 type Unscaled struct {

@@ -1,9 +1,13 @@
 package api
 
 import (
+	"context"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -32,4 +36,84 @@ func (s *Server) refreshGroups(view *state.View, job *core.JobSpec, c *core.JobC
 	if moves && len(view.Rules().Groups()) > 0 {
 		c.Groups = new(s.groupsOf(view, job))
 	}
+}
+
+// groupsInterval is the longest time for which a pending job keeps the groups that were looked up for it.
+const groupsInterval = time.Minute
+
+// WatchGroups keeps the groups of pending jobs current, as far as their partitions name any. It is a leader-only task.
+func (s *Server) WatchGroups(ctx context.Context) error {
+	tick := time.NewTicker(groupsInterval)
+	defer tick.Stop()
+	var checked *cluster.Rules
+	for {
+		view := s.config.View()
+		if view.Rules() != checked {
+			checked = view.Rules()
+			if err := s.updateGroups(ctx, view); err != nil && ctx.Err() == nil {
+				s.log.Warn("updating the groups of pending jobs failed, retrying", "error", err)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+			checked = nil
+		case <-view.Changed():
+		}
+	}
+}
+
+func (s *Server) updateGroups(ctx context.Context, view *state.View) error {
+	if len(view.Rules().Groups()) == 0 {
+		return nil
+	}
+	namesGroups := func(name string) bool {
+		p, err := view.Rules().Partition(name)
+		return err == nil && len(p.Allow.Groups)+len(p.Deny.Groups) > 0
+	}
+	present, stale := map[[2]uint32]string{}, map[string][]core.JobRef{}
+	for job := range view.Pending() {
+		owner := [2]uint32{job.Spec.UID, job.Spec.GID}
+		groups, known := present[owner]
+		if !known {
+			groups = s.groupsOf(view, job.Spec)
+			present[owner] = groups
+		}
+		if groups != job.Spec.On().Groups && slices.ContainsFunc(job.Spec.Partitions(), namesGroups) {
+			stale[groups] = append(stale[groups], core.JobRef{ID: job.ID})
+		}
+	}
+	for groups, refs := range stale {
+		for part := range slices.Chunk(refs, 1000) {
+			_, err := s.proposeInParts(ctx, core.JobSelection{Refs: part}, func(jobs core.JobSelection) core.Command {
+				return core.UpdateJobs{JobSelection: jobs, Changes: core.JobChanges{Groups: &groups}, By: "rowel"}
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// keptOut returns an error if none of an updated job's partitions would accept it now. Slurm reports that although it has
+// applied the update, and so does strict mode.
+func (s *Server) keptOut(view *state.View, preview *state.UpdatePreview) error {
+	if !view.Rules().Spec().Slurm.Strict || len(preview.Jobs) == 0 || preview.Jobs[0].State.Terminal() {
+		return nil
+	}
+	job := *preview.Jobs[0].Spec
+	drafter{server: s, view: view}.recordGroups(&job)
+	var why cluster.Verdict
+	for _, name := range job.Partitions() {
+		p, err := view.Rules().Partition(name)
+		if err != nil {
+			return nil
+		}
+		if why = p.Refuses(&job); why == (cluster.Verdict{}) {
+			return nil
+		}
+	}
+	return core.Refuse(core.Conflict, "updated_but_kept_out", preview.Ref, why.Error(core.Conflict))
 }

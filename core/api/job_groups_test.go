@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"os"
 	"os/user"
 	"slices"
@@ -51,6 +52,44 @@ func TestPartitionsAdmitJobsByUnixGroup(t *testing.T) {
 			core.JobChanges{Partition: &partition, Groups: new("no-such-group")})
 		if err != nil || core.CodeOf(done.Errors[0]) != want {
 			t.Errorf("a move to %s gives %v, %v, want %q", partition, done.Errors, err, want)
+		}
+	}
+}
+
+func TestPendingJobsFollowTheGroupsOfTheirPartition(t *testing.T) {
+	r := alone(t, false)
+	uid, gid := os.Getuid(), os.Getgid()
+	if uid == 0 {
+		uid, gid = 65534, 65534
+	}
+	own, err := user.LookupGroupId(strconv.Itoa(gid))
+	if err != nil {
+		t.Fatal(err)
+	}
+	job := sleepJob(uint32(uid))
+	job.Spec.GID = uint32(gid)
+	submitted, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job})
+	if err != nil {
+		t.Fatal(err)
+	}
+	id := submitted.Jobs[0]
+	ctx, stop := context.WithCancel(t.Context())
+	stopped := make(chan error)
+	go func() { stopped <- r.server.WatchGroups(ctx) }()
+	defer func() { stop(); <-stopped }()
+	for _, step := range []struct {
+		allowed, recorded string
+		update            core.Code
+	}{{own.Name, own.Name, ""}, {"no-such-group", "", "updated_but_kept_out"}} {
+		spec, seen := r.store.View().Spec()
+		spec.Slurm.Strict, spec.Partitions[0].Allow.Groups = true, []string{step.allowed}
+		r.must(core.ReplaceSpec{Spec: spec, Seen: seen, By: "root"})
+		for view := r.store.View(); view.Job(id).Spec.On().Groups != step.recorded; view = r.store.View() {
+			<-view.Changed()
+		}
+		done, err := r.local().Update(t.Context(), core.JobSelection{Refs: []core.JobRef{{ID: id}}}, core.JobChanges{Comment: &step.allowed})
+		if err != nil || core.CodeOf(done.Errors[0]) != step.update || r.store.View().Job(id).Spec.Comment != step.allowed {
+			t.Errorf("an update under %s gives %v, %v", step.allowed, done.Errors, err)
 		}
 	}
 }

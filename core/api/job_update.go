@@ -72,6 +72,11 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 		return nil, err
 	}
 	done.Errors = done.Errors[:len(asked.Refs)] // a filter skips the jobs that are refused
+	for i, err := range done.Errors {
+		if err == nil {
+			done.Errors[i] = s.keptOut(view, &previews[i])
+		}
+	}
 	done.Notes = slices.Compact(slices.Sorted(slices.Values(done.Notes)))
 	return s.controlResponse(ctx, done), nil
 }

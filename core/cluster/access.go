@@ -68,16 +68,18 @@ func (r *Rules) invalidQOS(key Key) Verdict {
 // Groups returns [core.ClusterSpec.NamedGroups]. Do not change them.
 func (r *Rules) Groups() []string { return r.groups }
 
-// refusesGroups returns why a job's groups keep it out of the partition, or nil.
-func (p *Partition) refusesGroups(job *core.JobSpec) error {
+// Refuses returns why a job's groups, or its lack of a reservation, keep it out of the partition.
+func (p *Partition) Refuses(job *core.JobSpec) Verdict {
 	switch {
+	case p.RequiresReservation && job.On().Reservation == "":
+		return Why(core.ReasonPartitionConfig, "partition_needs_reservation", p.Name)
 	case job.UID == 0:
 	case len(p.Allow.Groups) > 0 && !job.InGroup(p.Allow.Groups):
-		return core.Refuse(core.Denied, "partition_lacks_group", p.Name, job.User, list(p.Allow.Groups))
-	case job.InGroup(p.Deny.Groups):
-		return core.Refuse(core.Denied, "partition_denies_group", p.Name, job.User, list(p.Deny.Groups))
+		return Why(core.ReasonPartitionConfig, "partition_lacks_group", p.Name, job.User, list(p.Allow.Groups))
+	case len(p.Deny.Groups) > 0 && job.InGroup(p.Deny.Groups):
+		return Why(core.ReasonPartitionConfig, "partition_denies_group", p.Name, job.User, list(p.Deny.Groups))
 	}
-	return nil
+	return Verdict{}
 }
 
 // keptOut judges by whom a partition allows and denies.

@@ -83,7 +83,8 @@ func (r *Rules) Affords(job *core.JobSpec, size *Demand, allowances []*core.Allo
 	starts = math.MaxUint32
 	for _, a := range allowances {
 		needs, left := r.ResourceSeconds(job, size, a.Resource), a.Left+a.Budget
-		if needs == 0 || a.Budget == waived || gotTypeByChance(job, a.Resource) {
+		if needs == 0 || a.Budget == waived || gotTypeByChance(job, a.Resource) ||
+			a.Resource == core.ResourceWall && job.Omits(core.OmittedWallLimits) {
 			continue
 		}
 		if v := shortfall(job, a, needs, left); v != (Verdict{}) {

@@ -45,6 +45,7 @@ type Class struct {
 	Level     Level
 	forbidden Verdict // why its jobs may not be here at all
 	roundsUp  bool    // see Classes.RoundUp
+	strict    bool    // the cluster is in strict mode
 
 	minRunTime time.Duration // before preemption may end one of its jobs
 
@@ -88,7 +89,7 @@ func (r *Rules) class(key Key, denyByDefault bool) *Class {
 	c.waiveGroups(r.qos)
 	c.addMax(r.Inherit(key.Account, m).Max, member)
 	c.addBudgets(r, key)
-	c.forbidden, c.tariff = r.forbids(key), r.tariffOf(key.Partition, key.QOS)
+	c.forbidden, c.tariff, c.strict = r.forbids(key), r.tariffOf(key.Partition, key.QOS), r.spec.Slurm.Strict
 	for _, limits := range [][]Limit{c.held, c.perJob, c.least} {
 		for i := range limits {
 			limits[i].tariff = &c.tariff
@@ -109,6 +110,9 @@ func (c *Class) Standing(job *core.JobSpec, nodes uint32) Verdict {
 	case core.PartitionInactive:
 		return Why(core.ReasonPartitionInactive, "partition_inactive", c.Partition.Name)
 	}
+	if v := c.Partition.Refuses(job); v != (Verdict{}) {
+		return v
+	}
 	return c.tooMuch(job, nodes, false)
 }
 
@@ -117,7 +121,7 @@ func (c *Class) Standing(job *core.JobSpec, nodes uint32) Verdict {
 func (c *Class) tooMuch(job *core.JobSpec, nodes uint32, admits bool) Verdict {
 	p := c.Partition
 	switch limit := time.Duration(c.maxTime); {
-	case limit > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > limit):
+	case limit > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > limit) && !job.Omits(core.OmittedWallLimits):
 		return Why(core.ReasonPartitionTimeLimit, "partition_time_limit", p.Name, p.MaxTime)
 	case c.maxNodes > 0 && nodes > c.maxNodes:
 		return Why(core.ReasonPartitionNodeLimit, "partition_max_nodes", p.Name, p.MaxNodes, nodes)
@@ -132,6 +136,9 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32, admits bool) Verdict {
 		return Verdict{}
 	}
 	demand := c.Asked(job, nodes)
+	if c.lacksTime(job) {
+		demand.Time = core.Unlimited
+	}
 	for _, limits := range [][]Limit{c.perJob, c.held} {
 		for i := range limits {
 			switch l, asked := &limits[i], limits[i].amount(&demand); {

@@ -35,30 +35,44 @@ func (r *Rules) Reassign(job *core.JobSpec) {
 
 // complete gives a job what its partition gives to those that ask for none of it.
 func (c *Class) complete(job *core.JobSpec) {
-	p := c.Partition
-	omitted := job.TimeLimit == core.Unlimited || job.Omits(core.OmittedTime)
-	if omitted {
-		job.TimeLimit = time.Duration(cmp.Or(p.TimeLimit, c.maxTime))
-		shorten(job, c.shortestWall())
-		job.TimeLimit = cmp.Or(job.TimeLimit, time.Duration(p.MaxTime))
-	}
-	p.complete(job)
-	if omitted && !c.waits && len(c.perJob)+len(c.held) > 0 {
-		longest := c.LongestTime(c.Asked(job, job.Nodes), func(l *Limit) uint64 { return l.Most })
-		if longest != c.shortestWall() { // a limit on minutes is shorter
-			shorten(job, longest.Truncate(time.Minute))
-		}
+	c.Partition.complete(job)
+	if job.TimeLimit == core.Unlimited || job.Omits(core.OmittedTime) {
+		job.TimeLimit = c.DefaultTime(job)
 	}
 	if c.maxNodes > 0 && job.Nodes <= c.maxNodes && job.MaxNodes > c.maxNodes {
 		job.MaxNodes = c.maxNodes
 	}
 }
 
-// shorten lowers a job's time limit to another, unless that is 0.
-func shorten(job *core.JobSpec, limit time.Duration) {
-	if limit > 0 && (job.TimeLimit == core.Unlimited || job.TimeLimit > limit) {
-		job.TimeLimit = limit
+// FollowsSlurm reports whether Slurm's rules for time limits apply: in strict mode, unless deny_on_limit is true for all.
+func (c *Class) FollowsSlurm() bool { return c.strict && c.waitsForJobs }
+
+// DerivesTime reports whether the default time limit of a pending job follows later changes of its limits.
+func (c *Class) DerivesTime() bool { return c.FollowsSlurm() && c.Partition.TimeLimit == 0 }
+
+// DefaultTime returns the time limit of a completed job that has requested none. Its partition must exist. Slurm takes
+// the first value that is set, even one that another limit does not allow.
+func (c *Class) DefaultTime(job *core.JobSpec) time.Duration {
+	p, wall, byMinutes := c.Partition, c.shortestWall(), time.Duration(0)
+	if !c.waits && len(c.perJob)+len(c.held) > 0 {
+		if longest := c.LongestTime(c.Asked(job, job.Nodes), func(l *Limit) uint64 { return l.Most }); longest != wall {
+			byMinutes = longest.Truncate(time.Minute)
+		}
 	}
+	if c.FollowsSlurm() {
+		return cmp.Or(time.Duration(p.TimeLimit), byMinutes, wall, time.Duration(p.MaxTime))
+	}
+	limit := shorter(time.Duration(cmp.Or(p.TimeLimit, c.maxTime)), wall)
+	return shorter(cmp.Or(limit, time.Duration(p.MaxTime)), byMinutes)
+}
+
+// shorter returns the shorter of two time limits, of which 0 is none.
+func shorter(a, b time.Duration) time.Duration { return cmp.Or(min(a, b), max(a, b)) }
+
+// lacksTime reports whether a job has only its partition's maximum as its time limit. Slurm's limits on minutes then
+// count it as a job without one.
+func (c *Class) lacksTime(job *core.JobSpec) bool {
+	return c.waits && c.DerivesTime() && job.Omits(core.OmittedTime) && job.On().MinTime == 0 && c.shortestWall() == 0
 }
 
 // Admit returns why a job that was assigned may not be queued, or nil. If it may, it gets
@@ -68,11 +82,8 @@ func (c *Class) Admit(job *core.JobSpec) error {
 		if state := c.Partition.State; state == core.PartitionDrain || state == core.PartitionInactive {
 			return core.Refuse(core.Conflict, "partition_closed", c.Partition.Name, state)
 		}
-		if c.Partition.RequiresReservation && job.On().Reservation == "" {
-			return core.Refuse(core.Denied, "partition_needs_reservation", c.Partition.Name)
-		}
-		if err := c.Partition.refusesGroups(job); err != nil {
-			return err
+		if v := c.Partition.Refuses(job); v != (Verdict{}) {
+			return v.Error(core.Denied)
 		}
 	}
 	return c.Keep(job)

@@ -159,7 +159,9 @@ func (l *Limit) count(measure Measure, d *Demand) uint64 {
 	case Licenses:
 		return countOf(d.Licenses, l.item)
 	case Wall:
-		return d.wall()
+		if !d.exempt {
+			return d.wall()
+		}
 	}
 	return 0 // Submitted is taken when a job is queued
 }
@@ -188,6 +190,8 @@ type Demand struct {
 	Time      time.Duration // limit; 0: none
 
 	SharedMilliGPUs uint64 // the shards in Gres, in thousandths of a GPU; only of an allocation
+
+	exempt bool // see core.OmittedWallLimits
 }
 
 func (d *Demand) wall() uint64 {
@@ -212,6 +216,7 @@ func roundedUp(job *core.JobSpec, nodes uint32) Demand {
 	return Demand{
 		Nodes: uint64(nodes), CPUs: uint64(nodes) * uint64(need.CPUs), MemoryMiB: uint64(nodes) * need.MemoryMiB,
 		Gres: need.Gres.Times(nodes), Licenses: job.On().Licenses, Time: job.TimeLimit,
+		exempt: job.Omits(core.OmittedWallLimits),
 	}
 }
 
@@ -225,7 +230,7 @@ func (c *Class) Asked(job *core.JobSpec, nodes uint32) Demand {
 
 // Total returns what a job with these resources on its nodes holds.
 func Total(job *core.JobSpec, needs []core.Resources) Demand {
-	d := Demand{Nodes: uint64(len(needs)), Licenses: job.On().Licenses, Time: job.TimeLimit}
+	d := Demand{Nodes: uint64(len(needs)), Licenses: job.On().Licenses, Time: job.TimeLimit, exempt: job.Omits(core.OmittedWallLimits)}
 	for _, need := range needs {
 		d.CPUs, d.MemoryMiB, d.Gres = d.CPUs+uint64(need.CPUs), d.MemoryMiB+need.MemoryMiB, d.Gres.Plus(need.Gres)
 	}
@@ -234,7 +239,7 @@ func Total(job *core.JobSpec, needs []core.Resources) Demand {
 
 // Held returns what a job holds on its nodes.
 func Held(job *core.JobSpec, on []core.Placement) Demand {
-	d := Demand{Nodes: uint64(len(on)), Licenses: job.On().Licenses, Time: job.TimeLimit}
+	d := Demand{Nodes: uint64(len(on)), Licenses: job.On().Licenses, Time: job.TimeLimit, exempt: job.Omits(core.OmittedWallLimits)}
 	for i := range on {
 		d.CPUs += uint64(on[i].CPUs)
 		d.MemoryMiB += on[i].MemoryMiB

@@ -112,7 +112,7 @@ func (r *Rules) ReservationEnd(job *core.JobSpec, at time.Time) (end time.Time, 
 		return end, false
 	}
 	start, end := own.Period(at)
-	if start.After(at) || !end.After(at) {
+	if start.After(at) && start.After(own.Start) || !end.After(at) { // an occurrence has passed
 		return at, true
 	}
 	return end, true

@@ -136,6 +136,9 @@ func (r *Rules) beside(g Ground, part reservedPart, node *core.Node, held []Hold
 			continue
 		}
 		used := r.usedOf(other, held)
+		if node.Name == licenseNode && r.spec.Slurm.Strict { // Slurm counts a reserved license that is in use twice
+			used = core.Resources{}
+		}
 		left.CPUs -= min(left.CPUs, other.CPUs-min(other.CPUs, used.CPUs))
 		for _, item := range other.Gres.Items() {
 			unused := uint64(item.Count) - min(uint64(item.Count), countOf(used.Gres, item))

@@ -30,6 +30,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("automations", c.automations.supervisor.Run)
 	tasks.Add("commands", c.automations.executor.Run)
 	tasks.Add("reservations", c.replaceReservedNodes)
+	tasks.Add("groups", c.api.WatchGroups)
 	tasks.Add("forget", forget.run)
 	tasks.Add("room", c.makeRoom)
 	if c.credentials != nil {

@@ -16,24 +16,25 @@ const levelOfAlternatives = 6
 // admitted lets a spec into its partition. Of several partitions it keeps those that take it, the
 // first as its own; one that does not exist is an error beside any other.
 func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
-	if spec.On().Partitions == "" {
-		class := e.classes.Of(e.rules, spec)
-		return class, class.Admit(spec)
+	class, listed := e.classes.Of(e.rules, spec), spec.On().Partitions != ""
+	if e.level >= levelOfAlternatives && spec.TimeLimit == core.Unlimited && (listed || class.DerivesTime()) {
+		mark(spec, core.OmittedTime, true)
 	}
-	if origin := spec.From(); e.level >= levelOfAlternatives && spec.TimeLimit == core.Unlimited {
-		origin.Omitted |= core.OmittedTime
-		spec.Origin = &origin
+	if !listed {
+		return class, class.Admit(spec)
 	}
 	var admitted []string
 	var chosen core.JobSpec
 	var refused error
 	for _, name := range spec.Partitions() {
 		if _, err := e.rules.Partition(name); err != nil {
-			return e.classes.Of(e.rules, spec), err
+			return class, err
 		}
 		as := *spec
 		as.Partition = name
 		switch err := e.classes.Of(e.rules, &as).Admit(&as); {
+		case core.CodeOf(err) == "partition_needs_reservation" && e.rules.Spec().Slurm.Strict:
+			return class, err // Slurm refuses the whole list
 		case err != nil && refused == nil:
 			refused = err
 		case err == nil && len(admitted) == 0:
@@ -44,7 +45,7 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 		}
 	}
 	if len(admitted) == 0 {
-		return e.classes.Of(e.rules, spec), refused
+		return class, refused
 	}
 	terms := *chosen.Terms
 	if terms.Partitions = ""; len(admitted) > 1 {
@@ -56,6 +57,15 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 	chosen.Terms = &terms
 	*spec = chosen
 	return e.classes.Of(e.rules, spec), nil
+}
+
+// mark sets or clears one of a spec's omitted options.
+func mark(spec *core.JobSpec, option core.Omitted, on bool) {
+	if origin := spec.From(); spec.Omits(option) != on {
+		if origin.Omitted, spec.Origin = origin.Omitted^option, nil; origin != (core.Origin{}) {
+			spec.Origin = &origin
+		}
+	}
 }
 
 // adapt gives a pending record what a start has chosen of what it leaves open: one of its

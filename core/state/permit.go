@@ -95,6 +95,7 @@ func (e *entry) enroll(submissions []core.Submission) error {
 	for i := range submissions {
 		spec := &submissions[i].Spec
 		e.rules.Assign(spec)
+		mark(spec, core.OmittedWallLimits, false)
 		class, err := e.admitted(spec)
 		if v := e.rules.Reserved(spec, e.at); err == nil && v != (cluster.Verdict{}) {
 			err = v.Error(core.Denied)
@@ -125,8 +126,15 @@ func (e *entry) enroll(submissions []core.Submission) error {
 
 // revise gives a changed spec what it leaves to the cluster, or returns why a record may
 // not have it.
-func (e *entry) revise(job *core.Job, next *core.JobSpec, c *core.JobChanges) error {
-	if job.State != core.JobPending {
+func (e *entry) revise(job *core.Job, next *core.JobSpec, update *core.UpdateJobs) error {
+	c := &update.Changes
+	if c.TimeLimit != nil && (*c.TimeLimit != job.Spec.TimeLimit || job.Spec.Omits(core.OmittedTime)) {
+		exempt := update.Owner == nil && *c.TimeLimit != core.Unlimited && e.classes.Of(e.rules, next).FollowsSlurm()
+		mark(next, core.OmittedWallLimits, exempt)
+	}
+	if job.State == core.JobRunning && c.Reservation != nil {
+		return e.refuseReservation(job, next)
+	} else if job.State != core.JobPending {
 		return nil
 	}
 	e.rules.Assign(next)
@@ -148,6 +156,9 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec, c *core.JobChanges) er
 	}
 	if !moves {
 		return e.classes.Of(e.rules, next).Keep(next)
+	}
+	if c.TimeLimit == nil || update.Owner != nil {
+		mark(next, core.OmittedWallLimits, false) // it was for the limits that the job had
 	}
 	class, err := e.admitted(next)
 	if err != nil {

@@ -57,6 +57,27 @@ func leaveMagneticReservation(job *core.Job, ranIn string) {
 	}
 }
 
+// refuseReservation returns why a running job may not have the reservation of its next spec. It keeps its nodes.
+func (e *entry) refuseReservation(job *core.Job, next *core.JobSpec) error {
+	name, class := next.On().Reservation, e.classes.Of(e.rules, next)
+	end, bound := e.rules.ReservationEnd(next, e.at)
+	switch v := e.rules.Reserved(next, e.at); {
+	case e.level < levelOfReservationEnds:
+		return core.Refuse(core.Conflict, "update_job_started", job.DisplayID(), job.State, "name, comment and time limit")
+	case name == job.Spec.On().Reservation:
+	case v != (cluster.Verdict{}):
+		return v.Error(core.Denied)
+	case bound && !end.After(e.at): // between two occurrences it would end at once
+		_, v = e.rules.Ground(next, e.at)
+		return v.Error(core.Conflict)
+	case class.LacksReservation(next):
+		return core.Refuse(core.Denied, "qos_requires_reservation", next.QOS)
+	case name == "" && class.Partition.RequiresReservation:
+		return core.Refuse(core.Denied, "partition_needs_reservation", next.Partition)
+	}
+	return nil
+}
+
 // endWithReservation lowers the time limit of a started job that would outlast its reservation.
 func (e *entry) endWithReservation(job *core.Job) {
 	end, bound := e.rules.ReservationEnd(job.Spec, e.at)

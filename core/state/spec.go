@@ -222,7 +222,7 @@ func (e *entry) needed(rules *cluster.Rules) error {
 	return core.Refuse(core.Conflict, "specification_part_in_use", names[0], missing[names[0]])
 }
 
-// assignWaiting gives jobs that wait the account and QOS that they have by default now. To
+// assignWaiting gives jobs that wait the account, QOS and time limit that they have by default now. To
 // bring accounts to a cluster must not strand its queue.
 func (e *entry) assignWaiting() {
 	next := map[*core.JobSpec]*core.JobSpec{} // records that shared a spec share the next one
@@ -232,7 +232,10 @@ func (e *entry) assignWaiting() {
 		if spec == nil {
 			assigned := *e.withoutLostPartitions(e.rules, job.Spec)
 			e.rules.Reassign(&assigned)
-			if cluster.KeyOf(&assigned) == cluster.KeyOf(job.Spec) && assigned.Terms == job.Spec.Terms {
+			if assigned.Omits(core.OmittedTime) {
+				assigned.TimeLimit = e.classes.Of(e.rules, &assigned).DefaultTime(&assigned)
+			}
+			if cluster.KeyOf(&assigned) == cluster.KeyOf(job.Spec) && assigned.Terms == job.Spec.Terms && assigned.TimeLimit == job.Spec.TimeLimit {
 				continue
 			}
 			spec = new(assigned)

@@ -31,11 +31,11 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 					return true
 				}
 			}
-			key := original{job.Spec, c.Running && job.State != core.JobPending}
+			key := original{job.Spec, (c.Running || c.Changes.Reservation != nil) && job.State != core.JobPending}
 			spec := changed[key]
 			if spec == nil {
 				spec = updated(&c, job.Spec)
-				_ = e.revise(job, spec, &c.Changes) // which was not refused
+				_ = e.revise(job, spec, &c) // which was not refused
 				changed[key] = spec
 			}
 			if job.State.Terminal() {
@@ -123,7 +123,7 @@ func (e *entry) refuseSpec(job *core.Job, next *core.JobSpec, c *core.UpdateJobs
 			return core.Refuse(core.Conflict, "dependency_circular", job.DisplayID())
 		}
 	}
-	return e.revise(job, next, &c.Changes)
+	return e.revise(job, next, c)
 }
 
 // leadsTo reports whether one of the dependencies is on a job, or on one that waits for it.
@@ -175,9 +175,11 @@ func applied(c *core.JobChanges, spec *core.JobSpec) *core.JobSpec {
 		origin.Omitted &^= core.OmittedRequeue
 		next.Requeue, next.NoRequeue, next.Origin = *c.Requeue, !*c.Requeue, &origin
 	}
-	if origin := next.From(); c.TimeLimit != nil && next.Omits(core.OmittedTime) {
-		origin.Omitted &^= core.OmittedTime
-		next.Origin = &origin
+	if c.TimeLimit != nil {
+		mark(&next, core.OmittedTime, false)
+	}
+	if c.Reservation != nil {
+		mark(&next, core.OmittedReservation, false)
 	}
 	terms := *next.On()
 	set(&terms.MailTo, c.MailTo)

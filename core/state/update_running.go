@@ -14,6 +14,9 @@ func updatableWhileRunning(job *core.Job, c *core.UpdateJobs) error {
 	if changesLimit {
 		others.TimeLimit, others.End = nil, nil
 	}
+	if others.Reservation != nil && job.State == core.JobRunning { // see refuseReservation
+		others.Reservation, others.Groups = nil, nil
+	}
 	if !others.Empty() || c.Size != nil {
 		changeable := "name, comment and time limit"
 		if job.State == core.JobCompleting || c.Changes.TimeLimit != nil && !c.Running {

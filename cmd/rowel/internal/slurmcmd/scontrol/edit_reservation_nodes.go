@@ -154,9 +154,10 @@ func (b *booking) excludes(other core.Reservation) bool {
 
 // obstacles says why nodes cannot be reserved for the period, or with divides why no part of them can.
 func (b *booking) obstacles(divides bool) map[string]error {
-	why := map[string]error{}
+	why, strict := map[string]error{}, b.spec.Slurm.Strict
+	rechecks := strict && b.before.Name != "" // Slurm refuses an update while any other job has a part of a node
 	for _, j := range b.jobs {
-		if divides || !b.outlasts(j) {
+		if divides && !rechecks || !b.outlasts(j) {
 			continue
 		}
 		for _, p := range j.Placements {
@@ -164,7 +165,7 @@ func (b *booking) obstacles(divides bool) map[string]error {
 				j.DisplayID(), p.Node)
 		}
 	}
-	if !b.r.Start.Before(b.before.Start) {
+	if !b.r.Start.Before(b.before.Start) && !rechecks {
 		parts := b.before.PartsByNode()
 		for _, name := range b.nodesOf(b.before) {
 			if _, divided := parts[name]; !divided {
@@ -173,7 +174,9 @@ func (b *booking) obstacles(divides bool) map[string]error {
 		}
 	}
 	for _, other := range b.spec.Reservations {
-		if !b.excludes(other) {
+		// Slurm chooses no cores that are to be maintained, although it accepts whole nodes.
+		maintained := strict && b.given() && other.Maintenance && !b.r.Maintenance && !b.r.Overlap && b.r.Overlaps(&other)
+		if !b.excludes(other) && !maintained {
 			continue
 		}
 		parts := other.PartsByNode()

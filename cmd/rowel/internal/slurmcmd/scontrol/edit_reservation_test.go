@@ -102,3 +102,25 @@ func TestPartsOfNodesAreNotReservedTwice(t *testing.T) {
 		t.Errorf("an update gives %+v: %v", update.r.Parts, err)
 	}
 }
+
+func TestStrictModeRefusesCoresAsSlurmDoes(t *testing.T) {
+	for _, strict := range []bool{false, true} {
+		b := sizedSite()
+		b.spec.Slurm.Strict = strict
+		for _, step := range []struct {
+			name, line string
+			refused    bool // in strict mode
+		}{
+			{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
+			{"into", "Users=a Start=now Duration=600 Nodes=n4 CoreCnt=2", true},
+			{"beside", "Users=a Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
+			{"beside", "Flags+=MAGNETIC", true},
+		} {
+			next := &booking{inventory: b.inventory, jobs: b.jobs}
+			next.before, _ = b.takeOut(step.name)
+			if err := next.book(step.name, assignments(step.line)); (err != nil) != (strict && step.refused) {
+				t.Errorf("strict=%v, %s: %v", strict, step.line, err)
+			}
+		}
+	}
+}

@@ -61,6 +61,7 @@ var refusals = map[Code][]core.Code{
 		"infeasible_resources", "infeasible_shards", "partition_memory_limit",
 		"infeasible_partition_cpus", "partition_cpus_per_node",
 	},
+	{2015, "Requested partition configuration not available now"}: {"updated_but_kept_out"},
 	InvalidJob: {
 		"array_element_not_found", "job_has_no_steps", "job_not_array", "job_not_found", "job_private", "step_not_running",
 		"steps_need_upgrade", "component_not_found",
