@@ -64,12 +64,14 @@ test-parallelcluster: plugins ## run the cloud scripts in PARALLELCLUSTER=DIR, t
 	bash -c '. test/tools.sh && install_python ROWEL_TEST_PYTHON_AWS boto3=1.43.107 retrying=1.4.2 && "$$@"' - \
 		env CI=true PARALLELCLUSTER=$(abspath $(PARALLELCLUSTER)) go $(GOTEST) $(TAGS),ecosystem -run '^TestParallelCluster$$' ./test/ecosystem
 
-SEEDS ?= 1-300
+SEEDS      ?= 1-300
+RULE_SEEDS ?= 1-140
 
 # None of these packages starts a service that listens on the network. Most of a seed's time is spent waiting.
-test-differential: plugins ## install Debian's Slurm and compare its decisions with Rowel's for SEEDS=1-300; requires root
+test-differential: plugins ## install Debian's Slurm and compare its decisions with Rowel's for SEEDS=1-300 and RULE_SEEDS=1-140; requires root
 	bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core ip=iproute2'
-	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^Test(Seeds|Administration)$$' ./test/differential -seeds $(SEEDS) $(TESTFLAGS)
+	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^Test(Seeds|Administration)$$' ./test/differential -seeds '$(SEEDS)' $(TESTFLAGS)
+	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^TestRuleSeeds$$' ./test/differential -seeds '$(RULE_SEEDS)' $(TESTFLAGS)
 
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)

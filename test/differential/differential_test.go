@@ -72,7 +72,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// TestRuleSeeds plays all the seeds of each site that has one of -seeds.
+// TestRuleSeeds plays all the seeds of each site that has one of -seeds. -record saves only those of -seeds.
 func TestRuleSeeds(t *testing.T) {
 	if *seeds == "" {
 		return
@@ -89,26 +89,42 @@ func TestRuleSeeds(t *testing.T) {
 			t.Parallel()
 			r := onSlurm(t, generateRules(uint64(first)))
 			if *record {
-				writeJSON(t, "testdata/rules-"+name+".json", r)
+				var rounds []int
+				for i := range seedsPerSite {
+					if set.Indices.Contains(uint32(first + i)) {
+						rounds = append(rounds, i)
+					}
+				}
+				writeJSON(t, "testdata/rules-"+name+".json", r.only(rounds...))
 			}
 			t.Run("rowel", func(t *testing.T) {
 				rowel := onRowel(t, r)
 				for i := range seedsPerSite {
-					t.Run(fmt.Sprint(first+i), func(t *testing.T) { judge(t, r.round(i), rowel.round(i)) })
+					t.Run(fmt.Sprint(first+i), func(t *testing.T) { judge(t, r.only(i), rowel.only(i)) })
 				}
 			})
 		})
 	}
 }
 
-func (r recording) round(i int) *recording {
+// only returns a recording of some rounds.
+func (r recording) only(rounds ...int) *recording {
 	s := *r.Scenario
-	s.Rounds = s.Rounds[i : i+1]
-	r.Scenario, r.Slurm = &s, r.Slurm.round(i)
+	s.Rounds = pick(s.Rounds, rounds)
+	r.Scenario, r.Slurm = &s, r.Slurm.only(rounds...)
 	return &r
 }
 
-func (t transcript) round(i int) transcript { return transcript{t.Rounds[i : i+1], t.Final} }
+func (t transcript) only(rounds ...int) transcript {
+	return transcript{pick(t.Rounds, rounds), t.Final}
+}
+
+func pick[T any](all []T, indexes []int) (some []T) {
+	for _, i := range indexes {
+		some = append(some, all[i])
+	}
+	return some
+}
 
 func judge(t *testing.T, r *recording, rowel transcript) {
 	result := compare(r, rowel)

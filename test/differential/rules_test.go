@@ -19,9 +19,26 @@ func generateRules(first uint64) *scenario {
 	g.ownedNodes()
 	g.allocations()
 	for range seedsPerSite {
-		g.Rounds = append(g.Rounds, (&editor{generator: g, topic: g.IntN(topics)}).round())
+		g.Rounds = append(g.Rounds, g.withoutWallUsage((&editor{generator: g, topic: g.IntN(topics)}).round()))
 	}
 	return &g.scenario
+}
+
+// withoutWallUsage begins a round by resetting the usage of GrpWall, if a job may get the whole of that as its time
+// limit. Otherwise the real duration of the earlier rounds would decide whether the job starts.
+func (g *generator) withoutWallUsage(round []step) []step {
+	untimed := func(s step) bool { return s.submits() && valueOf(s.Words, "--time=") == "" }
+	if !slices.ContainsFunc(round, untimed) {
+		return round
+	}
+	var resets []step
+	limits := strings.ReplaceAll(fmt.Sprint(g.Accounting, round), "user bob", "account lab")
+	for _, holder := range []string{"account lab", "account guests", "qos normal", "qos fast", "qos part"} {
+		if strings.Contains(limits, holder+" set GrpWall=1") && !g.sets("MaxTime=240 DefaultTime") {
+			resets = append(resets, step{"edit", "", "root", strings.Fields("sacctmgr -i modify " + holder + " set RawUsage=0")})
+		}
+	}
+	return append(resets, round...)
 }
 
 func (g *generator) ownedNodes() {

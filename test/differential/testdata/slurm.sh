@@ -39,6 +39,7 @@ slurmctld -c # it registers the TRES gres/gpu, which limits can then name
 # shellcheck disable=SC2317
 hasGPUs() { [[ $(sacctmgr -nP show tres) == *gpu* ]]; }
 eventually hasGPUs
+eventually sinfo >/dev/null # until slurmctld listens, it misses the changes that slurmdbd sends
 while read -ra words; do
 	((${#words[@]} == 0)) || sacctmgr -iQ "${words[@]}" >/dev/null
 done < <(
