@@ -22,8 +22,8 @@ func (e *entry) actAsOperator(by *actor, a *core.Action, job *core.Job) (err err
 		return e.extendEnd(by, a, job)
 	case a.Kind == core.ActionSignal:
 		return e.signalFor(by, a, job)
-	case a.Kind == core.ActionUpdate && a.Update != nil && requeuing(job, e.level, e.job) && updatable(job, a.Update) != nil:
-		return updatable(job, a.Update) // an automation acts on the attempt that it has seen
+	case a.Kind == core.ActionUpdate && a.Update != nil && requeuing(job, e.level, e.job) && updatable(job, a.Update, e.level) != nil:
+		return updatable(job, a.Update, e.level) // an automation acts on the attempt that it has seen
 	case a.Kind == core.ActionUpdate && a.Update != nil:
 		done, err = e.updateJobs(*a.Update)
 	case a.Kind == core.ActionSuspend:

@@ -42,7 +42,7 @@ func (e *entry) editNext(id core.JobID, change func(*core.NextAttempt)) {
 // updateNext applies an update to the next attempt of a requeuing job, or with dryRun only returns why it is refused.
 func (e *entry) updateNext(job *core.Job, c *core.UpdateJobs, dryRun bool) error {
 	pending := asPending(job)
-	if err := updatable(pending, c); err != nil {
+	if err := updatable(pending, c, e.level); err != nil {
 		return err
 	}
 	spec := updated(c, pending.Spec)

@@ -27,7 +27,7 @@ func (e *entry) updateJobs(c core.UpdateJobs) (core.Controlled, error) {
 		change: func(job *core.Job) bool {
 			if requeuing(job, e.level, e.job) {
 				_ = e.updateNext(job, &c, false) // which was not refused
-				if updatable(job, &c) != nil {
+				if updatable(job, &c, e.level) != nil {
 					return true
 				}
 			}
@@ -88,13 +88,13 @@ func onlyAnnotates(c *core.UpdateJobs) bool {
 }
 
 // updatable returns why a record's state, or the caller's role, forbids an update.
-func updatable(job *core.Job, c *core.UpdateJobs) error {
+func updatable(job *core.Job, c *core.UpdateJobs, level uint32) error {
 	switch {
 	case onlyAnnotates(c):
 	case job.State.Terminal():
 		return core.Refuse(core.Conflict, "update_job_finished", job.DisplayID(), job.State)
 	case job.State != core.JobPending:
-		return updatableWhileRunning(job, c)
+		return updatableWhileRunning(job, c, level)
 	case c.Changes.MaxAtOnce != nil && !job.ArrayMaster():
 		return core.Refuse(core.Conflict, "array_limit_fixed", job.DisplayID())
 	case c.Changes.Priority != nil && *c.Changes.Priority > job.Priority && c.Owner != nil:
@@ -104,7 +104,7 @@ func updatable(job *core.Job, c *core.UpdateJobs) error {
 }
 
 func (e *entry) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
-	if err := updatable(job, c); err != nil {
+	if err := updatable(job, c, e.level); err != nil {
 		return err
 	}
 	return e.refuseSpec(job, updated(c, job.Spec), c)

@@ -52,7 +52,7 @@ func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef, passes func(*core
 			job = asPending(job)
 		}
 		if selected {
-			refused := updatable(job, c)
+			refused := updatable(job, c, v.level)
 			err, possible = cmp.Or(err, refused), possible || refused == nil
 			if refused == nil && job.State.Allocated() {
 				preview.Started = append(preview.Started, job)

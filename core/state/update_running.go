@@ -6,8 +6,11 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+// levelOfRepeatedValues is the feature level from which an update may name a running job's own partition and QOS.
+const levelOfRepeatedValues = 6
+
 // updatableWhileRunning returns why an update cannot be applied to a job that has started.
-func updatableWhileRunning(job *core.Job, c *core.UpdateJobs) error {
+func updatableWhileRunning(job *core.Job, c *core.UpdateJobs, level uint32) error {
 	others := c.Changes
 	others.Name, others.Comment, others.AdminComment, others.Requeue, others.MailTo = nil, nil, nil, nil, nil
 	changesLimit := c.Running && others.TimeLimit != nil && job.State != core.JobCompleting
@@ -16,6 +19,14 @@ func updatableWhileRunning(job *core.Job, c *core.UpdateJobs) error {
 	}
 	if others.Reservation != nil && job.State == core.JobRunning { // see refuseReservation
 		others.Reservation, others.Groups = nil, nil
+	}
+	if level >= levelOfRepeatedValues && job.State == core.JobRunning {
+		if others.Partition != nil && *others.Partition == job.Spec.Partition {
+			others.Partition, others.Groups = nil, nil
+		}
+		if others.QOS != nil && *others.QOS == job.Spec.QOS {
+			others.QOS = nil
+		}
 	}
 	if !others.Empty() || c.Size != nil {
 		changeable := "name, comment and time limit"

@@ -31,9 +31,27 @@ func TestWhoChangesTheTimeLimitOfARunningJob(t *testing.T) {
 		err := updatable(job, &core.UpdateJobs{
 			JobSelection: core.JobSelection{Owner: test.owner}, Running: !test.old,
 			Changes: core.JobChanges{TimeLimit: &test.limit, End: test.deadline},
-		})
+		}, 6)
 		if (err != nil) != test.refused || err != nil && core.KindOf(err) != test.want {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestUpdateMayRepeatTheQOSAndPartitionOfARunningJob(t *testing.T) {
+	running := &core.Job{State: core.JobRunning, Spec: &core.JobSpec{Partition: "main", QOS: "normal"}}
+	for i, test := range []struct {
+		changes  core.JobChanges
+		level    uint32
+		accepted bool
+	}{
+		{core.JobChanges{Partition: new("main"), QOS: new("normal")}, 6, true},
+		{core.JobChanges{Partition: new("main")}, 5, false},
+		{core.JobChanges{Partition: new("main,other")}, 6, false},
+		{core.JobChanges{QOS: new("fast")}, 6, false},
+	} {
+		if err := updatable(running, &core.UpdateJobs{Changes: test.changes}, test.level); (err == nil) != test.accepted {
+			t.Errorf("case %d: %v", i, err)
 		}
 	}
 }

@@ -149,14 +149,6 @@ var intended = []exception{
 		},
 	},
 	{
-		"update without a change",
-		"An update of a running job's partition or QOS is refused even if it names the present one.",
-		func(_ *scenario, d *difference) bool {
-			j := d.slurm.Jobs[d.job]
-			return d.field == "refusal" && j.State == "RUNNING" && (d.asks("Partition="+j.Partition) || d.asks("QOS="+j.QOS))
-		},
-	},
-	{
 		"all memory under a maximum",
 		"With a maximum of memory per CPU, `--mem=0` takes whole nodes. Slurm derives a CPU count from the partition's " +
 			"first node, which a larger node's memory would exceed.",
