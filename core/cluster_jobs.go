@@ -41,6 +41,10 @@ type JobRules struct {
 	// false only in strict mode, and there only if the cluster entered that mode at level 6 or later.
 	DenyOnLimit *bool `json:"deny_on_limit,omitempty"`
 
+	// These require feature level 6. Unset, they are true only in strict mode, the first not with DenyOnLimit.
+	SlurmTimeLimits *bool `json:"slurm_time_limits,omitempty"` // default time limits and operators' changes follow Slurm's rules
+	RecountLicenses *bool `json:"recount_licenses,omitempty"`  // a reserved license that is in use counts twice against other jobs
+
 	// These require feature level 6. JobRulesOf has their defaults.
 	MaxFailedStarts *uint32   `json:"max_failed_starts,omitempty"` // a job is held after so many starts of which nothing ran
 	MaxPeerRestarts *uint32   `json:"max_peer_restarts,omitempty"` // peers no longer preempt a job after so many restarts
@@ -82,6 +86,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		own.Requeue = cmp.Or(own.Requeue, all.Requeue, strict)
 	}
 	own.DefaultMemory.PerCPU = cmp.Or(own.DefaultMemory.PerCPU, p.MemPerCPU)
+	denies := cmp.Or(own.DenyOnLimit, all.DenyOnLimit, new(!*strict))
 	return JobRules{
 		Requeue:         cmp.Or(own.Requeue, all.Requeue),
 		WholeNodes:      cmp.Or(own.WholeNodes, all.WholeNodes),
@@ -101,7 +106,9 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		PreferMostNodes:         cmp.Or(own.PreferMostNodes, all.PreferMostNodes, strict),
 		RefuseInfeasible:        cmp.Or(own.RefuseInfeasible, all.RefuseInfeasible, strict),
 		RequeueFinishedElements: cmp.Or(own.RequeueFinishedElements, all.RequeueFinishedElements, strict),
-		DenyOnLimit:             cmp.Or(own.DenyOnLimit, all.DenyOnLimit, new(!*strict)),
+		DenyOnLimit:             denies,
+		SlurmTimeLimits:         cmp.Or(own.SlurmTimeLimits, all.SlurmTimeLimits, new(*strict && !*denies)),
+		RecountLicenses:         cmp.Or(own.RecountLicenses, all.RecountLicenses, strict),
 		MaxFailedStarts:         cmp.Or(own.MaxFailedStarts, all.MaxFailedStarts, new(uint32(3))),
 		MaxPeerRestarts:         cmp.Or(own.MaxPeerRestarts, all.MaxPeerRestarts, new(uint32(5))),
 		RecoveryGrace:           cmp.Or(own.RecoveryGrace, all.RecoveryGrace, new(Duration(2*time.Second))),
@@ -168,6 +175,9 @@ func (c *specChecker) checkJobRulesOf(p *Partition, at string) {
 	if most.PerNode > 0 && max(standard.PerNode, standard.PerCPU) > most.PerNode ||
 		most.PerGPU > 0 && standard.PerGPU > most.PerGPU {
 		c.add(at, "spec_default_memory_above_max")
+	}
+	if p.Jobs.RecountLicenses != nil {
+		c.add(at+".jobs.recount_licenses", "spec_cluster_only")
 	}
 	if p.QOSOverrides && p.QOS == "" {
 		c.add(at+".qos_overrides", "spec_qos_missing")

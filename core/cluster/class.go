@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -45,7 +44,6 @@ type Class struct {
 	Level     Level
 	forbidden Verdict // why its jobs may not be here at all
 	roundsUp  bool    // see Classes.RoundUp
-	strict    bool    // the cluster is in strict mode
 
 	minRunTime time.Duration // before preemption may end one of its jobs
 
@@ -67,14 +65,11 @@ type Class struct {
 }
 
 // Class returns what the rules say of a key. It is made anew each time: see Classes.
-func (r *Rules) Class(key Key) *Class { return r.class(key, false) }
-
-func (r *Rules) class(key Key, denyByDefault bool) *Class {
+func (r *Rules) Class(key Key) *Class {
 	c := &Class{Partition: r.partitions[key.Partition], licenses: r.licenses}
 	c.Level = r.levelOf(c.Partition, key.QOS)
 	if c.Partition != nil {
-		denies := cmp.Or(c.Partition.Jobs.DenyOnLimit, r.spec.Jobs.DenyOnLimit, new(denyByDefault || *r.jobs.DenyOnLimit))
-		c.addQOS(r.qos[key.QOS], r.qos[c.Partition.QOS], key, *denies)
+		c.addQOS(r.qos[key.QOS], r.qos[c.Partition.QOS], key)
 	} else if q := r.qos[key.QOS]; q != nil {
 		c.addLimits(&q.Limits, OfQOS, q.Name, key)
 	}
@@ -89,7 +84,7 @@ func (r *Rules) class(key Key, denyByDefault bool) *Class {
 	c.waiveGroups(r.qos)
 	c.addMax(r.Inherit(key.Account, m).Max, member)
 	c.addBudgets(r, key)
-	c.forbidden, c.tariff, c.strict = r.forbids(key), r.tariffOf(key.Partition, key.QOS), r.spec.Slurm.Strict
+	c.forbidden, c.tariff = r.forbids(key), r.tariffOf(key.Partition, key.QOS)
 	for _, limits := range [][]Limit{c.held, c.perJob, c.least} {
 		for i := range limits {
 			limits[i].tariff = &c.tariff

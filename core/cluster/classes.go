@@ -10,9 +10,6 @@ import (
 // invention.
 const maxClasses = 1 << 14
 
-// WaitingLevel is the feature level from which a job that alone exceeds a limit can wait; see core.JobRules.DenyOnLimit.
-const WaitingLevel = 6
-
 // Classes finds the classes of jobs and remembers them, for one goroutine. The zero value
 // is ready to use.
 type Classes struct {
@@ -22,10 +19,6 @@ type Classes struct {
 
 	// RoundUp counts requests as clusters below SharesLevel do. It must be set before the first call of Of.
 	RoundUp bool
-
-	// DenyByDefault refuses jobs over a limit also in strict mode, as clusters below WaitingLevel do, unless the
-	// specification says otherwise. It must be set as early.
-	DenyByDefault bool
 
 	rules   *Rules
 	known   map[Key]*Class
@@ -63,7 +56,7 @@ func (c *Classes) number(limits []Limit) {
 // Of returns the class of a job by the rules.
 func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	if c.rules != rules || !c.Unbounded && len(c.known) > maxClasses {
-		*c = Classes{Unbounded: c.Unbounded, RoundUp: c.RoundUp, DenyByDefault: c.DenyByDefault, rules: rules}
+		*c = Classes{Unbounded: c.Unbounded, RoundUp: c.RoundUp, rules: rules}
 		c.known, c.numbers = map[Key]*Class{}, map[numbered]uint32{}
 	}
 	key := KeyOf(job)
@@ -72,7 +65,7 @@ func (c *Classes) Of(rules *Rules, job *core.JobSpec) *Class {
 	}
 	class := c.known[key]
 	if class == nil {
-		class = rules.class(key, c.DenyByDefault)
+		class = rules.Class(key)
 		class.licenses, class.roundsUp = slices.Clone(class.licenses), c.RoundUp
 		c.number(class.held)
 		c.number(class.licenses)

@@ -13,7 +13,7 @@ import (
 const waived = 1 << 62
 
 // addQOS brings a class without limits under its jobs' QOS and its partition's. Either may be nil.
-func (c *Class) addQOS(own, partition *core.QOS, key Key, denies bool) {
+func (c *Class) addQOS(own, partition *core.QOS, key Key) {
 	none := &core.QOS{}
 	if partition == own {
 		partition = nil
@@ -27,7 +27,7 @@ func (c *Class) addQOS(own, partition *core.QOS, key Key, denies bool) {
 		first, second = own, partition
 	}
 	c.minRunTime = time.Duration(cmp.Or(first.MinRunTime, second.MinRunTime, c.Partition.jobs.MinRunTime))
-	c.applyFlags(own, partition, denies)
+	c.applyFlags(own, partition)
 	if !own.OverridesPartition && !c.Partition.QOSOverrides {
 		return
 	}
@@ -45,8 +45,8 @@ func (c *Class) addQOS(own, partition *core.QOS, key Key, denies bool) {
 }
 
 // applyFlags applies the flags of the jobs' QOS. DenyOnLimit also counts in the partition's, and either can set it.
-func (c *Class) applyFlags(own, partition *core.QOS, denies bool) {
-	p := c.Partition
+func (c *Class) applyFlags(own, partition *core.QOS) {
+	p, denies := c.Partition, *c.Partition.jobs.DenyOnLimit
 	c.waits = !*cmp.Or(own.DenyOnLimit, partition.DenyOnLimit, &denies) && !*cmp.Or(partition.DenyOnLimit, new(false))
 	c.waitsForJobs = c.waits || !denies
 	if own.RequiresReservation {

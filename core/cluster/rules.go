@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -26,6 +27,7 @@ type Rules struct {
 	proratesShards bool
 	accrues, timed bool // some limit is on Accruing, or on the Minutes of running jobs
 	hasBudgets     bool
+	denies         bool // see Denies
 
 	reservations []reservation             // by name
 	parts        map[string][]reservedPart // by node
@@ -44,17 +46,25 @@ type account struct {
 
 // New returns the rules of a specification, which is normalized and valid and must not
 // change any more.
-func New(spec *core.ClusterSpec) *Rules {
-	sets := hostSets{}
+func New(spec *core.ClusterSpec) *Rules { return NewDenying(spec, false) }
+
+// NewDenying is New, except that with denies core.JobRules.DenyOnLimit is true by default in strict mode too. That is
+// so in a cluster that entered strict mode below feature level 6.
+func NewDenying(spec *core.ClusterSpec, denies bool) *Rules {
+	sets, defaults := hostSets{}, *spec
+	if denies {
+		defaults.Jobs.DenyOnLimit = cmp.Or(spec.Jobs.DenyOnLimit, &denies)
+	}
 	r := &Rules{
 		spec: spec, partitions: make(map[string]*Partition, len(spec.Partitions)), qos: make(map[string]*core.QOS, len(spec.QOS)),
 		accounts: make(map[string]*account, len(spec.Accounts)), groups: spec.NamedGroups(),
 		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations, sets),
-		trust: trustedNodes(&spec.Rights), jobs: spec.JobRulesOf(&core.Partition{}), proratesShards: spec.ProratesShards(),
+		trust: trustedNodes(&spec.Rights), jobs: defaults.JobRulesOf(&core.Partition{}), proratesShards: spec.ProratesShards(),
+		denies: denies && spec.Slurm.Strict,
 	}
 	for i := range spec.Partitions {
 		p := newPartition(&spec.Partitions[i], sets)
-		p.jobs = spec.JobRulesOf(p.Partition)
+		p.jobs = defaults.JobRulesOf(p.Partition)
 		r.partitions[p.Name] = p
 		r.highest.partition = max(r.highest.partition, p.Priority)
 		if p.Default {
@@ -98,6 +108,9 @@ func (r *Rules) JobRules(partition string) *core.JobRules {
 	}
 	return &r.jobs
 }
+
+// Denies reports whether NewDenying has changed the default of strict mode.
+func (r *Rules) Denies() bool { return r.denies }
 
 // Default returns the partition where jobs go that name none.
 func (r *Rules) Default() *Partition { return r.byDefault }

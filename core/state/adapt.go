@@ -33,8 +33,8 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 		as := *spec
 		as.Partition = name
 		switch err := e.classes.Of(e.rules, &as).Admit(&as); {
-		case core.CodeOf(err) == "partition_needs_reservation" && e.rules.Spec().Slurm.Strict:
-			return class, err // Slurm refuses the whole list
+		case core.CodeOf(err) == "partition_needs_reservation":
+			return class, err // the whole list, as in Slurm
 		case err != nil && refused == nil:
 			refused = err
 		case err == nil && len(admitted) == 0:

@@ -281,5 +281,4 @@ func collect[R any](txn *memdb.Txn, table, index string, prefix []byte) []*R {
 // setLevel sets the cluster's feature level, before the first command.
 func (e *entry) setLevel(level uint32) {
 	e.level, e.classes.RoundUp = level, level < cluster.SharesLevel
-	e.classes.DenyByDefault = level < cluster.WaitingLevel || e.strictBeforeWaiting()
 }

@@ -132,6 +132,7 @@ type restoration struct {
 	terms  *core.Terms // the last that were read, for the next jobs to share
 
 	edits         []core.SpecEdit
+	denies        bool              // see cluster.NewDenying
 	stateBytesDue map[string]uint64 // by plugin: the size of the entries that are still to come
 }
 

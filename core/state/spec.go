@@ -24,7 +24,7 @@ type storedSpec struct {
 	billing bool // what jobs use is billed
 
 	level  uint32 // see View.SpecLevel
-	denies bool   // only with a level: see strictBeforeWaiting
+	denies bool   // only with a level: see cluster.Rules.Denies
 }
 
 // specKey is the key of the one record.
@@ -59,20 +59,15 @@ func (v *View) SpecLevel() uint32 {
 // noteSpecLevel is called after each replacement or edit.
 func (e *entry) noteSpecLevel() {
 	stored := *first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey))
-	if e.level >= levelOfSpecLevels && stored.level != e.level {
-		stored.level, stored.denies = e.level, e.classes.DenyByDefault
+	if e.level >= levelOfSpecLevels && (stored.level != e.level || stored.denies != e.rules.Denies()) {
+		stored.level, stored.denies = e.level, e.rules.Denies()
 		must(e.txn.Insert(tableSpec, &stored))
 	}
 }
 
-// strictBeforeWaiting reports whether the cluster has been in strict mode since before cluster.WaitingLevel. It then
-// keeps the default of that time, and refuses a job that alone exceeds a limit.
-func (e *entry) strictBeforeWaiting() bool {
-	if !e.rules.Spec().Slurm.Strict {
-		return false
-	}
-	stored := first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey))
-	return stored.level == 0 || stored.denies
+// rulesOf returns the rules of the next specification.
+func (e *entry) rulesOf(spec *core.ClusterSpec) *cluster.Rules {
+	return cluster.NewDenying(spec, e.level < levelOfSpecLevels || e.rules.Denies())
 }
 
 func specOf(txn *memdb.Txn, rules *cluster.Rules) (spec core.ClusterSpec, index uint64) {
@@ -143,7 +138,7 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 		return core.SpecReplaced{}, core.Refuse(core.Conflict, "diff_outdated")
 	}
 	bare := withoutPlugins(&spec)
-	rules := cluster.New(&bare)
+	rules := e.rulesOf(&bare)
 	activations, err := e.planPlugins(&spec, rules)
 	if err != nil {
 		return core.SpecReplaced{}, err
@@ -152,9 +147,9 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 		return core.SpecReplaced{}, err
 	}
 	e.storeSpec(&bare, c.By, billing)
-	e.noteSpecLevel()
 	e.dropEdits(&bare)
 	e.useRules(rules, billing)
+	e.noteSpecLevel()
 	e.usePlugins(activations, c.By)
 	e.declareCloudNodes()
 	e.enforceScopes(e.allNodes())
@@ -267,6 +262,7 @@ func (b *restoration) addSpec(m *wire.StoredSpec) error {
 	if b.renew > 0 {
 		stored.index = b.renew
 	}
-	b.rules, b.billing = cluster.New(&stored.spec), stored.billing
+	b.denies = stored.level == 0 || stored.denies
+	b.rules, b.billing = cluster.NewDenying(&stored.spec, b.denies), stored.billing
 	return b.insert(specRecord, tableSpec, specKey, stored)
 }

@@ -122,7 +122,7 @@ func (e *entry) editRules(next, before *core.ClusterSpec, by string) error {
 	if err := next.ValidateAt(e.level); err != nil {
 		return err
 	}
-	rules := cluster.New(next)
+	rules := e.rulesOf(next)
 	for _, p := range before.Partitions {
 		if _, err := rules.Partition(p.Name); err != nil && len(p.Plugins) > 0 {
 			return core.Refuse(core.Conflict, "partition_has_policy", p.Name, p.Plugins[0].Name)
@@ -183,7 +183,7 @@ func (b *restoration) applyEdits() error {
 	if err := spec.Validate(); err != nil {
 		return err
 	}
-	b.rules = cluster.New(&spec)
+	b.rules = cluster.NewDenying(&spec, b.denies)
 	return nil
 }
 

@@ -121,12 +121,10 @@ func TestPartitionClosesToPendingJobs(t *testing.T) {
 	}
 }
 
-func TestStrictModeRefusesAListWithAReservedPartition(t *testing.T) {
+func TestListWithAReservedPartitionIsRefused(t *testing.T) {
 	r := strictSite(t, func(s *core.ClusterSpec) { s.Partitions[1].RequiresReservation = true })
 	r.refused(core.Denied, submission("strict", job(among("main,short"))))
-	r.specify(func(s *core.ClusterSpec) { s.Slurm.Strict = false })
-	id := r.submit(job(among("short,main")))[0]
-	want(t, "the partitions", r.View().Job(id).Spec.Partitions(), []string{"main"})
+	r.refused(core.Denied, submission("reversed", job(among("short,main"))))
 }
 
 func TestStrictModeKeepsReservedLicensesFreeWhileTheyAreUsed(t *testing.T) {
