@@ -1,0 +1,26 @@
+// Package move holds what the parts of "rowel import slurm --live" share. Each part is a package below it.
+package move
+
+import (
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// Run is one pass over both systems. A part can be repeated, also after it was killed, and changes only what differs.
+type Run struct {
+	Slurm  *slurmlive.Slurm
+	Rowel  *client.Client
+	DryRun bool   // report the changes, and make none in either system
+	Dir    string // the output directory
+
+	Report   func(Item)        // a result, for standard output
+	Progress func(text string) // for standard error
+}
+
+// Item is a change that a part made or would make, or something that it left in Slurm.
+type Item struct {
+	Part    string `json:"part"`    // such as "nodes"
+	Subject string `json:"subject"` // such as "node n1"
+	Text    string `json:"text"`    // the change, or the reason and the remedy
+	Left    bool   `json:"left"`    // it was not imported
+}
