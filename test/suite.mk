@@ -1,7 +1,7 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
 .PHONY: test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
-.PHONY: compat test-mutations test-ecosystem test-parallelcluster test-differential test-kubelet torture fuzz bench bench-peers bench-containers soak
+.PHONY: compat test-mutations test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
 
 test-rest: plugins ## after make test, run the rest of test-all
 	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 test-parallel test-timed
@@ -67,11 +67,18 @@ test-parallelcluster: plugins ## run the cloud scripts in PARALLELCLUSTER=DIR, t
 SEEDS      ?= 1-300
 RULE_SEEDS ?= 1-140
 
-# None of these packages starts a service that listens on the network. Most of a seed's time is spent waiting.
+# None of these packages starts a service that listens on the network.
+INSTALL_SLURM = bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core ip=iproute2'
+
+# Most of a seed's time is spent waiting.
 test-differential: plugins ## install Debian's Slurm and compare its decisions with Rowel's for SEEDS=1-300 and RULE_SEEDS=1-140; requires root
-	bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core ip=iproute2'
+	$(INSTALL_SLURM)
 	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^Test(Seeds|Administration)$$' ./test/differential -seeds '$(SEEDS)' $(TESTFLAGS)
 	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^TestRuleSeeds$$' ./test/differential -seeds '$(RULE_SEEDS)' $(TESTFLAGS)
+
+test-migration: plugins ## install Debian's Slurm and move running sites from it; requires root
+	$(INSTALL_SLURM)
+	CI=true go test -count=1 -parallel 3 -timeout 30m -run '^TestMove$$' ./test/differential -move $(TESTFLAGS)
 
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)
