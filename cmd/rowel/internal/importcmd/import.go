@@ -5,10 +5,13 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -22,19 +25,25 @@ func Import() *cli.Command {
 		Usage:    "convert the configuration of another batch system",
 		Subcommands: []*cli.Command{{
 			Name:      "slurm",
-			Usage:     "convert a Slurm configuration to a specification and daemon configurations",
+			Usage:     "convert a Slurm configuration, or import a running Slurm",
 			ArgsUsage: "[SLURM.CONF | DIRECTORY]",
 			Description: command.Manual(`Reads slurm.conf (default: $SLURM_CONF, or /etc/slurm/slurm.conf) with its
 included files, and the gres.conf, topology.conf and cgroup.conf beside it. Writes spec.hcl, controller.hcl and one
 agent-NODE.hcl for each group of equal nodes. Every setting that is not carried over unchanged is printed and saved in
 report.txt, with its file, line and reason. A partition whose users cannot be determined is imported as inactive.
-No cluster is contacted.`,
+Without --live, no cluster is contacted.
+
+With --live, it reads the running Slurm through Slurm's own commands, writes the same files, and updates the Rowel
+cluster in these parts: files (needs no Rowel cluster), config, usage, nodes, reservations, history and, with --queue,
+queue. It prints the changes and asks for confirmation; without a terminal it requires --yes or --dry-run. It can be
+repeated, also after an interruption, and imports only what is new. Run it as root; see docs/migration.md.`,
 				`rowel import slurm /etc/slurm/slurm.conf
 				rowel import slurm /etc/slurm --accounts cluster.cfg --qos qos.txt --output imported --port 7817`,
-				"0 the files were written, possibly with settings left out", command.ExitUsage,
+				"0 imported, possibly with settings left out", "1 Rowel refused a change", command.ExitUsage,
 				"65 an input file is missing or invalid; each error is printed with its line",
+				"69 a command of Slurm failed, or no controller is reachable or ready",
 				"73 an output file exists, or cannot be written"),
-			Flags: []cli.Flag{
+			Flags: remote.Flags(
 				&cli.StringFlag{Name: "accounts", Usage: "`FILE` accounts and users, from \"sacctmgr dump CLUSTER " +
 					`file=FILE" (default: none)`},
 				&cli.StringFlag{
@@ -53,8 +62,17 @@ No cluster is contacted.`,
 					Usage: "`PORT` API port of the controllers (default: 6817, which slurmctld also uses)",
 				},
 				&cli.BoolFlag{Name: "force", Usage: "replace existing output files"},
+				&cli.BoolFlag{Name: "live", Usage: "read the running Slurm, and update the Rowel cluster"},
+				&cli.StringFlag{Name: "slurm-bin", Usage: "`DIR` directory of Slurm's commands (default: the first in PATH that is not Rowel's)"},
+				&cli.StringFlag{Name: "only", Usage: "`PARTS` import only these, such as usage,nodes (default: all but queue)"},
+				&cli.StringFlag{Name: "except", Usage: "`PARTS` skip these, such as history (default: none)"},
+				&cli.BoolFlag{Name: "queue", Usage: "also move the pending jobs from Slurm to Rowel"},
+				&cli.BoolFlag{Name: "follow", Usage: "repeat the import until Slurm's last running job has ended"},
+				&cli.DurationFlag{Name: "interval", Value: 10 * time.Second, Usage: "`TIME` pause between the passes of --follow (default: 10s)"},
+				&cli.BoolFlag{Name: "dry-run", Aliases: []string{"n"}, Usage: "print the changes of --live without making them"},
+				&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "import without asking for confirmation"},
 				command.JSONFlag(),
-			},
+			),
 			Before: command.Args(0, 1),
 			Action: importSlurm,
 		}},
@@ -72,19 +90,56 @@ type fileOutput struct {
 	Nodes *string `json:"nodes"` // nodes that the file is for; null: not an agent's configuration
 }
 
-func importSlurm(c *cli.Context) error {
+// checkFlags refuses the flags that would have no effect.
+func checkFlags(c *cli.Context) error {
 	if port := c.Int("port"); port < 1 || port > 65535 {
 		return command.UsageErrorf("%s: invalid --port %d: expected 1 to 65535", command.Name(c), port)
 	}
+	if c.Duration("interval") <= 0 {
+		return command.UsageErrorf("%s: --interval must be positive, such as 10s", command.Name(c))
+	}
+	for _, rule := range []struct {
+		broken         bool
+		flags, problem string
+	}{
+		{!c.Bool("live"), "slurm-bin only except queue follow dry-run yes", "requires --live"},
+		{c.Bool("live"), "accounts qos", "conflicts with --live, which asks Slurm"},
+		{!c.Bool("follow"), "interval", "requires --follow"},
+		{c.Bool("follow"), "dry-run", "conflicts with --follow"},
+	} {
+		for flag := range strings.FieldsSeq(rule.flags) {
+			if rule.broken && c.IsSet(flag) {
+				return command.UsageErrorf("%s: --%s %s", command.Name(c), flag, rule.problem)
+			}
+		}
+	}
+	return nil
+}
+
+func confPath(c *cli.Context) string {
 	path := cmp.Or(c.Args().First(), os.Getenv("SLURM_CONF"), "/etc/slurm/slurm.conf")
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		path = filepath.Join(path, "slurm.conf")
+		return filepath.Join(path, "slurm.conf")
 	}
-	result, err := slurmimport.Import(slurmimport.Input{
-		SlurmConf: path, GresConf: c.String("gres"), TopologyConf: c.String("topology"), CgroupConf: c.String("cgroup"),
+	return path
+}
+
+func inputOf(c *cli.Context) slurmimport.Input {
+	return slurmimport.Input{
+		SlurmConf: confPath(c), GresConf: c.String("gres"), TopologyConf: c.String("topology"), CgroupConf: c.String("cgroup"),
 		EnrootConf: c.String("enroot"),
 		Dump:       c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"),
-	})
+	}
+}
+
+func importSlurm(c *cli.Context) error {
+	if err := checkFlags(c); err != nil {
+		return err
+	}
+	if c.Bool("live") {
+		return importLive(c)
+	}
+	result, err := slurmimport.Import(inputOf(c))
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadInput, Err: err}
 	}

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 // Slurm is an installation of Slurm's commands.
@@ -65,7 +67,7 @@ func (s *Slurm) Output(ctx context.Context, name string, args ...string) (string
 		if len(message) == 0 {
 			message = bytes.TrimSpace(stdout)
 		}
-		return "", fmt.Errorf("run Slurm's %s %.200s: %w: %.500s", name, strings.Join(args, " "), err, message)
+		return "", core.Errorf(core.Unavailable, "run Slurm's %s %.200s: %w: %.500s", name, strings.Join(args, " "), err, message)
 	}
 	return string(stdout), nil
 }

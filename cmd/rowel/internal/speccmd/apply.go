@@ -1,10 +1,8 @@
 package speccmd
 
 import (
-	"bufio"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -116,7 +114,7 @@ func apply(c *cli.Context) error {
 				plugins.announce(c)
 			}
 			if ask {
-				if yes, err := confirm(c.App.Reader, c.App.Writer, "Apply this?"); err != nil || !yes {
+				if yes, err := command.Confirm(c, "Apply this?"); err != nil || !yes {
 					return err
 				}
 			}
@@ -184,19 +182,6 @@ func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecRepla
 	}
 	_, err := fmt.Fprintln(c.App.Writer, "Applied")
 	return err
-}
-
-// confirm asks a yes/no question. The default is no.
-func confirm(r io.Reader, w io.Writer, question string) (bool, error) {
-	if _, err := fmt.Fprint(w, question+" [y/N] "); err != nil {
-		return false, err
-	}
-	answer, err := bufio.NewReader(io.LimitReader(r, bufio.MaxScanTokenSize)).ReadString('\n')
-	if err != nil && err != io.EOF {
-		return false, err
-	}
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	return answer == "y" || answer == "yes", nil
 }
 
 // Export returns the command "rowel export".

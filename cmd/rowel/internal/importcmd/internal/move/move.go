@@ -2,7 +2,11 @@
 package move
 
 import (
+	"context"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
@@ -10,11 +14,25 @@ import (
 type Run struct {
 	Slurm  *slurmlive.Slurm
 	Rowel  *client.Client
-	DryRun bool   // report the changes, and make none in either system
-	Dir    string // the output directory
+	DryRun bool              // report the changes, and make none in either system
+	Dir    string            // the output directory
+	Input  slurmimport.Input // from the command line
 
-	Report   func(Item)        // a result, for standard output
-	Progress func(text string) // for standard error
+	// Planned is the specification that the earlier parts of a dry run would have applied, or nil.
+	Planned *core.ClusterSpec
+
+	Report     func(Item)          // a result, for standard output
+	Progress   func(text string)   // for standard error
+	Unfinished func(reason string) // asks --follow for another pass
+}
+
+// Spec returns Rowel's specification and its index. In a dry run it includes the changes of the earlier parts.
+func (r *Run) Spec(ctx context.Context) (*core.ClusterSpec, uint64, error) {
+	spec, index, err := r.Rowel.Spec(ctx)
+	if r.Planned != nil {
+		spec = r.Planned
+	}
+	return spec, index, err
 }
 
 // Item is a change that a part made or would make, or something that it left in Slurm.

@@ -1,0 +1,52 @@
+package importcmd
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+)
+
+// part is one step of a pass.
+type part struct {
+	name string
+	run  func(context.Context, *move.Run) error
+}
+
+// parts lists the steps in their order: files, config, usage, nodes, reservations, history, queue.
+func parts() []part {
+	return []part{
+		// Each row is {"name", name.Import}.
+	}
+}
+
+// selectParts returns the parts that the command line asks for. The queue moves only on request.
+func selectParts(c *cli.Context, all []part) ([]part, error) {
+	var names []string
+	for _, p := range all {
+		names = append(names, p.name)
+	}
+	only, except := command.SplitList(c.String("only")), command.SplitList(c.String("except"))
+	for _, name := range slices.Concat(only, except) {
+		if !slices.Contains(names, name) {
+			return nil, command.UsageErrorf("%s: unknown part %q: expected %s", command.Name(c), name, strings.Join(names, ", "))
+		}
+	}
+	if !c.IsSet("only") {
+		only = slices.DeleteFunc(names, func(name string) bool { return name == "queue" })
+	}
+	if c.Bool("queue") {
+		only = append(only, "queue")
+	}
+	selected := slices.DeleteFunc(slices.Clone(all), func(p part) bool {
+		return !slices.Contains(only, p.name) || slices.Contains(except, p.name)
+	})
+	if len(selected) == 0 {
+		return nil, command.UsageErrorf("%s: --only and --except leave no part to import", command.Name(c))
+	}
+	return selected, nil
+}
