@@ -31,6 +31,9 @@ type ClusterSpec struct {
 
 	// OptionalAccounts admits jobs without an account while there are accounts but no users. Feature level 5.
 	OptionalAccounts bool `json:"optional_accounts,omitempty"`
+
+	// FirstJobID raises the ID of the next job. The IDs that it skips are left to another batch system. Feature level 6.
+	FirstJobID uint32 `json:"first_job_id,omitempty"`
 }
 
 // Partition is a named set of nodes with its own rules.

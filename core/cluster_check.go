@@ -75,6 +75,7 @@ func (s *ClusterSpec) checkAt(level uint32) []any {
 	c.checkPlugins("plugin", s.Plugins)
 	c.checkDrainLimit(s.DrainLimit)
 	c.between("lost_hardware.memory_percent", s.LostHardware.MemoryPercent, 0, 100)
+	c.between("first_job_id", &s.FirstJobID, 0, MaxFirstJobID)
 	c.checkSlurm(s.Slurm)
 	c.checkJobRules("jobs", &s.Jobs)
 	if s.FallbackQOS != "" {

@@ -26,6 +26,7 @@ const (
 	BlockUser        = "user"
 
 	BlockFallbackQOS      = "fallback_qos"
+	BlockFirstJobID       = "first_job_id"
 	BlockNodes            = "node" // all of them, because their order matters
 	BlockOptionalAccounts = "optional_accounts"
 	BlockRights           = "rights"
@@ -72,6 +73,7 @@ var sections = [...]section{
 		func(s *ClusterSpec) *[]Reservation { return &s.Reservations }, func(r *Reservation) string { return r.Name }),
 	listSection(BlockUser, func(s *ClusterSpec) *[]User { return &s.Users }, func(u *User) string { return u.Name }),
 	wholeSection(BlockFallbackQOS, func(s *ClusterSpec) *string { return &s.FallbackQOS }),
+	wholeSection(BlockFirstJobID, func(s *ClusterSpec) *uint32 { return &s.FirstJobID }),
 	wholeSection(BlockNodes, func(s *ClusterSpec) *[]NodeSpec { return &s.Nodes }),
 	wholeSection(BlockOptionalAccounts, func(s *ClusterSpec) *bool { return &s.OptionalAccounts }),
 	wholeSection(BlockRights, func(s *ClusterSpec) *Rights { return &s.Rights }),

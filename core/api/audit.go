@@ -90,6 +90,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return fmt.Sprintf("account %q, user %q", c.Account, c.User), true
 	case core.EditSpec:
 		return editedText(c.Keys), true
+	case core.MoveJobs:
+		return fmt.Sprintf("%d jobs adopted, %d returned, %d reported", len(c.Adopt), len(c.Return), len(c.Report)), true
 	case core.DrainNode:
 		return "node " + c.Name, true
 	case core.CancelJobs:

@@ -47,6 +47,7 @@ var writes = map[string]writeKind{
 	wireconnect.JobServiceUpdateProcedure:             replicated,
 	wireconnect.JobServiceSuspendProcedure:            replicated,
 	wireconnect.JobServiceResumeProcedure:             replicated,
+	wireconnect.QueueImportServiceMoveProcedure:       replicated,
 	wireconnect.NodeServiceDrainProcedure:             replicated,
 	wireconnect.NodeServiceResumeProcedure:            replicated,
 	wireconnect.NodePowerServiceRebootProcedure:       replicated,

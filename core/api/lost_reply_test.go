@@ -29,7 +29,7 @@ import (
 
 // noWrites matches the methods that change nothing for a user: reads, streams, and messages whose senders retransmit
 // them and whose receivers deduplicate.
-var noWrites = regexp.MustCompile(`/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|Priorities|Logs|Status|Events|` +
+var noWrites = regexp.MustCompile(`QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|Priorities|Logs|Status|Events|` +
 	`Limits|Shares|Show|Fetch|Save|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents)$`)
 
 // What populate creates.
@@ -63,6 +63,10 @@ func (s *lossySite) populate() {
 	s.must(core.HoldJobs{JobSelection: selecting(heldJob), Hold: core.HeldByUser, By: "root"})
 	s.must(core.RegisterNode{Name: "n2", Capacity: core.Resources{CPUs: 1}})
 	s.storeToken("ann", rpc.Token{ID: "known"})
+	if spec, seen := s.store.View().Spec(); s.store.View().Level() == wire.FeatureLevel {
+		spec.FirstJobID = 100
+		s.must(core.ReplaceSpec{Spec: spec, Seen: seen, By: "root"})
+	}
 	for _, version := range []string{"1.0.0", "2.0.0", "3.0.0", "4.0.0"} {
 		plugin, _, err := c.InstallPlugin(ctx, []byte("strict@"+version+"\n"), "", "", nil)
 		check(plugin, err)
@@ -98,6 +102,14 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 		wireconnect.LiveJobServiceNotifyProcedure: func() (any, error) { return c.Notify(ctx, core.JobRef{ID: runningJob}, "hello") },
 		wireconnect.LiveJobServiceSetStepTimeLimitProcedure: func() (any, error) {
 			return nil, c.SetStepTimeLimit(ctx, core.JobRef{ID: runningJob}, 0, time.Minute)
+		},
+		wireconnect.QueueImportServiceMoveProcedure: func() (any, error) {
+			moved, _ := core.ParseArray("0")
+			job := core.ExternalJob{ID: 50, Moved: moved.Indices, SubmittedAt: time.Unix(1000, 0)}
+			adopt := []core.Adoption{{Job: job, Parts: []core.Submission{sleepJob(65534)}}}
+			adopt[0].Parts[0].Spec.GID = 65534
+			refusals, err := c.MoveJobs(ctx, core.MoveJobs{Adopt: adopt, Return: []core.ExternalJob{{ID: 51}}}, false)
+			return fmt.Sprint(refusals), err
 		},
 		wireconnect.NodeServiceDrainProcedure:       func() (any, error) { return nil, c.SetDown(ctx, []string{"n1", "n2"}, "fan") },
 		wireconnect.NodeServiceResumeProcedure:      func() (any, error) { return c.Resume(ctx, []string{"n1", "n2"}) },
@@ -248,7 +260,8 @@ func TestOlderClusterGetsWritesWithoutKeysAndNoUnsafeRepeat(t *testing.T) {
 		s := newLossySite(t, 5)
 		s.populate()
 		write := everyWrite(t.Context(), s, s.admin(s.other.address))[call]
-		if write == nil || strings.Contains(call, wireconnect.AutomationServiceName) { // which requires level 6
+		if write == nil || strings.Contains(call, wireconnect.AutomationServiceName) ||
+			call == wireconnect.QueueImportServiceMoveProcedure { // which require level 6
 			continue
 		}
 		if call == rollback || call == hold {

@@ -65,6 +65,11 @@ var rights = map[string]right{
 	wireconnect.LiveJobServiceSetStepTimeLimitProcedure: {does: "change the time limit of job steps", takes: core.RoleUser, scope: owned},
 	wireconnect.StatisticsServiceResetProcedure:         {does: "reset the statistics of sdiag", takes: core.RoleOperator, aside: true},
 
+	wireconnect.QueueImportServiceListProcedure: {does: "import pending jobs", takes: core.RoleAdmin},
+	wireconnect.QueueImportServiceLockProcedure: {does: "import pending jobs", takes: core.RoleAdmin},
+	wireconnect.QueueImportServiceTestProcedure: {does: "import pending jobs", takes: core.RoleAdmin},
+	wireconnect.QueueImportServiceMoveProcedure: {does: "import pending jobs", takes: core.RoleAdmin},
+
 	wireconnect.NodeServiceListProcedure:        {does: "list nodes", takes: core.RoleViewer},
 	wireconnect.NodeServiceGetProcedure:         {does: "show a node", takes: core.RoleViewer},
 	wireconnect.NodeServiceDrainProcedure:       {does: "drain nodes", takes: core.RoleOperator},

@@ -220,6 +220,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewSpecEditServiceHandler(specEditService{s}, options...))
 	mux.Handle(wireconnect.NewNodePowerServiceHandler(nodePowerService{s}, options...))
 	mux.Handle(wireconnect.NewAutomationServiceHandler(automationService{s}, options...))
+	mux.Handle(wireconnect.NewQueueImportServiceHandler(queueImportService{s, new(importLease)}, options...))
 	mux.Handle(wireconnect.NewNodeAdminServiceHandler(nodeAdminService{s}, options...))
 	mux.Handle(wireconnect.NewClusterServiceHandler(clusterService{s}, options...))
 	mux.Handle(wireconnect.NewMemberServiceHandler(memberService{s}, options...))

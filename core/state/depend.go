@@ -37,7 +37,7 @@ func (e *entry) firstReferred(ref core.JobRef) (*core.Job, error) {
 		return job, nil
 	}
 	e.flush()
-	return e.tables.jobs.resolveFirst(ref)
+	return e.firstOrExternal(ref)
 }
 
 // corresponds returns which index an array lacks, or nil.
@@ -165,6 +165,7 @@ func (e *entry) review(id core.JobID) {
 		for on := range e.tables.jobs.ofArray(awaited.On.ID) {
 			e.correspond(id, e.job(on.ID))
 		}
+		e.correspondExternal(id, e.external(awaited.On.ID))
 	}
 	if !e.undecided(id) {
 		return
@@ -179,24 +180,24 @@ func (e *entry) review(id core.JobID) {
 			if !a.From.IsZero() {
 				return a, open // only the delay is left, and the other job may be forgotten
 			}
-			if a.Kind == core.AfterCorr && job.ArrayID != 0 && e.tables.jobs.isArray(ref.ID) {
+			if a.Kind == core.AfterCorr && job.ArrayID != 0 && (e.tables.jobs.isArray(ref.ID) || e.external(ref.ID).Array) {
 				if job.ArrayMaster() {
 					return a, e.judgeUnmatched(job, ref.ID)
 				}
 				ref.Index = &job.ArrayIndex
-				if _, err := e.tables.jobs.resolveFirst(ref); err != nil && e.level >= levelOfElementDependencies {
+				if _, err := e.firstOrExternal(ref); err != nil && e.level >= levelOfElementDependencies {
 					return a, e.judgeUnmatched(job, ref.ID)
 				}
 			}
 		}
-		on, err := e.tables.jobs.resolveFirst(ref)
+		on, err := e.firstOrExternal(ref)
 		if err != nil {
 			return a, never // it was there in this entry, and is forgotten
 		}
 		if ref.Index == nil && on.ArrayID != 0 && e.anyFailed(on.ArrayID) {
 			a = learn(a)
 		}
-		return e.judge(job, a, e.job(on.ID))
+		return e.judge(job, a, on)
 	})
 }
 

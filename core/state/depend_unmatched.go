@@ -16,12 +16,15 @@ func (e *entry) judgeUnmatched(job *core.Job, array core.JobID) outcome {
 	if payload := e.payload(array); e.level < levelOfElementDependencies || payload != nil && payload.unfinished > 0 {
 		return open
 	}
+	if e.external(array).Unfinished() {
+		return open
+	}
 	indices := slices.Values([]uint32{job.ArrayIndex})
 	if job.ArrayMaster() {
 		indices = job.ArrayPending.All()
 	}
 	for index := range indices {
-		if _, err := e.tables.jobs.resolveElement(array, index); err == nil {
+		if _, err := e.firstOrExternal(core.JobRef{ID: array, Index: &index}); err == nil {
 			return open // the end of that counterpart is still to be judged
 		}
 	}

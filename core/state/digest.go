@@ -50,6 +50,10 @@ func (v *View) Digest() core.Digest {
 		b = binary.LittleEndian.AppendUint64(b, v.restored)
 		b = binary.LittleEndian.AppendUint32(b, v.restores)
 	}
+	for _, r := range v.skipped {
+		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))
+		b = binary.LittleEndian.AppendUint64(b, uint64(r.Last))
+	}
 	return core.Digest{Format: digestFormat, Sum: sha256.Sum256(b)}
 }
 

@@ -27,7 +27,7 @@ func (e *entry) judge(job *core.Job, a core.Awaited, on *core.Job) (core.Awaited
 	over := on.State.Terminal()
 	if all {
 		payload := e.payload(on.ArrayID)
-		over = payload == nil || payload.unfinished == 0
+		over = (payload == nil || payload.unfinished == 0) && !e.external(on.ArrayID).Unfinished()
 		if over && e.anyFailed(on.ArrayID) { // in this entry, and nobody has said so yet
 			a = learn(a)
 		}
@@ -64,6 +64,9 @@ func failed(job *core.Job) bool { return job.State.Terminal() && job.State != co
 
 // anyFailed reports whether an element of an array has failed.
 func (e *entry) anyFailed(array core.JobID) bool {
+	if !e.external(array).Failed.Empty() {
+		return true
+	}
 	result, known := e.failures[array]
 	if known {
 		return result
@@ -103,6 +106,9 @@ func (e *entry) judgeName(job *core.Job) outcome {
 		}
 		break
 	}
+	if e.precededExternally(job) {
+		return open
+	}
 	return met
 }
 
@@ -118,7 +124,7 @@ func (e *entry) allBegun(array core.JobID) bool {
 			return false
 		}
 	}
-	return true
+	return e.external(array).Pending.Empty()
 }
 
 // wholeArray reports whether a dependency is on all of the array of a record.

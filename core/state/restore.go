@@ -109,6 +109,7 @@ const (
 	outageRecord
 	receiptRecord
 	endedCallRecord
+	externalRecord
 	endRecord
 )
 
@@ -167,6 +168,12 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 		return b.insert(outageRecord, tableOutages, string(numberKey(outage.Number)), &outage)
 	case *wire.SnapshotRecord_Receipt:
 		return b.insert(receiptRecord, tableReceipts, string(numberKey(k.Receipt.GetNumber())), wire.ToReceipt(k.Receipt))
+	case *wire.SnapshotRecord_ExternalJob:
+		job, err := wire.ToExternalJob(k.ExternalJob)
+		if err != nil {
+			return err
+		}
+		return b.insert(externalRecord, tableExternal, string(numberKey(uint64(job.ID))), &job)
 	case *wire.SnapshotRecord_Edit:
 		return b.addEdit(k.Edit)
 	case *wire.SnapshotRecord_Bill:
@@ -243,7 +250,7 @@ func (b *restoration) addHeader(h *wire.SnapshotHeader) error {
 	b.kind = headerRecord
 	b.index, b.edition, b.revoked = h.GetIndex(), new(Edition), new(Edition)
 	b.at = fromUnixNano(h.GetTimeUnixNano())
-	b.nextJob = core.JobID(h.GetNextJob())
+	b.nextJob, b.skipped = core.JobID(h.GetNextJob()), wire.ToIDRanges(h.GetSkipped())
 	b.seeded = h.GetPluginsSeeded()
 	b.restored, b.restores = h.GetRestoredIndex(), h.GetRestores()
 	return nil

@@ -24,6 +24,7 @@ const (
 	tableOutages = "outages"
 
 	tableReceipts = "receipts"
+	tableExternal = "external" // jobs of another batch system
 
 	tablePromises = "promises" // to jobs that wait
 
@@ -85,6 +86,9 @@ func schema() *memdb.DBSchema {
 		tableReceipts: table(tableReceipts,
 			unique(indexID, func(r *core.Receipt) []byte { return numberKey(r.Number) }),
 			unique(indexKey, func(r *core.Receipt) []byte { return []byte(r.Key) })),
+		tableExternal: table(tableExternal,
+			unique(indexID, func(x *core.ExternalJob) []byte { return numberKey(uint64(x.ID)) }),
+			unique(indexName, externalNameKey)),
 		tablePromises: table(tablePromises,
 			unique(indexID, func(p *core.Promise) []byte { return numberKey(uint64(p.Job)) })),
 		tableFeeds: table(tableFeeds,

@@ -22,6 +22,8 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 		m.Kind = &wire.SnapshotRecord_Spec{Spec: fromStoredSpec(r)}
 	case *core.Outage:
 		m.Kind = &wire.SnapshotRecord_Outage{Outage: wire.FromOutage(r)}
+	case *core.ExternalJob:
+		m.Kind = &wire.SnapshotRecord_ExternalJob{ExternalJob: wire.FromExternalJob(r)}
 	case *core.Receipt:
 		m.Kind = &wire.SnapshotRecord_Receipt{Receipt: wire.FromReceipt(r)}
 	case *storedEdit:

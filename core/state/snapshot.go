@@ -24,7 +24,8 @@ import (
 // the audit trail. Version 7 added what jobs used on their other nodes, and promises.
 // Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes,
 // and stores payloads as deltas. Version 9 added jobs that end with their client, automations, outages
-// of nodes, and edits of the specification. Version 10 added the receipts of writes and the delays of requeued jobs.
+// of nodes, and edits of the specification. Version 10 added the receipts of writes, the delays of requeued jobs
+// and the jobs of another batch system.
 const snapshotVersion = 10
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
@@ -76,7 +77,7 @@ func (s *Snapshot) writeRecords(w *snapshotWriter) {
 	v := s.view
 	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Header{Header: &wire.SnapshotHeader{
 		Version: s.version, Index: v.index, TimeUnixNano: unixNano(v.at), NextJob: uint64(v.nextJob), PluginsSeeded: v.seeded,
-		RestoredIndex: v.restored, Restores: v.restores,
+		RestoredIndex: v.restored, Restores: v.restores, Skipped: wire.FromIDRanges(v.skipped),
 	}}})
 	var payloads payloadWriter
 	for record := range v.everything() {
@@ -106,7 +107,7 @@ func (v *View) everything() iter.Seq[any] {
 			v.stored(yield, tableFeeds, tableStates, tableEntries) &&
 			passed(yield, records(v.tables.steps)) &&
 			v.stored(yield, tableCertificates, tableRevocations, tableEvictions) &&
-			v.stored(yield, tableCursors, tableBatches, tableCalls, tableAllowances, tableOutages, tableReceipts, tableEndedCalls)
+			v.stored(yield, tableCursors, tableBatches, tableCalls, tableAllowances, tableOutages, tableReceipts, tableEndedCalls, tableExternal)
 	}
 }
 

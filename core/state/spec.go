@@ -164,6 +164,7 @@ func (e *entry) storeSpec(spec *core.ClusterSpec, by string, billing bool) {
 func (e *entry) useRules(rules *cluster.Rules, billing bool) {
 	e.closeBills()
 	e.rules, e.billing = rules, billing
+	e.skipToFirstJobID()
 	e.assignWaiting()
 	e.account = account{countUsage(e.tables.jobs, rules)}
 	e.openBills()

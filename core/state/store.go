@@ -109,6 +109,8 @@ func (e *entry) apply(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.SubmitJobs:
 		return result(e.submitJobs(c))
+	case core.MoveJobs:
+		return e.moveJobs(c)
 	case core.ApplyPlan:
 		return result(e.applyPlanWithState(c.Plan))
 	case core.ReportJobs:

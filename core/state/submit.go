@@ -17,17 +17,8 @@ func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 	if known != nil {
 		return core.Submitted{Jobs: known.jobs(), Duplicate: true}, nil
 	}
-	if err := core.ValidateComponents(c.Jobs); err != nil {
+	if err := e.checkSubmissions(c.Jobs); err != nil {
 		return core.Submitted{}, err
-	}
-	completeComponents(c.Jobs)
-	if err := validateSubmissions(c.Jobs, e.level); err != nil {
-		return core.Submitted{}, err
-	}
-	for i := range c.Jobs {
-		if err := e.awaitable(&c.Jobs[i].Spec); err != nil {
-			return core.Submitted{}, inSubmission(err, i, len(c.Jobs))
-		}
 	}
 	if err := e.checkStates(c.State); err != nil {
 		return core.Submitted{}, err
@@ -44,6 +35,23 @@ func (e *entry) submitJobs(c core.SubmitJobs) (core.Submitted, error) {
 	e.tables.requests.put(request)
 	e.wrote(nil, request)
 	return core.Submitted{Jobs: ids}, nil
+}
+
+// checkSubmissions returns why jobs are invalid, and completes components.
+func (e *entry) checkSubmissions(jobs []core.Submission) error {
+	if err := core.ValidateComponents(jobs); err != nil {
+		return err
+	}
+	completeComponents(jobs)
+	if err := validateSubmissions(jobs, e.level); err != nil {
+		return err
+	}
+	for i := range jobs {
+		if err := e.awaitable(&jobs[i].Spec); err != nil {
+			return inSubmission(err, i, len(jobs))
+		}
+	}
+	return nil
 }
 
 func validateSubmissions(submissions []core.Submission, level uint32) error {

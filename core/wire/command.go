@@ -73,6 +73,8 @@ func fromCommand(command core.Command) (*Command, error) {
 		return &Command{Kind: &Command_RestoreState{m}}, nil
 	case core.AnnounceMember:
 		return &Command{Kind: &Command_AnnounceMember{&AnnounceMember{Member: FromMember(c.Member)}}}, nil
+	case core.MoveJobs:
+		return &Command{Kind: &Command_MoveJobs{FromMoveJobs(c)}}, nil
 	case core.ResetUsage:
 		return &Command{Kind: &Command_ResetUsage{&ResetUsage{
 			Account: c.Account, User: c.User, Partition: c.Partition, Qos: c.QOS, Seconds: string(c.Seconds),
@@ -164,6 +166,8 @@ func toCommand(message *Command) (core.Command, error) {
 		return core.RestoreState{Upload: m.GetUpload(), Foreign: m.GetForeign(), By: m.GetBy(), NextJob: core.JobID(m.GetNextJob())}, nil
 	case *Command_AnnounceMember:
 		return core.AnnounceMember{Member: ToMember(kind.AnnounceMember.GetMember())}, nil
+	case *Command_MoveJobs:
+		return ToMoveJobs(kind.MoveJobs)
 	case *Command_ResetUsage:
 		m := kind.ResetUsage
 		return core.ResetUsage{

@@ -63,6 +63,15 @@ func examples(t testing.TB) map[string]core.Command {
 		"power_nodes":  core.PowerNodes{Names: []string{"n1"}, Request: core.PowerDown, Reason: "r", By: "ann", Addresses: []string{"10.0.0.1"}},
 		"control_runs": core.ControlRuns{Verb: core.SkipRuns, IDs: []string{"1"}, By: "ann"},
 		"want_nodes":   core.WantNodes{Names: []string{"n1"}},
+		"move_jobs": core.MoveJobs{
+			Report: []core.ExternalJob{{ID: 1, UID: 7, Name: "a", Array: true, Pending: indices("1"), Running: indices("2-3"), StartedAt: time.Unix(9, 0).UTC()}},
+			Adopt: []core.Adoption{{
+				Job:   core.ExternalJob{ID: 2, Completed: indices("4"), Failed: indices("5"), Moved: indices("6-8"), SubmittedAt: time.Unix(7, 0).UTC()},
+				Parts: []core.Submission{{Spec: core.JobSpec{Name: "b"}, Payload: core.Payload{Argv: []string{"true"}}}},
+				Held:  core.HeldByUser, Holds: []core.ElementHold{{Index: 7, Held: core.HeldByOperator}}, AgeFrom: time.Unix(8, 0).UTC(),
+			}},
+			Return: []core.ExternalJob{{ID: 3, Pending: indices("0")}},
+		},
 		"remove_nodes": core.RemoveNodes{Names: []string{"n1", "n2"}, Force: true, Connected: []string{"n2"}},
 		"revoke_certificates": core.RevokeCertificates{Revocations: []core.Revocation{{
 			Role: "agent", Name: "n1", Serial: "0a", Key: "0b", All: true, Reason: "lost", By: "ann", RevokedAt: day, ExpiresAt: day,
@@ -362,4 +371,9 @@ func FuzzDecodeCommand(f *testing.F) {
 			t.Fatal(diff)
 		}
 	})
+}
+
+func indices(text string) core.IndexSet {
+	array, _ := core.ParseArray(text)
+	return array.Indices
 }

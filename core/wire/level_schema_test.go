@@ -125,6 +125,7 @@ func TestUnreleasedKeysAndValuesAreRefused(t *testing.T) {
 		`spec.partitions.preempt = "gang"`: {3, replace(core.ClusterSpec{Partitions: []core.Partition{{}, {Preempt: "gang"}}})},
 		"spec.partitions.preempt_peers":    {3, replace(core.ClusterSpec{Partitions: []core.Partition{{PreemptPeers: true}}})},
 		"spec.slurm":                       {3, replace(core.ClusterSpec{Slurm: core.SlurmSettings{Strict: true}})},
+		"spec.first_job_id":                {5, replace(core.ClusterSpec{FirstJobID: 100})},
 		"spec.lost_hardware":               {5, replace(core.ClusterSpec{LostHardware: core.LostHardware{Drain: new(true)}})},
 		"spec.priority.prorate_shards":     {5, replace(core.ClusterSpec{Priority: core.PriorityRules{ProrateShards: new(false)}})},
 		"spec.qos.limits.group.minutes":    {5, replace(core.ClusterSpec{QOS: []core.QOS{{Limits: core.Limits{Group: core.Bounds{Minutes: "cpu=0"}}}}})},

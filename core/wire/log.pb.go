@@ -149,6 +149,7 @@ type Command struct {
 	//	*Command_ResetUsage
 	//	*Command_PowerNodes
 	//	*Command_ControlRuns
+	//	*Command_MoveJobs
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -635,6 +636,15 @@ func (x *Command) GetControlRuns() *ControlRuns {
 	return nil
 }
 
+func (x *Command) GetMoveJobs() *MoveJobs {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_MoveJobs); ok {
+			return x.MoveJobs
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -856,6 +866,10 @@ type Command_ControlRuns struct {
 	ControlRuns *ControlRuns `protobuf:"bytes,122,opt,name=control_runs,json=controlRuns,proto3,oneof"`
 }
 
+type Command_MoveJobs struct {
+	MoveJobs *MoveJobs `protobuf:"bytes,140,opt,name=move_jobs,json=moveJobs,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -953,6 +967,8 @@ func (*Command_ResetUsage) isCommand_Kind() {}
 func (*Command_PowerNodes) isCommand_Kind() {}
 
 func (*Command_ControlRuns) isCommand_Kind() {}
+
+func (*Command_MoveJobs) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -1551,6 +1567,371 @@ func (x *SubmitJobs) GetState() []*StateChange {
 	return nil
 }
 
+type IDRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	First         uint64                 `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
+	Last          uint64                 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IDRange) Reset() {
+	*x = IDRange{}
+	mi := &file_core_wire_log_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IDRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IDRange) ProtoMessage() {}
+
+func (x *IDRange) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IDRange.ProtoReflect.Descriptor instead.
+func (*IDRange) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *IDRange) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *IDRange) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+// A job of another batch system. The lists hold array indices; a job that is no array has index 0.
+type ExternalJob struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Uid           uint32                 `protobuf:"varint,2,opt,name=uid,proto3" json:"uid,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Array         bool                   `protobuf:"varint,4,opt,name=array,proto3" json:"array,omitempty"`
+	Pending       []*IndexRange          `protobuf:"bytes,5,rep,name=pending,proto3" json:"pending,omitempty"`
+	Running       []*IndexRange          `protobuf:"bytes,6,rep,name=running,proto3" json:"running,omitempty"`
+	Completed     []*IndexRange          `protobuf:"bytes,7,rep,name=completed,proto3" json:"completed,omitempty"`
+	Failed        []*IndexRange          `protobuf:"bytes,8,rep,name=failed,proto3" json:"failed,omitempty"`
+	StartedAt     *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`        // of the last element to start
+	Moved         []*IndexRange          `protobuf:"bytes,10,rep,name=moved,proto3" json:"moved,omitempty"`                                // the elements that this cluster has adopted
+	SubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=submitted_at,json=submittedAt,proto3" json:"submitted_at,omitempty"` // set with moved
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExternalJob) Reset() {
+	*x = ExternalJob{}
+	mi := &file_core_wire_log_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExternalJob) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExternalJob) ProtoMessage() {}
+
+func (x *ExternalJob) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExternalJob.ProtoReflect.Descriptor instead.
+func (*ExternalJob) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ExternalJob) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *ExternalJob) GetUid() uint32 {
+	if x != nil {
+		return x.Uid
+	}
+	return 0
+}
+
+func (x *ExternalJob) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ExternalJob) GetArray() bool {
+	if x != nil {
+		return x.Array
+	}
+	return false
+}
+
+func (x *ExternalJob) GetPending() []*IndexRange {
+	if x != nil {
+		return x.Pending
+	}
+	return nil
+}
+
+func (x *ExternalJob) GetRunning() []*IndexRange {
+	if x != nil {
+		return x.Running
+	}
+	return nil
+}
+
+func (x *ExternalJob) GetCompleted() []*IndexRange {
+	if x != nil {
+		return x.Completed
+	}
+	return nil
+}
+
+func (x *ExternalJob) GetFailed() []*IndexRange {
+	if x != nil {
+		return x.Failed
+	}
+	return nil
+}
+
+func (x *ExternalJob) GetStartedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartedAt
+	}
+	return nil
+}
+
+func (x *ExternalJob) GetMoved() []*IndexRange {
+	if x != nil {
+		return x.Moved
+	}
+	return nil
+}
+
+func (x *ExternalJob) GetSubmittedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SubmittedAt
+	}
+	return nil
+}
+
+type Adoption struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           *ExternalJob           `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`                        // as it is afterwards
+	Parts         []*Submission          `protobuf:"bytes,2,rep,name=parts,proto3" json:"parts,omitempty"`                    // the job, or its components
+	Held          uint32                 `protobuf:"varint,3,opt,name=held,proto3" json:"held,omitempty"`                     // 1: by its user; 2: by an operator
+	Holds         []*ElementHold         `protobuf:"bytes,4,rep,name=holds,proto3" json:"holds,omitempty"`                    // the elements that differ from held
+	AgeFrom       *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=age_from,json=ageFrom,proto3" json:"age_from,omitempty"` // not set: from now
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Adoption) Reset() {
+	*x = Adoption{}
+	mi := &file_core_wire_log_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Adoption) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Adoption) ProtoMessage() {}
+
+func (x *Adoption) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Adoption.ProtoReflect.Descriptor instead.
+func (*Adoption) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Adoption) GetJob() *ExternalJob {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *Adoption) GetParts() []*Submission {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+func (x *Adoption) GetHeld() uint32 {
+	if x != nil {
+		return x.Held
+	}
+	return 0
+}
+
+func (x *Adoption) GetHolds() []*ElementHold {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+func (x *Adoption) GetAgeFrom() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AgeFrom
+	}
+	return nil
+}
+
+type ElementHold struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint32                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Held          uint32                 `protobuf:"varint,2,opt,name=held,proto3" json:"held,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ElementHold) Reset() {
+	*x = ElementHold{}
+	mi := &file_core_wire_log_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ElementHold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ElementHold) ProtoMessage() {}
+
+func (x *ElementHold) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ElementHold.ProtoReflect.Descriptor instead.
+func (*ElementHold) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ElementHold) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ElementHold) GetHeld() uint32 {
+	if x != nil {
+		return x.Held
+	}
+	return 0
+}
+
+type MoveJobs struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Report        []*ExternalJob         `protobuf:"bytes,1,rep,name=report,proto3" json:"report,omitempty"` // moved and submitted_at are ignored
+	Adopt         []*Adoption            `protobuf:"bytes,2,rep,name=adopt,proto3" json:"adopt,omitempty"`
+	Return        []*ExternalJob         `protobuf:"bytes,3,rep,name=return,proto3" json:"return,omitempty"` // as they are once their unstarted elements are removed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveJobs) Reset() {
+	*x = MoveJobs{}
+	mi := &file_core_wire_log_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveJobs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveJobs) ProtoMessage() {}
+
+func (x *MoveJobs) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveJobs.ProtoReflect.Descriptor instead.
+func (*MoveJobs) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *MoveJobs) GetReport() []*ExternalJob {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
+func (x *MoveJobs) GetAdopt() []*Adoption {
+	if x != nil {
+		return x.Adopt
+	}
+	return nil
+}
+
+func (x *MoveJobs) GetReturn() []*ExternalJob {
+	if x != nil {
+		return x.Return
+	}
+	return nil
+}
+
 // Consecutive environment variables that equal the previous job's at the same positions.
 type RepeatedVariables struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1563,7 +1944,7 @@ type RepeatedVariables struct {
 
 func (x *RepeatedVariables) Reset() {
 	*x = RepeatedVariables{}
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1575,7 +1956,7 @@ func (x *RepeatedVariables) String() string {
 func (*RepeatedVariables) ProtoMessage() {}
 
 func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1588,7 +1969,7 @@ func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatedVariables.ProtoReflect.Descriptor instead.
 func (*RepeatedVariables) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RepeatedVariables) GetJob() uint32 {
@@ -1624,7 +2005,7 @@ type CancelJobs struct {
 
 func (x *CancelJobs) Reset() {
 	*x = CancelJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +2017,7 @@ func (x *CancelJobs) String() string {
 func (*CancelJobs) ProtoMessage() {}
 
 func (x *CancelJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +2030,7 @@ func (x *CancelJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobs.ProtoReflect.Descriptor instead.
 func (*CancelJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CancelJobs) GetRefs() []*JobRef {
@@ -1691,7 +2072,7 @@ type HoldJobs struct {
 
 func (x *HoldJobs) Reset() {
 	*x = HoldJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1703,7 +2084,7 @@ func (x *HoldJobs) String() string {
 func (*HoldJobs) ProtoMessage() {}
 
 func (x *HoldJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1716,7 +2097,7 @@ func (x *HoldJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobs.ProtoReflect.Descriptor instead.
 func (*HoldJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HoldJobs) GetJobs() *JobSelection {
@@ -1750,7 +2131,7 @@ type ReleaseJobs struct {
 
 func (x *ReleaseJobs) Reset() {
 	*x = ReleaseJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +2143,7 @@ func (x *ReleaseJobs) String() string {
 func (*ReleaseJobs) ProtoMessage() {}
 
 func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +2156,7 @@ func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobs.ProtoReflect.Descriptor instead.
 func (*ReleaseJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReleaseJobs) GetJobs() *JobSelection {
@@ -1804,7 +2185,7 @@ type RequeueJobs struct {
 
 func (x *RequeueJobs) Reset() {
 	*x = RequeueJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +2197,7 @@ func (x *RequeueJobs) String() string {
 func (*RequeueJobs) ProtoMessage() {}
 
 func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +2210,7 @@ func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobs.ProtoReflect.Descriptor instead.
 func (*RequeueJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RequeueJobs) GetJobs() *JobSelection {
@@ -1870,7 +2251,7 @@ type SuspendJobs struct {
 
 func (x *SuspendJobs) Reset() {
 	*x = SuspendJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +2263,7 @@ func (x *SuspendJobs) String() string {
 func (*SuspendJobs) ProtoMessage() {}
 
 func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +2276,7 @@ func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobs.ProtoReflect.Descriptor instead.
 func (*SuspendJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SuspendJobs) GetJobs() *JobSelection {
@@ -1922,7 +2303,7 @@ type ResumeJobs struct {
 
 func (x *ResumeJobs) Reset() {
 	*x = ResumeJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2315,7 @@ func (x *ResumeJobs) String() string {
 func (*ResumeJobs) ProtoMessage() {}
 
 func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2328,7 @@ func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobs.ProtoReflect.Descriptor instead.
 func (*ResumeJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ResumeJobs) GetJobs() *JobSelection {
@@ -1978,7 +2359,7 @@ type UpdateJobs struct {
 
 func (x *UpdateJobs) Reset() {
 	*x = UpdateJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1990,7 +2371,7 @@ func (x *UpdateJobs) String() string {
 func (*UpdateJobs) ProtoMessage() {}
 
 func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2003,7 +2384,7 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UpdateJobs) GetState() []*StateChange {
@@ -2072,7 +2453,7 @@ type JobSize struct {
 
 func (x *JobSize) Reset() {
 	*x = JobSize{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2084,7 +2465,7 @@ func (x *JobSize) String() string {
 func (*JobSize) ProtoMessage() {}
 
 func (x *JobSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2097,7 +2478,7 @@ func (x *JobSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
 func (*JobSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobSize) GetNodes() uint32 {
@@ -2222,7 +2603,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2234,7 +2615,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2247,7 +2628,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -2324,7 +2705,7 @@ type Accrual struct {
 
 func (x *Accrual) Reset() {
 	*x = Accrual{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2336,7 +2717,7 @@ func (x *Accrual) String() string {
 func (*Accrual) ProtoMessage() {}
 
 func (x *Accrual) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2349,7 +2730,7 @@ func (x *Accrual) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accrual.ProtoReflect.Descriptor instead.
 func (*Accrual) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Accrual) GetJob() uint64 {
@@ -2380,7 +2761,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2392,7 +2773,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2405,7 +2786,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -2454,7 +2835,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2466,7 +2847,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2479,7 +2860,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -2510,7 +2891,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2522,7 +2903,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2535,7 +2916,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -2591,7 +2972,7 @@ type SharedGPU struct {
 
 func (x *SharedGPU) Reset() {
 	*x = SharedGPU{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2603,7 +2984,7 @@ func (x *SharedGPU) String() string {
 func (*SharedGPU) ProtoMessage() {}
 
 func (x *SharedGPU) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2616,7 +2997,7 @@ func (x *SharedGPU) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedGPU.ProtoReflect.Descriptor instead.
 func (*SharedGPU) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SharedGPU) GetType() string {
@@ -2644,7 +3025,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2656,7 +3037,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2669,7 +3050,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -2698,7 +3079,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2710,7 +3091,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2723,7 +3104,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -2763,7 +3144,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2775,7 +3156,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2788,7 +3169,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -2821,7 +3202,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2833,7 +3214,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2846,7 +3227,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -2964,7 +3345,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3357,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3370,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -3015,7 +3396,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3408,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3421,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -3063,7 +3444,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3075,7 +3456,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3088,7 +3469,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -3136,7 +3517,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3529,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3542,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -3237,7 +3618,7 @@ type JobAttempt struct {
 
 func (x *JobAttempt) Reset() {
 	*x = JobAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3249,7 +3630,7 @@ func (x *JobAttempt) String() string {
 func (*JobAttempt) ProtoMessage() {}
 
 func (x *JobAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3262,7 +3643,7 @@ func (x *JobAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
 func (*JobAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *JobAttempt) GetJob() uint64 {
@@ -3292,7 +3673,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3304,7 +3685,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3317,7 +3698,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DrainNode) GetName() string {
@@ -3364,7 +3745,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3376,7 +3757,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3389,7 +3770,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -3411,7 +3792,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3423,7 +3804,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3436,7 +3817,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *NodeMark) GetName() string {
@@ -3476,7 +3857,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3488,7 +3869,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3501,7 +3882,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -3524,7 +3905,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3917,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3930,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Judgement) GetNode() string {
@@ -3597,7 +3978,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3609,7 +3990,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3622,7 +4003,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -3649,7 +4030,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3661,7 +4042,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3674,7 +4055,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -3700,7 +4081,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3712,7 +4093,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3725,7 +4106,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -3747,7 +4128,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3759,7 +4140,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3772,7 +4153,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -3815,7 +4196,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +4208,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +4221,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -3887,7 +4268,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3899,7 +4280,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3912,7 +4293,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -4002,6 +4383,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Outage
 	//	*SnapshotRecord_Receipt
 	//	*SnapshotRecord_EndedCall
+	//	*SnapshotRecord_ExternalJob
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -4010,7 +4392,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4022,7 +4404,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4035,7 +4417,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -4333,6 +4715,15 @@ func (x *SnapshotRecord) GetEndedCall() *CommandCall {
 	return nil
 }
 
+func (x *SnapshotRecord) GetExternalJob() *ExternalJob {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_ExternalJob); ok {
+			return x.ExternalJob
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -4474,6 +4865,10 @@ type SnapshotRecord_EndedCall struct {
 	EndedCall *CommandCall `protobuf:"bytes,121,opt,name=ended_call,json=endedCall,proto3,oneof"`
 }
 
+type SnapshotRecord_ExternalJob struct {
+	ExternalJob *ExternalJob `protobuf:"bytes,140,opt,name=external_job,json=externalJob,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -4542,6 +4937,8 @@ func (*SnapshotRecord_Receipt) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_EndedCall) isSnapshotRecord_Kind() {}
 
+func (*SnapshotRecord_ExternalJob) isSnapshotRecord_Kind() {}
+
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
 type SnapshotHeader struct {
@@ -4553,13 +4950,14 @@ type SnapshotHeader struct {
 	PluginsSeeded bool                   `protobuf:"varint,20,opt,name=plugins_seeded,json=pluginsSeeded,proto3" json:"plugins_seeded,omitempty"`
 	RestoredIndex uint64                 `protobuf:"varint,21,opt,name=restored_index,json=restoredIndex,proto3" json:"restored_index,omitempty"` // of the entry that last replaced the state; 0: none
 	Restores      uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                // number of restores so far
+	Skipped       []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                   // by first_job_id
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4571,7 +4969,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4584,7 +4982,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -4636,6 +5034,13 @@ func (x *SnapshotHeader) GetRestores() uint32 {
 	return 0
 }
 
+func (x *SnapshotHeader) GetSkipped() []*IDRange {
+	if x != nil {
+		return x.Skipped
+	}
+	return nil
+}
+
 // The cluster's specification, if one was applied; at most one record.
 type StoredSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4652,7 +5057,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4664,7 +5069,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4677,7 +5082,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -4743,7 +5148,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4755,7 +5160,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4768,7 +5173,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -4817,7 +5222,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4829,7 +5234,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4842,7 +5247,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -4871,7 +5276,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4883,7 +5288,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4896,7 +5301,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -4933,7 +5338,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4945,7 +5350,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4958,7 +5363,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -5003,7 +5408,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5015,7 +5420,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5028,7 +5433,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -5078,7 +5483,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5090,7 +5495,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5103,7 +5508,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -5138,7 +5543,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5150,7 +5555,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5163,7 +5568,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -5198,7 +5603,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5210,7 +5615,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5628,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -5244,7 +5649,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5256,7 +5661,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5269,7 +5674,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -5306,7 +5711,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5318,7 +5723,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5331,7 +5736,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -5375,7 +5780,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5387,7 +5792,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5400,7 +5805,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -5447,7 +5852,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xa5\x18\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd9\x18\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -5514,7 +5919,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"resetUsage\x127\n" +
 	"\vpower_nodes\x18y \x01(\v2\x14.rowel.v1.PowerNodesH\x00R\n" +
 	"powerNodes\x12:\n" +
-	"\fcontrol_runs\x18z \x01(\v2\x15.rowel.v1.ControlRunsH\x00R\vcontrolRuns\x12*\n" +
+	"\fcontrol_runs\x18z \x01(\v2\x15.rowel.v1.ControlRunsH\x00R\vcontrolRuns\x122\n" +
+	"\tmove_jobs\x18\x8c\x01 \x01(\v2\x12.rowel.v1.MoveJobsH\x00R\bmoveJobs\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -5558,7 +5964,37 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"requestKey\x12(\n" +
 	"\x04jobs\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x04jobs\x12J\n" +
 	"\x12repeated_variables\x18\x03 \x03(\v2\x1b.rowel.v1.RepeatedVariablesR\x11repeatedVariables\x12+\n" +
-	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"Q\n" +
+	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"3\n" +
+	"\aIDRange\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\"\xc1\x03\n" +
+	"\vExternalJob\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x10\n" +
+	"\x03uid\x18\x02 \x01(\rR\x03uid\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
+	"\x05array\x18\x04 \x01(\bR\x05array\x12.\n" +
+	"\apending\x18\x05 \x03(\v2\x14.rowel.v1.IndexRangeR\apending\x12.\n" +
+	"\arunning\x18\x06 \x03(\v2\x14.rowel.v1.IndexRangeR\arunning\x122\n" +
+	"\tcompleted\x18\a \x03(\v2\x14.rowel.v1.IndexRangeR\tcompleted\x12,\n" +
+	"\x06failed\x18\b \x03(\v2\x14.rowel.v1.IndexRangeR\x06failed\x129\n" +
+	"\n" +
+	"started_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\tstartedAt\x12*\n" +
+	"\x05moved\x18\n" +
+	" \x03(\v2\x14.rowel.v1.IndexRangeR\x05moved\x12=\n" +
+	"\fsubmitted_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\"\xd7\x01\n" +
+	"\bAdoption\x12'\n" +
+	"\x03job\x18\x01 \x01(\v2\x15.rowel.v1.ExternalJobR\x03job\x12*\n" +
+	"\x05parts\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x05parts\x12\x12\n" +
+	"\x04held\x18\x03 \x01(\rR\x04held\x12+\n" +
+	"\x05holds\x18\x04 \x03(\v2\x15.rowel.v1.ElementHoldR\x05holds\x125\n" +
+	"\bage_from\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aageFrom\"7\n" +
+	"\vElementHold\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\rR\x05index\x12\x12\n" +
+	"\x04held\x18\x02 \x01(\rR\x04held\"\x92\x01\n" +
+	"\bMoveJobs\x12-\n" +
+	"\x06report\x18\x01 \x03(\v2\x15.rowel.v1.ExternalJobR\x06report\x12(\n" +
+	"\x05adopt\x18\x02 \x03(\v2\x12.rowel.v1.AdoptionR\x05adopt\x12-\n" +
+	"\x06return\x18\x03 \x03(\v2\x15.rowel.v1.ExternalJobR\x06return\"Q\n" +
 	"\x11RepeatedVariables\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\rR\x03job\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\rR\x05first\x12\x14\n" +
@@ -5758,7 +6194,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xf9\f\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xb6\r\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -5796,9 +6232,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x06outage\x18s \x01(\v2\x10.rowel.v1.OutageH\x00R\x06outage\x123\n" +
 	"\areceipt\x18x \x01(\v2\x17.rowel.v1.StoredReceiptH\x00R\areceipt\x126\n" +
 	"\n" +
-	"ended_call\x18y \x01(\v2\x15.rowel.v1.CommandCallH\x00R\tendedCall\x12)\n" +
+	"ended_call\x18y \x01(\v2\x15.rowel.v1.CommandCallH\x00R\tendedCall\x12;\n" +
+	"\fexternal_job\x18\x8c\x01 \x01(\v2\x15.rowel.v1.ExternalJobH\x00R\vexternalJob\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\xeb\x01\n" +
+	"\x04kind\"\x98\x02\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -5806,7 +6243,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\bnext_job\x18\x04 \x01(\x04R\anextJob\x12%\n" +
 	"\x0eplugins_seeded\x18\x14 \x01(\bR\rpluginsSeeded\x12%\n" +
 	"\x0erestored_index\x18\x15 \x01(\x04R\rrestoredIndex\x12\x1a\n" +
-	"\brestores\x18\x16 \x01(\rR\brestores\"\xcb\x01\n" +
+	"\brestores\x18\x16 \x01(\rR\brestores\x12+\n" +
+	"\askipped\x18\x17 \x03(\v2\x11.rowel.v1.IDRangeR\askipped\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -5885,7 +6323,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -5900,263 +6338,286 @@ var (
 		(*RecordEvents)(nil),          // 10: rowel.v1.RecordEvents
 		(*Submission)(nil),            // 11: rowel.v1.Submission
 		(*SubmitJobs)(nil),            // 12: rowel.v1.SubmitJobs
-		(*RepeatedVariables)(nil),     // 13: rowel.v1.RepeatedVariables
-		(*CancelJobs)(nil),            // 14: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 15: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 16: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 17: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 18: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 19: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 20: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 21: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 22: rowel.v1.ApplyPlan
-		(*Accrual)(nil),               // 23: rowel.v1.Accrual
-		(*Promise)(nil),               // 24: rowel.v1.Promise
-		(*Preempt)(nil),               // 25: rowel.v1.Preempt
-		(*Start)(nil),                 // 26: rowel.v1.Start
-		(*SharedGPU)(nil),             // 27: rowel.v1.SharedGPU
-		(*NodeShare)(nil),             // 28: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 29: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 30: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 31: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 32: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 33: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 34: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 35: rowel.v1.RegisterNode
-		(*JobAttempt)(nil),            // 36: rowel.v1.JobAttempt
-		(*DrainNode)(nil),             // 37: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 38: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 39: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 40: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 41: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 42: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 43: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 44: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 45: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 46: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 47: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 48: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 49: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 50: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 51: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 52: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 53: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 54: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 55: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 56: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 57: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 58: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 59: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 60: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 61: rowel.v1.ResetUsage
-		nil,                           // 62: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 63: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 64: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 65: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 66: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 67: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 68: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 69: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 70: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 71: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 72: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 73: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 74: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 75: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 76: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 77: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 78: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 79: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 80: rowel.v1.ControlRuns
-		(*AuditEvent)(nil),            // 81: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 82: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 83: rowel.v1.Token
-		(*Certificate)(nil),           // 84: rowel.v1.Certificate
-		(*Revocation)(nil),            // 85: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 86: rowel.v1.JobSpec
-		(*Payload)(nil),               // 87: rowel.v1.Payload
-		(*StateChange)(nil),           // 88: rowel.v1.StateChange
-		(*JobRef)(nil),                // 89: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 90: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 91: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 92: rowel.v1.JobChanges
-		(*timestamppb.Timestamp)(nil), // 93: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 94: rowel.v1.CodedMessage
-		JobState(0),                   // 95: rowel.v1.JobState
-		(*Usage)(nil),                 // 96: rowel.v1.Usage
-		(*StepRecord)(nil),            // 97: rowel.v1.StepRecord
-		(*Resources)(nil),             // 98: rowel.v1.Resources
-		(*Member)(nil),                // 99: rowel.v1.Member
-		(*Node)(nil),                  // 100: rowel.v1.Node
-		(*Job)(nil),                   // 101: rowel.v1.Job
-		(*Plugin)(nil),                // 102: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 103: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 104: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 105: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 106: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 107: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 108: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 109: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 110: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 111: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 112: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 113: rowel.v1.Allowance
-		(*Outage)(nil),                // 114: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 115: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 116: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 117: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 118: rowel.v1.EditedBlock
+		(*IDRange)(nil),               // 13: rowel.v1.IDRange
+		(*ExternalJob)(nil),           // 14: rowel.v1.ExternalJob
+		(*Adoption)(nil),              // 15: rowel.v1.Adoption
+		(*ElementHold)(nil),           // 16: rowel.v1.ElementHold
+		(*MoveJobs)(nil),              // 17: rowel.v1.MoveJobs
+		(*RepeatedVariables)(nil),     // 18: rowel.v1.RepeatedVariables
+		(*CancelJobs)(nil),            // 19: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 20: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 21: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 22: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 23: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 24: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 25: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 26: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 27: rowel.v1.ApplyPlan
+		(*Accrual)(nil),               // 28: rowel.v1.Accrual
+		(*Promise)(nil),               // 29: rowel.v1.Promise
+		(*Preempt)(nil),               // 30: rowel.v1.Preempt
+		(*Start)(nil),                 // 31: rowel.v1.Start
+		(*SharedGPU)(nil),             // 32: rowel.v1.SharedGPU
+		(*NodeShare)(nil),             // 33: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 34: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 35: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 36: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 37: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 38: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 39: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 40: rowel.v1.RegisterNode
+		(*JobAttempt)(nil),            // 41: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 42: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 43: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 44: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 45: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 46: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 47: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 48: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 49: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 50: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 51: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 52: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 53: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 54: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 55: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 56: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 57: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 58: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 59: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 60: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 61: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 62: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 63: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 64: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 65: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 66: rowel.v1.ResetUsage
+		nil,                           // 67: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 68: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 69: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 70: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 71: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 72: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 73: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 74: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 75: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 76: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 77: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 78: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 79: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 80: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 81: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 82: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 83: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 84: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 85: rowel.v1.ControlRuns
+		(*AuditEvent)(nil),            // 86: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 87: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 88: rowel.v1.Token
+		(*Certificate)(nil),           // 89: rowel.v1.Certificate
+		(*Revocation)(nil),            // 90: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 91: rowel.v1.JobSpec
+		(*Payload)(nil),               // 92: rowel.v1.Payload
+		(*StateChange)(nil),           // 93: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 94: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 95: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 96: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 97: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 98: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 99: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 100: rowel.v1.CodedMessage
+		JobState(0),                   // 101: rowel.v1.JobState
+		(*Usage)(nil),                 // 102: rowel.v1.Usage
+		(*StepRecord)(nil),            // 103: rowel.v1.StepRecord
+		(*Resources)(nil),             // 104: rowel.v1.Resources
+		(*Member)(nil),                // 105: rowel.v1.Member
+		(*Node)(nil),                  // 106: rowel.v1.Node
+		(*Job)(nil),                   // 107: rowel.v1.Job
+		(*Plugin)(nil),                // 108: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 109: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 110: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 111: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 112: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 113: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 114: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 115: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 116: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 117: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 118: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 119: rowel.v1.Allowance
+		(*Outage)(nil),                // 120: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 121: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 122: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 123: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 124: rowel.v1.EditedBlock
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
 	12,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	14,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	22,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	30,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	35,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	37,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	38,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	43,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	44,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	15,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	16,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	17,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	20,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	63,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	64,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	65,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	66,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	67,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	68,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	69,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	70,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	71,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	72,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	73,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	74,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	45,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	46,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	18,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	19,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	40,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	42,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	19,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	27,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	35,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	40,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	42,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	43,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	48,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	49,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	20,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	21,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	22,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	25,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	68,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	69,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	70,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	71,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	72,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	73,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	74,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	75,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	76,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	77,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	78,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	79,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	50,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	51,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	23,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	24,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	45,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	47,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	10,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	33,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	32,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	38,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	37,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	6,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	75,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	76,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	77,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	78,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	59,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	61,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	79,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	80,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
-	81,  // 49: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	82,  // 50: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 51: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	20,  // 52: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 53: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	83,  // 54: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	84,  // 55: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	84,  // 56: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	84,  // 57: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	85,  // 58: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	81,  // 59: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	86,  // 60: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	87,  // 61: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	11,  // 62: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	13,  // 63: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	88,  // 64: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	89,  // 65: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	90,  // 66: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	91,  // 67: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 68: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 69: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 70: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 71: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	88,  // 72: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	91,  // 73: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	92,  // 74: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	21,  // 75: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	26,  // 76: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	29,  // 77: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	25,  // 78: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	24,  // 79: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	88,  // 80: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	23,  // 81: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	93,  // 82: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	28,  // 83: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	26,  // 84: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	28,  // 85: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	27,  // 86: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	94,  // 87: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	31,  // 88: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	95,  // 89: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	93,  // 90: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	96,  // 91: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	97,  // 92: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	34,  // 93: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	96,  // 94: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	62,  // 95: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	98,  // 96: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	36,  // 97: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	39,  // 98: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	93,  // 99: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	41,  // 100: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	93,  // 101: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	99,  // 102: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	49,  // 103: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	99,  // 104: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	50,  // 105: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	54,  // 106: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	100, // 107: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	101, // 108: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	101, // 109: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	55,  // 110: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	57,  // 111: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	102, // 112: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	103, // 113: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	104, // 114: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	105, // 115: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	106, // 116: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	83,  // 117: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	81,  // 118: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	24,  // 119: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	107, // 120: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	108, // 121: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	109, // 122: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	53,  // 123: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	51,  // 124: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	85,  // 125: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	52,  // 126: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	110, // 127: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	111, // 128: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	112, // 129: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	113, // 130: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	60,  // 131: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	114, // 132: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	115, // 133: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	112, // 134: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	58,  // 135: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	84,  // 136: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	116, // 137: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	87,  // 138: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	56,  // 139: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	117, // 140: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	118, // 141: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	142, // [142:142] is the sub-list for method output_type
-	142, // [142:142] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	142, // [142:142] is the sub-list for extension extendee
-	0,   // [0:142] is the sub-list for field type_name
+	80,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	81,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	82,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	83,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	64,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	66,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	84,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	85,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	17,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
+	86,  // 50: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	87,  // 51: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 52: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	25,  // 53: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 54: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	88,  // 55: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	89,  // 56: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	89,  // 57: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	89,  // 58: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	90,  // 59: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	86,  // 60: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	91,  // 61: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	92,  // 62: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	11,  // 63: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	18,  // 64: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	93,  // 65: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	94,  // 66: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	94,  // 67: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	94,  // 68: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	94,  // 69: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	95,  // 70: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	94,  // 71: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	95,  // 72: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	14,  // 73: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 74: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	16,  // 75: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	95,  // 76: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	14,  // 77: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	15,  // 78: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	14,  // 79: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	96,  // 80: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	97,  // 81: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	98,  // 82: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 83: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 84: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 85: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 86: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	93,  // 87: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	98,  // 88: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 89: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	26,  // 90: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	31,  // 91: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	34,  // 92: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	30,  // 93: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	29,  // 94: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	93,  // 95: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	28,  // 96: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	95,  // 97: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	33,  // 98: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	31,  // 99: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	33,  // 100: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	32,  // 101: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	100, // 102: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	36,  // 103: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	101, // 104: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	95,  // 105: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	102, // 106: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	103, // 107: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	39,  // 108: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	102, // 109: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	67,  // 110: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	104, // 111: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	41,  // 112: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	44,  // 113: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	95,  // 114: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	46,  // 115: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	95,  // 116: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	105, // 117: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	54,  // 118: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	105, // 119: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	55,  // 120: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	59,  // 121: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	106, // 122: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	107, // 123: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	107, // 124: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	60,  // 125: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	62,  // 126: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	108, // 127: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	109, // 128: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	110, // 129: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	111, // 130: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	112, // 131: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	88,  // 132: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	86,  // 133: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	29,  // 134: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	113, // 135: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	114, // 136: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	115, // 137: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	58,  // 138: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	56,  // 139: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	90,  // 140: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	57,  // 141: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	116, // 142: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	117, // 143: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	118, // 144: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	119, // 145: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	65,  // 146: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	120, // 147: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	121, // 148: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	118, // 149: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	14,  // 150: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	63,  // 151: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	13,  // 152: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	89,  // 153: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	122, // 154: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	92,  // 155: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	61,  // 156: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	123, // 157: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	124, // 158: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	159, // [159:159] is the sub-list for method output_type
+	159, // [159:159] is the sub-list for method input_type
+	159, // [159:159] is the sub-list for extension type_name
+	159, // [159:159] is the sub-list for extension extendee
+	0,   // [0:159] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -6224,9 +6685,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_ResetUsage)(nil),
 		(*Command_PowerNodes)(nil),
 		(*Command_ControlRuns)(nil),
+		(*Command_MoveJobs)(nil),
 	}
-	file_core_wire_log_proto_msgTypes[14].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[48].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[19].OneofWrappers = []any{}
+	file_core_wire_log_proto_msgTypes[53].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -6259,6 +6721,7 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_Outage)(nil),
 		(*SnapshotRecord_Receipt)(nil),
 		(*SnapshotRecord_EndedCall)(nil),
+		(*SnapshotRecord_ExternalJob)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}
@@ -6267,7 +6730,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   63,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

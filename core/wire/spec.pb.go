@@ -218,7 +218,7 @@ func (x *ReloadResponse) GetNotes() []string {
 
 type BlockKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // account, partition, qos, reservation or user; without a name: fallback_qos, node, optional_accounts, rights or slurm
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // account, partition, qos, reservation or user; without a name: fallback_qos, first_job_id, node, optional_accounts, rights or slurm
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

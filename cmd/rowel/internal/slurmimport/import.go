@@ -29,6 +29,8 @@ type Input struct {
 	QOS  string // the output of "sacctmgr -P show qos"
 
 	Port int // of the controllers' API
+
+	FirstJobID uint32 // above the IDs of a running Slurm; 0: from SlurmConf
 }
 
 // Result is a converted cluster.

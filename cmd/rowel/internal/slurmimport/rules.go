@@ -48,7 +48,7 @@ func globalRules() []rule {
 		},
 		{Unsupported, "metrics*", "", "Rowel has its own metrics; see docs/metrics.md"},
 		{Unsupported, "healthchecktimeout", "60", "set timeout in the agents' command health"},
-		{Unsupported, "firstjobid maxjobid", "1", "Rowel numbers jobs from 1"},
+		{Unneeded, "maxjobid", "", "Rowel never reuses a job ID"},
 		{Unsupported, "tmpfs", "/tmp", "--tmp refers to /tmp; agent.tmp_dir sets the place of jobs' temporary directories"},
 		{Unsupported, "maildomain", "", "mail goes to the bare user name; let the mail server add the domain"},
 		{Unsupported, "inactivelimit waittime killonbadexit jobfileappend resvoverrun requeueexit* trackwckey " +

@@ -9,6 +9,7 @@ import (
 
 // convertSite converts the cluster-wide settings of the specification.
 func (im *importer) convertSite() {
+	im.convertFirstJobID()
 	im.convertPriority()
 	im.convertLicenses(im.take(im.global, "licenses"))
 	im.convertPrivacy(im.take(im.global, "privatedata"))
@@ -31,6 +32,22 @@ func (im *importer) convertSite() {
 			}
 		}
 	}
+}
+
+// convertFirstJobID warns unless the ID comes from a running Slurm: slurm.conf does not tell how far Slurm has counted.
+func (im *importer) convertFirstJobID() {
+	s := im.take(im.global, "firstjobid")
+	if im.spec.FirstJobID = im.FirstJobID; im.FirstJobID > 0 {
+		return
+	}
+	if s == nil {
+		s = im.unwritten(im.SlurmConf, "FirstJobId", "1")
+	}
+	if first := im.number(s); first > 1 {
+		im.spec.FirstJobID = min(first, core.MaxFirstJobID)
+	}
+	im.note(Restriction, s, `new jobs would reuse Slurm's job IDs and OVERWRITE old slurm-ID.out files: before the first job, set `+
+		`first_job_id in spec.hcl a million above NEXT_JOB_ID of "scontrol show config", or import with --live`)
 }
 
 // convertLicenses converts a list of NAME[:COUNT]; old versions of Slurm write NAME*COUNT.

@@ -22,6 +22,7 @@ type LazyConn struct {
 	SpecEdit     func() wireconnect.SpecEditServiceClient
 	Automations  func() wireconnect.AutomationServiceClient
 	NodePower    func() wireconnect.NodePowerServiceClient
+	QueueImport  func() wireconnect.QueueImportServiceClient
 	NodeAdmin    func() wireconnect.NodeAdminServiceClient
 	Cluster      func() wireconnect.ClusterServiceClient
 	Agents       func() wireconnect.AgentServiceClient
@@ -59,6 +60,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 		SpecEdit:    lazily(wireconnect.NewSpecEditServiceClient, e, options),
 		Automations: lazily(wireconnect.NewAutomationServiceClient, e, options),
 		NodePower:   lazily(wireconnect.NewNodePowerServiceClient, e, options),
+		QueueImport: lazily(wireconnect.NewQueueImportServiceClient, e, options),
 		NodeAdmin:   lazily(wireconnect.NewNodeAdminServiceClient, e, options),
 		Cluster:     lazily(wireconnect.NewClusterServiceClient, e, options),
 		Agents:      lazily(wireconnect.NewAgentServiceClient, e, options),

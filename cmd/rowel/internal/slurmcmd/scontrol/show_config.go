@@ -36,7 +36,6 @@ BurstBufferType = (null)
 CompleteWait = 0 sec
 DisableRootJobs = No
 FederationParameters = (null)
-FirstJobId = 1
 InactiveLimit = 0 sec
 JobAcctGatherFrequency = 5
 JobAcctGatherType = jobacct_gather/linux
@@ -77,6 +76,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"TopologyPlugin":    either(status.GetPolicy().GetName() == "topology", "topology/tree", "topology/default"),
 		"MaxJobCount":       cmp.Or(status.GetMaxQueuedJobs(), math.MaxInt32), // scripts calculate with it
 		"JobRequeue":        either(rules.Requeue != nil && *rules.Requeue, "1", "0"),
+		"FirstJobId":        max(spec.FirstJobID, 1),
 		"MaxBatchRequeue":   *rules.MaxFailedStarts,
 		"OverTimeLimit":     overTimeLimit(spec),
 		"PreemptExemptTime": notation.Duration(time.Duration(spec.Jobs.MinRunTime)),

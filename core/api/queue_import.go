@@ -1,0 +1,160 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// queueImportService answers rowel.v1.QueueImportService; see core/wire/queue_import.proto for the contract.
+type queueImportService struct {
+	server *Server
+	lease  *importLease
+}
+
+// importLease keeps one import from releasing a job in the other system while a second one adopts it.
+type importLease struct {
+	mu      sync.Mutex
+	holder  string    // guarded by mu
+	expires time.Time // likewise
+}
+
+const importLeaseLife = 2 * time.Minute
+
+// List returns a page of the other system's jobs.
+func (s queueImportService) List(
+	ctx context.Context, request *connect.Request[wire.ListExternalJobsRequest],
+) (*connect.Response[wire.ListExternalJobsResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.List, s.list)
+}
+
+func (s queueImportService) list(ctx context.Context, _ identity, q *wire.ListExternalJobsRequest) (*wire.ListExternalJobsResponse, error) {
+	// An import releases the jobs that are not listed as adopted, so earlier requests must have taken effect.
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	view, size := s.server.config.View(), 0
+	answer := &wire.ListExternalJobsResponse{Skipped: wire.FromIDRanges(view.SkippedIDs())}
+	for x := range view.ExternalJobs(core.JobID(q.GetFrom())) {
+		if size > MaxMessageBytes/4 {
+			answer.Next = uint64(x.ID)
+			break
+		}
+		message := wire.FromExternalJob(x)
+		answer.Jobs = append(answer.Jobs, message)
+		size += proto.Size(message)
+	}
+	return answer, nil
+}
+
+// Lock changes the lease.
+func (s queueImportService) Lock(
+	ctx context.Context, request *connect.Request[wire.LockImportRequest],
+) (*connect.Response[wire.LockImportResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.Lock, s.lease.lock)
+}
+
+func (l *importLease) lock(_ context.Context, _ identity, q *wire.LockImportRequest) (*wire.LockImportResponse, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.holder == "" || l.holder == q.GetHolder() || l.holder == q.GetReplaces() || time.Now().After(l.expires) {
+		l.holder, l.expires = q.GetHolder(), time.Now().Add(importLeaseLife)
+	}
+	return &wire.LockImportResponse{Holder: l.holder}, nil
+}
+
+// Test tries a command on the present state.
+func (s queueImportService) Test(
+	ctx context.Context, request *connect.Request[wire.MoveJobsRequest],
+) (*connect.Response[wire.ControlResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.Test, s.test)
+}
+
+func (s queueImportService) test(ctx context.Context, id identity, q *wire.MoveJobsRequest) (*wire.ControlResponse, error) {
+	d := drafter{s.server, s.server.config.View(), id}
+	command, refusals, err := d.draftMove(q)
+	if err != nil {
+		return nil, err
+	}
+	done := d.view.TryMove(command, time.Now())
+	for i, refusal := range refusals {
+		done.Errors[i] = cmp.Or(refusal, done.Errors[i])
+	}
+	return s.server.controlResponse(ctx, done), nil
+}
+
+// Move proposes a command.
+func (s queueImportService) Move(
+	ctx context.Context, request *connect.Request[wire.MoveJobsRequest],
+) (*connect.Response[wire.ControlResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.Move, s.move)
+}
+
+func (s queueImportService) move(ctx context.Context, id identity, q *wire.MoveJobsRequest) (*wire.ControlResponse, error) {
+	command, refusals, err := drafter{s.server, s.server.config.View(), id}.draftMove(q)
+	if err = cmp.Or(err, cmp.Or(refusals...)); err != nil {
+		return nil, err
+	}
+	result, err := s.server.config.Replica.Propose(ctx, command)
+	if err != nil {
+		return nil, err
+	}
+	return s.server.controlResponse(ctx, result.(core.Controlled)), nil
+}
+
+// draftMove returns the command of a request, and for each adoption the refusal of the checks that precede Apply, or nil.
+func (d drafter) draftMove(q *wire.MoveJobsRequest) (command core.MoveJobs, refusals []error, err error) {
+	if command, err = wire.ToMoveJobs(q.GetJobs()); err != nil {
+		return command, nil, core.Refuse(core.Invalid, "in_request", 1, err)
+	}
+	var all core.SubmitJobs
+	for _, adoption := range command.Adopt {
+		all.Jobs = append(all.Jobs, adoption.Parts...)
+	}
+	if n := len(all.Jobs) + len(command.Report) + len(command.Return); n > core.MaxSubmissions {
+		return command, nil, core.Refuse(core.Invalid, "submissions_too_many", n, core.MaxSubmissions)
+	}
+	if err := d.view.CheckCost(all); err != nil {
+		return command, nil, err
+	}
+	options := q.GetOptions()
+	for _, adoption := range command.Adopt {
+		refusal := d.server.config.Admit()
+		for i := range adoption.Parts {
+			if len(options) > 0 {
+				adoption.Parts[i].Options = append([]string{}, options[0].GetNames()...)
+				options = options[1:]
+			}
+			refusal = cmp.Or(refusal, d.draftAdopted(&adoption.Parts[i]))
+		}
+		refusals = append(refusals, refusal)
+	}
+	return command, refusals, nil
+}
+
+// draftAdopted completes a job that another system has admitted. Admission rules would amend it a second time, so they
+// do not see it. It may wait for nodes that have not moved yet.
+func (d drafter) draftAdopted(job *core.Submission) error {
+	spec, rules := &job.Spec, d.view.Rules()
+	if !d.caller.Anybody { // an admin must not become root
+		owner := core.JobSpec{User: spec.User}
+		if err := d.server.delegate(d.caller, &owner); err != nil {
+			return err
+		}
+		if owner.UID != spec.UID || owner.GID != spec.GID && !d.server.accounts.inGroup(spec.UID, spec.GID) {
+			return core.Refuse(core.Denied, "adopted_owner_differs", spec.User, spec.UID, spec.GID)
+		}
+	}
+	d.normalizeJob(job)
+	rules.Assign(spec)
+	rules.ApplyDefaults(job)
+	return cmp.Or(checkRecipients(spec), checkShards(d.view, spec), d.checkHints(spec), checkScriptSize(job, d.server.config.MaxScriptBytes))
+}

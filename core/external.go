@@ -1,0 +1,64 @@
+package core
+
+import "time"
+
+// MaxFirstJobID bounds ClusterSpec.FirstJobID, so that job IDs fit the 32 bits that Slurm's clients have for them.
+const MaxFirstJobID = 2_000_000_000
+
+// IDRange is the job IDs from First to Last.
+type IDRange struct{ First, Last JobID }
+
+// Contains reports whether id is in the range.
+func (r IDRange) Contains(id JobID) bool { return r.First <= id && id <= r.Last }
+
+// ExternalJob is a job of another batch system, under an ID that ClusterSpec.FirstJobID has skipped. Jobs can depend on it.
+// Its sets hold array indices; a job that is no array has index 0.
+type ExternalJob struct {
+	ID    JobID
+	UID   uint32
+	Name  string
+	Array bool
+
+	// The elements that the other system has.
+	Pending, Running, Completed, Failed IndexSet
+	StartedAt                           time.Time // of the last of them to start
+
+	// The elements that this cluster has adopted. It remembers them for ever.
+	Moved       IndexSet
+	SubmittedAt time.Time // set with Moved
+}
+
+// Unfinished reports whether the other system has pending or running elements.
+func (x *ExternalJob) Unfinished() bool { return !x.Pending.Empty() || !x.Running.Empty() }
+
+// Empty reports whether the other system has no element.
+func (x *ExternalJob) Empty() bool { return !x.Unfinished() && x.Completed.Empty() && x.Failed.Empty() }
+
+// Adoption queues a pending job of another batch system under its own ID.
+type Adoption struct {
+	Job   ExternalJob  // as it is afterwards
+	Parts []Submission // the job, or its components. An array has all its indices; those in Job.Moved are queued
+
+	Held    Hold
+	Holds   []ElementHold // the elements that differ from Held
+	AgeFrom time.Time     // zero: from now
+}
+
+// ElementHold is the hold of one array element.
+type ElementHold struct {
+	Index uint32
+	Held  Hold
+}
+
+// MoveJobs exchanges jobs with another batch system. It can be repeated, and requires feature level 6. Result: Controlled,
+// with one error for each adoption and then for each return.
+type MoveJobs struct {
+	Report []ExternalJob // replace what is known, except for Moved; a job without any element is forgotten
+	Adopt  []Adoption
+
+	// Return removes all elements of these jobs that have never started, without a record in the history. Each job is
+	// given as it is afterwards, and is refused if its Moved does not match.
+	Return []ExternalJob
+}
+
+func (MoveJobs) command() {}
