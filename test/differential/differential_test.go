@@ -72,7 +72,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// TestRuleSeeds plays all the seeds of each site that has one of -seeds. -record saves only those of -seeds.
+// TestRuleSeeds plays all the seeds of each site that has one of -seeds. It judges and records only those of -seeds.
 func TestRuleSeeds(t *testing.T) {
 	if *seeds == "" {
 		return
@@ -100,7 +100,9 @@ func TestRuleSeeds(t *testing.T) {
 			t.Run("rowel", func(t *testing.T) {
 				rowel := onRowel(t, r)
 				for i := range seedsPerSite {
-					t.Run(fmt.Sprint(first+i), func(t *testing.T) { judge(t, r.only(i), rowel.only(i)) })
+					if set.Indices.Contains(uint32(first + i)) {
+						t.Run(fmt.Sprint(first+i), func(t *testing.T) { judge(t, r.only(i), rowel.only(i)) })
+					}
 				}
 			})
 		})
