@@ -155,7 +155,7 @@ func (b *booking) excludes(other core.Reservation) bool {
 // obstacles says why nodes cannot be reserved for the period, or with divides why no part of them can.
 func (b *booking) obstacles(divides bool) map[string]error {
 	why, strict := map[string]error{}, b.spec.Slurm.Strict
-	rechecks := strict && b.before.Name != "" // Slurm refuses an update while any other job has a part of a node
+	rechecks := strict && len(b.before.Parts) > 0 // Slurm refuses an update while any other job has a part of a node
 	for _, j := range b.jobs {
 		if divides && !rechecks || !b.outlasts(j) {
 			continue
