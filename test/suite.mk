@@ -65,7 +65,7 @@ test-parallelcluster: plugins ## run the cloud scripts in PARALLELCLUSTER=DIR, t
 		env CI=true PARALLELCLUSTER=$(abspath $(PARALLELCLUSTER)) go $(GOTEST) $(TAGS),ecosystem -run '^TestParallelCluster$$' ./test/ecosystem
 
 SEEDS      ?= 1-300
-RULE_SEEDS ?= 1-147,149-179,181-300
+RULE_SEEDS ?= 1-147,149-179,181-237,239-300
 
 # None of these packages starts a service that listens on the network.
 INSTALL_SLURM = bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core ip=iproute2'

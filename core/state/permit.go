@@ -132,6 +132,9 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec, update *core.UpdateJob
 		exempt := update.Owner == nil && *c.TimeLimit != core.Unlimited && e.classes.Of(e.rules, next).FollowsSlurm()
 		mark(next, core.OmittedWallLimits, exempt)
 	}
+	if job.State == core.JobRunning {
+		next.Partition = job.Spec.Partition // an update may repeat its list, which can begin with another
+	}
 	if job.State == core.JobRunning && c.Reservation != nil {
 		return e.refuseReservation(job, next)
 	} else if job.State != core.JobPending {

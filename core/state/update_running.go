@@ -21,7 +21,7 @@ func updatableWhileRunning(job *core.Job, c *core.UpdateJobs, level uint32) erro
 		others.Reservation, others.Groups = nil, nil
 	}
 	if level >= levelOfRepeatedValues && job.State == core.JobRunning {
-		if others.Partition != nil && *others.Partition == job.Spec.Partition {
+		if p := others.Partition; p != nil && *p != "" && (*p == job.Spec.Partition || *p == job.Spec.On().Partitions) {
 			others.Partition, others.Groups = nil, nil
 		}
 		if others.QOS != nil && *others.QOS == job.Spec.QOS {

@@ -39,13 +39,14 @@ func TestWhoChangesTheTimeLimitOfARunningJob(t *testing.T) {
 }
 
 func TestUpdateMayRepeatTheQOSAndPartitionOfARunningJob(t *testing.T) {
-	running := &core.Job{State: core.JobRunning, Spec: &core.JobSpec{Partition: "main", QOS: "normal"}}
+	running := &core.Job{State: core.JobRunning, Spec: &core.JobSpec{Partition: "main", QOS: "normal", Terms: &core.Terms{Partitions: "big,main"}}}
 	for i, test := range []struct {
 		changes  core.JobChanges
 		level    uint32
 		accepted bool
 	}{
 		{core.JobChanges{Partition: new("main"), QOS: new("normal")}, 6, true},
+		{core.JobChanges{Partition: new("big,main")}, 6, true},
 		{core.JobChanges{Partition: new("main")}, 5, false},
 		{core.JobChanges{Partition: new("main,other")}, 6, false},
 		{core.JobChanges{QOS: new("fast")}, 6, false},
