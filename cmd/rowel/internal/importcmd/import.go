@@ -34,8 +34,8 @@ report.txt, with its file, line and reason. A partition whose users cannot be de
 Without --live, no cluster is contacted.
 
 With --live, it reads the running Slurm through Slurm's own commands, writes the same files, and updates the Rowel
-cluster in these parts: files (needs no Rowel cluster), config, usage, nodes, reservations, history and, with --queue,
-queue. It prints the changes and asks for confirmation; without a terminal it requires --yes or --dry-run. It can be
+cluster in these parts: files (needs no Rowel cluster), config, usage, nodes, reservations, history, dependencies and,
+with --queue, queue. It prints the changes and asks for confirmation; without a terminal it requires --yes or --dry-run. It can be
 repeated, also after an interruption, and imports only what is new. Run it as root; see docs/migration.md.`,
 				`rowel import slurm /etc/slurm/slurm.conf
 				rowel import slurm /etc/slurm --accounts cluster.cfg --qos qos.txt --output imported --port 7817`,
@@ -67,6 +67,12 @@ repeated, also after an interruption, and imports only what is new. Run it as ro
 				&cli.StringFlag{Name: "only", Usage: "`PARTS` import only these, such as usage,nodes (default: all but queue)"},
 				&cli.StringFlag{Name: "except", Usage: "`PARTS` skip these, such as history (default: none)"},
 				&cli.BoolFlag{Name: "queue", Usage: "also move the pending jobs from Slurm to Rowel"},
+				&cli.StringFlag{
+					Name: "queue-assume",
+					Usage: "`LIST` also move jobs of which Slurm lacks a fact: login-env (run with the user's login environment), " +
+						"split-args (split arguments at spaces), script-options (do without sbatch's command line) (default: none)",
+				},
+				&cli.BoolFlag{Name: "queue-back", Usage: "only return the moved jobs that have not started to Slurm"},
 				&cli.BoolFlag{Name: "follow", Usage: "repeat the import until Slurm's last running job has ended"},
 				&cli.DurationFlag{Name: "interval", Value: 10 * time.Second, Usage: "`TIME` pause between the passes of --follow (default: 10s)"},
 				&cli.BoolFlag{Name: "dry-run", Aliases: []string{"n"}, Usage: "print the changes of --live without making them"},
@@ -104,6 +110,8 @@ func checkFlags(c *cli.Context) error {
 	}{
 		{!c.Bool("live"), "slurm-bin only except queue follow dry-run yes", "requires --live"},
 		{c.Bool("live"), "accounts qos", "conflicts with --live, which asks Slurm"},
+		{!c.Bool("live"), "queue-assume queue-back", "requires --live"},
+		{c.Bool("queue-back"), "only except queue queue-assume follow", "conflicts with --queue-back"},
 		{!c.Bool("follow"), "interval", "requires --follow"},
 		{c.Bool("follow"), "dry-run", "conflicts with --follow"},
 	} {

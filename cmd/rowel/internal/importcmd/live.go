@@ -92,6 +92,7 @@ func newRun(c *cli.Context) (move.Run, error) {
 	}
 	return move.Run{
 		Slurm: slurm, Dir: c.String("output"), Input: inputOf(c),
+		Assume:   command.SplitList(c.String("queue-assume")),
 		Progress: func(text string) { command.Warn(c.App.ErrWriter, view.Printable(text)) },
 	}, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/queue"
 )
 
 // part is one step of a pass.
@@ -17,15 +18,25 @@ type part struct {
 	run  func(context.Context, *move.Run) error
 }
 
-// parts lists the steps in their order: files, config, usage, nodes, reservations, history, queue.
+// parts lists the steps in their order: files, config, usage, nodes, reservations, history, dependencies, queue.
 func parts() []part {
 	return []part{
 		// Each row is {"name", name.Import}.
+		{"dependencies", queue.ImportDependencies},
+		{"queue", queue.Import},
 	}
 }
 
 // selectParts returns the parts that the command line asks for. The queue moves only on request.
 func selectParts(c *cli.Context, all []part) ([]part, error) {
+	if c.Bool("queue-back") {
+		return []part{{"queue", queue.Back}}, nil
+	}
+	for _, name := range command.SplitList(c.String("queue-assume")) {
+		if !slices.Contains(queue.Assumptions(), name) {
+			return nil, command.UsageErrorf("%s: unknown assumption %q: expected %s", command.Name(c), name, strings.Join(queue.Assumptions(), ", "))
+		}
+	}
 	var names []string
 	for _, p := range all {
 		names = append(names, p.name)
@@ -41,6 +52,9 @@ func selectParts(c *cli.Context, all []part) ([]part, error) {
 	}
 	if c.Bool("queue") {
 		only = append(only, "queue")
+	}
+	if c.IsSet("queue-assume") && !slices.Contains(only, "queue") {
+		return nil, command.UsageErrorf("%s: --queue-assume requires --queue", command.Name(c))
 	}
 	selected := slices.DeleteFunc(slices.Clone(all), func(p part) bool {
 		return !slices.Contains(only, p.name) || slices.Contains(except, p.name)

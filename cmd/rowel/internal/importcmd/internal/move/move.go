@@ -18,6 +18,8 @@ type Run struct {
 	Dir    string            // the output directory
 	Input  slurmimport.Input // from the command line
 
+	Assume []string // of --queue-assume
+
 	// Planned is the specification that the earlier parts of a dry run would have applied, or nil.
 	Planned *core.ClusterSpec
 

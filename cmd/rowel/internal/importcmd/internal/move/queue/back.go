@@ -1,0 +1,194 @@
+package queue
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// Back removes the moved jobs that have not started from Rowel, and releases their copies in Slurm.
+func Back(ctx context.Context, run *move.Run) error {
+	return runPart(ctx, run, "queue", (*pass).moveBack)
+}
+
+// returning is an adopted job with elements that have not started.
+type returning struct {
+	id      core.JobID
+	records []*core.Job // in Rowel
+	copies  []*record   // in Slurm
+}
+
+func (p *pass) moveBack(ctx context.Context) error {
+	waiting, err := p.unstarted(ctx)
+	if err != nil {
+		return err
+	}
+	namesakes := map[[2]string][]*record{}
+	for _, r := range p.records {
+		if name := [2]string{r.get("UserID"), r.get("Name")}; r.pending() {
+			namesakes[name] = append(namesakes[name], r)
+		}
+	}
+	for { // a job returns only after those that it waits for
+		var ready []*returning
+		waiting = slices.DeleteFunc(waiting, func(job *returning) bool {
+			first := job.copies[0]
+			blocked := p.waitsForRowel(job, namesakes[[2]string{first.get("UserID"), first.get("Name")}])
+			if !blocked {
+				ready = append(ready, job)
+			}
+			return !blocked
+		})
+		if len(ready) == 0 {
+			break
+		}
+		for part := range slices.Chunk(ready, batchSize) {
+			if err := p.handBack(ctx, part); err != nil {
+				return err
+			}
+		}
+	}
+	for _, job := range waiting {
+		p.report("job "+job.id.String(), "it depends on a job that stays or ran in Rowel: let it run there, or repeat --queue-back later", true)
+	}
+	if err := p.refresh(ctx); err != nil {
+		return err
+	}
+	return p.settle(ctx)
+}
+
+func indicesOf(job *core.Job) []uint32 {
+	if job.ArrayMaster() {
+		return slices.Collect(job.ArrayPending.All())
+	}
+	return []uint32{job.ArrayIndex}
+}
+
+// unstarted returns the adopted jobs that are pending in Rowel and whose copies Slurm still has.
+func (p *pass) unstarted(ctx context.Context) (jobs []*returning, _ error) {
+	pending, err := p.rowel.Jobs(ctx, client.JobFilter{States: []core.JobState{core.JobPending}})
+	byID := map[core.JobID]*returning{}
+	missing := map[core.JobID]map[uint32]bool{}
+	for _, job := range pending {
+		if id := job.WholeID(); job.Attempt == 0 && !p.external[id].Moved.Empty() {
+			if byID[id] == nil {
+				byID[id], missing[id] = &returning{id: id}, map[uint32]bool{}
+			}
+			byID[id].records = append(byID[id].records, job)
+			for _, index := range indicesOf(job) {
+				missing[id][index] = true
+			}
+		}
+	}
+	for _, r := range p.records {
+		if adopted, _ := p.split(r); byID[r.whole()] != nil && len(adopted) > 0 && jobState(r.get("State")) == core.JobPending {
+			byID[r.whole()].copies = append(byID[r.whole()].copies, r)
+			for _, index := range adopted {
+				delete(missing[r.whole()], index)
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(byID)) {
+		if len(missing[id]) > 0 {
+			p.report("job "+id.String(), "its copy in Slurm is gone: let it run in Rowel, or submit it again", true)
+		} else {
+			jobs = append(jobs, byID[id])
+		}
+	}
+	return jobs, err
+}
+
+// inRowel reports whether Slurm will never see the end of the job that a dependency names.
+func (p *pass) inRowel(d core.Dependency) bool {
+	return d.Kind != core.Singleton && (!p.isSkipped(d.On.ID) || !p.external[d.On.ID].Moved.Empty())
+}
+
+func (p *pass) waitsForRowel(job *returning, namesakes []*record) bool {
+	for _, r := range job.records {
+		if r.Awaits != nil && (r.Awaits.Never || slices.ContainsFunc(r.Awaits.List, func(a core.Awaited) bool { return p.inRowel(a.Dependency) })) {
+			return true
+		}
+	}
+	return strings.Contains(job.copies[0].get("Dependency"), core.Singleton) && slices.ContainsFunc(namesakes, func(r *record) bool {
+		return r.whole() < job.id && !p.external[r.id()].Moved.Empty()
+	})
+}
+
+// updates gives the copies the holds that their jobs have in Rowel, and drops the dependencies that were met there.
+func (p *pass) updates(job *returning) (commands [][]string) {
+	for _, r := range job.records {
+		unstarted := indexSet(indicesOf(r), true)
+		for _, held := range job.copies {
+			indices := slices.DeleteFunc(slices.Clone(held.indices), func(index uint32) bool { return !unstarted.Contains(index) })
+			if len(indices) == 0 || held.id() != r.PayloadID() {
+				continue
+			}
+			if m := held.mark(); m.held != r.Held {
+				m.cluster, m.held = p.cluster, r.Held
+				commands = append(commands, holdCommand(held, indices, m))
+			}
+			if slices.ContainsFunc(held.awaited(), p.inRowel) {
+				commands = append(commands, []string{"update", "JobId=" + held.target(indices), "Dependency=" + remainingDependencies(r)})
+			}
+		}
+	}
+	return commands
+}
+
+func remainingDependencies(job *core.Job) string {
+	if job.Awaits == nil {
+		return "0"
+	}
+	var items []string
+	for _, a := range job.Awaits.List {
+		items = append(items, a.Dependency.String())
+	}
+	if job.Spec.On().AnyOf {
+		return strings.Join(items, "?")
+	}
+	return strings.Join(items, ",")
+}
+
+// handBack removes jobs from Rowel. Their copies stay held until the pass settles.
+func (p *pass) handBack(ctx context.Context, jobs []*returning) (err error) {
+	var command core.MoveJobs
+	var updates [][]string
+	for _, job := range jobs {
+		o := outlineOf(p.external[job.id])
+		for _, r := range job.records {
+			o.add(indicesOf(r), core.JobPending, r.StartedAt)
+		}
+		o.Moved = indexSet(slices.DeleteFunc(slices.Collect(o.Moved.All()), func(index uint32) bool { return o.states[index] == core.JobPending }), true)
+		command.Return = append(command.Return, o.job())
+		updates = append(updates, p.updates(job)...)
+	}
+	refusals := make([]error, len(jobs))
+	if !p.DryRun {
+		if err := p.renew(ctx); err != nil {
+			return err
+		}
+		if err := control(ctx, p.run, updates); err != nil {
+			return err
+		}
+		if refusals, err = p.rowel.MoveJobs(ctx, command, false); err != nil {
+			return err
+		}
+	}
+	for i, job := range jobs {
+		if refusals[i] != nil {
+			p.report("job "+job.id.String(), fmt.Sprintf("%v: repeat --queue-back", refusals[i]), true)
+			continue
+		}
+		for _, r := range job.records {
+			p.external[r.PayloadID()] = command.Return[i]
+		}
+		p.report("job "+job.id.String(), "move back to Slurm", false)
+	}
+	return nil
+}

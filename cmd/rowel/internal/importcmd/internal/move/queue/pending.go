@@ -1,0 +1,155 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/core"
+)
+
+// Job is a job, an array or a heterogeneous job that is pending in Slurm.
+type Job struct {
+	ID       core.JobID
+	Adoption core.Adoption // its Parts are the submissions
+	Stays    error         // why it cannot move; then Adoption may be empty
+
+	records  []*record // all that are pending
+	included []*record // those in Adoption
+	source   source
+	notes    []string
+}
+
+// Pending converts Slurm's pending jobs, by ID, except those that have moved. It makes every assumption of
+// --queue-assume, and changes nothing.
+func Pending(ctx context.Context, slurm *slurmlive.Slurm) ([]*Job, error) {
+	r := &reader{run: runnerOf(slurm), assume: Assumptions()}
+	records, err := readQueue(ctx, r.run)
+	if err != nil {
+		return nil, err
+	}
+	jobs := pendingJobs(slices.DeleteFunc(records, func(r *record) bool { return r.mark().cluster != "" }))
+	return jobs, r.read(ctx, jobs)
+}
+
+// pendingJobs groups the pending records by job.
+func pendingJobs(records []*record) (jobs []*Job) {
+	byID := map[core.JobID][]*record{}
+	for _, r := range records {
+		if jobState(r.get("State")) == core.JobPending {
+			byID[r.whole()] = append(byID[r.whole()], r)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(byID)) {
+		jobs = append(jobs, &Job{ID: id, records: byID[id]})
+	}
+	return jobs
+}
+
+// reader completes jobs with what scontrol and sacct print.
+type reader struct {
+	run      runner
+	assume   []string
+	patience time.Duration // how long to wait for slurmdbd to learn of new jobs
+
+	config map[string]string // Slurm's, once read
+}
+
+func (r *reader) readConfig(ctx context.Context) error {
+	if r.config != nil {
+		return nil
+	}
+	out, err := r.run.output(ctx, "", "scontrol", "show", "config")
+	r.config = map[string]string{}
+	for line := range strings.Lines(out) {
+		key, value, _ := strings.Cut(line, "=")
+		r.config[strings.TrimSpace(key)] = strings.TrimSpace(value)
+	}
+	return err
+}
+
+func (r *reader) hasDatabase() bool {
+	return strings.HasSuffix(r.config["AccountingStorageType"], "slurmdbd")
+}
+
+// read converts the jobs that are not known to stay.
+func (r *reader) read(ctx context.Context, jobs []*Job) error {
+	if jobs = movable(jobs); len(jobs) == 0 {
+		return nil
+	}
+	if err := r.readConfig(ctx); err != nil {
+		return err
+	}
+	deadline := time.Now().Add(r.patience)
+	for part := range slices.Chunk(jobs, sacctBatch) {
+		scripts, err := readScripts(ctx, r.run, idsOf(part))
+		if err != nil {
+			return err
+		}
+		all := map[core.JobID]stored{}
+		for missing := part; len(missing) > 0 && r.hasDatabase() && r.config["SLURM_VERSION"] >= "21"; {
+			if err := readStored(ctx, r.run, idsOf(missing), all); err != nil {
+				return err
+			}
+			missing = slices.DeleteFunc(slices.Clone(missing), func(job *Job) bool {
+				job.source.stored = all[job.ID]
+				return !r.arriving(job) || time.Now().After(deadline)
+			})
+			if len(missing) > 0 {
+				time.Sleep(time.Second / 2)
+			}
+		}
+		for _, job := range part {
+			job.source.script = scripts[job.ID]
+		}
+		if err := r.convert(ctx, part); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// arriving reports whether slurmdbd may still be about to store a job's submission.
+func (r *reader) arriving(job *Job) bool {
+	incomplete := job.source.uid == 0 && job.source.line == "" ||
+		job.source.environment == nil && strings.Contains(r.config["AccountingStoreFlags"], "job_env")
+	return incomplete && r.hasDatabase() && job.records[0].number("BatchFlag") > 0 &&
+		time.Since(parseTime(job.records[0].get("SubmitTime"))) < time.Minute
+}
+
+var errArriving = errors.New("Slurm's accounting does not have it yet: repeat the import")
+
+// convert sets the adoption of jobs from their records and their present details.
+func (r *reader) convert(ctx context.Context, jobs []*Job) error {
+	var records []*record
+	for _, job := range jobs {
+		records = append(records, job.records...)
+	}
+	all, err := readDetails(ctx, r.run, records)
+	if err != nil {
+		return err
+	}
+	for _, job := range jobs {
+		c := &converter{source: job.source, details: all, assume: r.assume, now: time.Now().UTC()}
+		job.Adoption, job.included, job.Stays = c.convert(job.records)
+		if job.notes = c.notes; r.patience > 0 && r.arriving(job) {
+			job.Stays = errArriving
+		}
+	}
+	return nil
+}
+
+func movable(jobs []*Job) []*Job {
+	return slices.DeleteFunc(slices.Clone(jobs), func(job *Job) bool { return job.Stays != nil })
+}
+
+func idsOf(jobs []*Job) (ids []core.JobID) {
+	for _, job := range jobs {
+		ids = append(ids, job.ID)
+	}
+	return ids
+}

@@ -1,0 +1,140 @@
+package queue
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+)
+
+// commandLine is sbatch's command line, recovered from a text in which Slurm has joined its words without quotes.
+type commandLine struct {
+	components [][]batch.Setting
+	script     string // its absolute path; empty for --wrap and standard input
+	arguments  []string
+}
+
+// freeText lists the options whose values can contain spaces.
+var freeText = strings.Fields(`job-name comment chdir output error input export wrap wckey mail-user constraint prefer
+	container-image container-mounts container-workdir export-file nodefile`)
+
+// parseSubmitLine reads a SubmitLine. command is the job's Command, which older versions follow with the arguments.
+// known has the present values of options, by which it finds the end of a value with spaces.
+func parseSubmitLine(line, command string, known map[string]string) (c commandLine, _ error) {
+	program, rest, more := strings.Cut(line, " ")
+	if !strings.Contains(path.Base(program), "sbatch") {
+		return c, fmt.Errorf("it was not submitted with sbatch: %.80q", line)
+	}
+	c.components = [][]batch.Setting{nil}
+	var open *batch.Setting // the last setting, if the next word may continue its value
+	for more {
+		word, after, followed := strings.Cut(rest, " ")
+		settings := &c.components[len(c.components)-1]
+		switch {
+		case word == ":":
+			c.components, open = append(c.components, nil), nil
+		case word == "--" && followed && c.findScript(after, command, known["job-name"]):
+			return c, nil
+		case len(word) > 1 && word[0] == '-':
+			setting, length, err := readOption(rest, known)
+			if err != nil {
+				return c, err
+			}
+			*settings, open = append(*settings, setting), nil
+			if after, followed = strings.CutPrefix(rest[length:], " "); !followed && after != "" { // more letters, as in -HW
+				after, followed = "-"+after, true
+			}
+			if slices.Contains(freeText, setting.Option.Name) {
+				open = &(*settings)[len(*settings)-1]
+			}
+		case c.findScript(rest, command, known["job-name"]):
+			return c, nil
+		case open != nil:
+			open.Value += " " + word
+		default:
+			return c, fmt.Errorf("cannot tell the meaning of %.80q in its command line", word)
+		}
+		rest, more = after, followed
+	}
+	if command != "" {
+		return c, errors.New("cannot find the script in its command line")
+	}
+	return c, nil
+}
+
+// readOption reads the option at the start of text, and returns how many bytes it takes.
+func readOption(text string, known map[string]string) (s batch.Setting, length int, _ error) {
+	word, _, followed := strings.Cut(text, " ")
+	o, value, hasValue, err := batch.Lookup(word)
+	start := len(word) - len(value)
+	switch {
+	case err != nil:
+		return s, 0, err
+	case o.Lacks != "":
+		return s, 0, o.Refusal()
+	case o.Value == "" && word[1] != '-':
+		return batch.Setting{Option: o}, start, nil
+	case o.Value == "" || !hasValue && o.Bare != "":
+		return batch.Setting{Option: o, Value: o.Bare}, len(word), nil
+	case !hasValue && !followed:
+		return s, 0, fmt.Errorf("--%s needs a value", o.Name)
+	case !hasValue:
+		start++
+		value, _, _ = strings.Cut(text[start:], " ")
+	}
+	if whole := known[o.Name]; len(whole) > len(value) && strings.HasPrefix(text[start:]+" ", whole+" ") {
+		value = whole
+	}
+	return batch.Setting{Option: o, Value: value}, start + len(value), nil
+}
+
+// findScript reports whether text is the script and its arguments, and takes them.
+func (c *commandLine) findScript(text, command, jobName string) bool {
+	words := strings.Split(text, " ")
+	if command == "" || words[0] == "" {
+		return false
+	}
+	if len(words) > 1 && (command == text || strings.HasSuffix(command, "/"+text)) {
+		// Only the file or the job's default name can show that the path has spaces.
+		directory, n := command[:len(command)-len(text)], 1
+		for i := 1; i <= min(len(words), 16); i++ {
+			file := directory + strings.Join(words[:i], " ")
+			if info, err := os.Stat(file); err == nil && !info.IsDir() || path.Base(file) == jobName {
+				n = i
+				break
+			}
+		}
+		c.script, c.arguments = path.Clean(directory+strings.Join(words[:n], " ")), words[n:]
+		return true
+	}
+	for n := 1; n <= min(len(words), 16); n++ {
+		if file := strings.Join(words[:n], " "); command == file || strings.HasSuffix(command, "/"+file) {
+			c.script, c.arguments = path.Clean(command), words[n:]
+			return true
+		}
+	}
+	return false
+}
+
+var (
+	shellScript    = regexp.MustCompile(`^#![^\n]*[/ ](ba|da|k|z)?sh\b`)
+	parameter      = regexp.MustCompile(`\$\{?([1-9])`)
+	countingScript = regexp.MustCompile(`(?m)^[^#\n]*("[^"\n]*\$\{?@|\$#|\$\{[#!]\}|\$\{[1-9]\d|\bshift\b|\bgetopts\b|\bfor \w+ *(;|$))`)
+)
+
+// takesAsWords reports whether a script shows that each of n words is one argument, or that it makes no difference.
+func takesAsWords(script string, n int) bool {
+	if n < 2 {
+		return true
+	}
+	highest := 0
+	for _, found := range parameter.FindAllStringSubmatch(script, -1) {
+		highest = max(highest, int(number(found[1])))
+	}
+	return shellScript.MatchString(script) && !countingScript.MatchString(script) && (highest == 0 || n <= highest)
+}
