@@ -31,7 +31,8 @@ slurm scontrol update 'NodeName=n[0-3]' State=DRAIN Reason=moving
 greet() { echo "a=1
 b=2"; }
 export -f greet
-odd=$(umask 027 && ODD=$'x=\'1\'\n two\\|' submit -J 'a -n 2|b=c' --comment 'x y' -D 'a dir' -o 'o %j.txt' job.sh one '"2"')
+odd=$(umask 027 && ODD=$'x=\'1\'\n two\\|' as ann /usr/bin/sbatch --parsable \
+	-J 'a -n 2|b=c' --comment 'x y' -D 'a dir' -o 'o %j.txt' job.sh one '"2"')
 chain=$(submit -d "afterok:$slow:$array" job.sh)
 last=$(submit -d "afterany:$chain" job.sh)
 never=$(submit -d "afternotok:$slow" job.sh)
@@ -53,7 +54,7 @@ prints "" squeue -h
 import --only queue >first.log
 grep -q "job $stays: not imported: .*split-args" first.log
 grep -q "job $pinned: not imported: job $stays stays" first.log
-prints 2 grep -c 'not imported:.*job\|job.*not imported' first.log
+prints 2 grep -c 'job.*not imported' first.log
 diff -u <(grep -v "^$pinned\|^$stays" before.txt) <(queue squeue) >&2
 prints "afterok:$slow(unfulfilled),afterok:$array(unfulfilled)" squeue -h -j "$chain" -o %E
 prints "JobHeldUser" squeue -h -j "$held" -o %r

@@ -67,8 +67,11 @@ func (c *converter) convert(records []*record) (a core.Adoption, included []*rec
 	if first.number("BatchFlag") == 0 {
 		return a, nil, errors.New("it belongs to a running salloc or srun: its user must start it again in Rowel")
 	}
-	if c.script == "" || slices.ContainsFunc(records, func(r *record) bool { return c.details[r.raw()] == nil }) {
+	if slices.ContainsFunc(records, func(r *record) bool { return c.details[r.raw()] == nil }) {
 		return a, nil, errChanged
+	}
+	if c.script == "" {
+		return a, nil, errors.New(`"scontrol write batch_script" does not print its script: run the import as root`)
 	}
 	if err := c.readOptions(first); err != nil {
 		return a, nil, err

@@ -33,7 +33,7 @@ func (p *pass) moveQueue(ctx context.Context) error {
 	g := newGraph(jobs)
 	for batch := range slices.Chunk(g.order(), batchSize) {
 		if err := p.moveBatch(ctx, g, movable(batch)); err != nil {
-			return err
+			return fmt.Errorf("%w; jobs may stay held in Slurm until you repeat --queue or run --queue-back", err)
 		}
 	}
 	for _, job := range jobs {
@@ -168,15 +168,13 @@ func (p *pass) hold(ctx context.Context, jobs []*Job) error {
 	if err := p.refresh(ctx); err != nil { // a user may have held a job since the pass began
 		return err
 	}
-	wanted := map[core.JobID]bool{}
+	wanted := map[core.JobID]core.IndexSet{}
 	for _, job := range jobs {
-		for _, r := range job.included {
-			wanted[r.raw()] = true
-		}
+		wanted[job.ID] = job.Adoption.Job.Moved
 	}
 	var commands [][]string
 	for _, r := range p.ownRecords() {
-		if m := r.mark(); wanted[r.raw()] && jobState(r.get("State")) == core.JobPending {
+		if m := r.mark(); wanted[r.whole()].Contains(r.indices[0]) && jobState(r.get("State")) == core.JobPending {
 			m.cluster = p.cluster
 			commands = append(commands, holdCommand(r, r.indices, m))
 		}
@@ -185,17 +183,21 @@ func (p *pass) hold(ctx context.Context, jobs []*Job) error {
 	if err := p.refresh(ctx); err != nil {
 		return err
 	}
-	held := map[core.JobID][]*record{}
+	held, unheld := map[core.JobID][]*record{}, map[core.JobID][]*record{}
 	for _, r := range p.ownRecords() {
-		if jobState(r.get("State")) == core.JobPending && r.held() == core.HeldByOperator && r.mark().cluster == p.cluster {
+		switch {
+		case jobState(r.get("State")) != core.JobPending:
+		case r.held() == core.HeldByOperator && r.mark().cluster == p.cluster:
 			held[r.whole()] = append(held[r.whole()], r)
+		default:
+			unheld[r.whole()] = append(unheld[r.whole()], r)
 		}
 	}
 	for _, job := range jobs {
 		records := held[job.ID]
 		switch {
 		case len(records) > 0 && (records[0].isArray() || len(records) == len(job.records)):
-			job.records = records
+			job.records, job.unheld = records, unheld[job.ID]
 		case failure != nil:
 			job.Stays = fmt.Errorf("it could not be held in Slurm: %w", failure)
 		default:
@@ -256,12 +258,9 @@ func (p *pass) reportLeft(job *Job) {
 
 // left returns the pending records that stay in Slurm.
 func (job *Job) left() []*record {
-	if job.Stays != nil {
-		return job.records
-	}
 	included := map[*record]bool{}
 	for _, r := range job.included {
-		included[r] = true
+		included[r] = job.Stays == nil
 	}
-	return slices.DeleteFunc(slices.Clone(job.records), func(r *record) bool { return included[r] })
+	return slices.DeleteFunc(slices.Concat(job.records, job.unheld), func(r *record) bool { return included[r] })
 }

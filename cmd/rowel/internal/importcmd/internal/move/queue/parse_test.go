@@ -124,6 +124,20 @@ func TestSlurmsPresentValuesWin(t *testing.T) {
 	}
 }
 
+func TestOnlyChangedCountsBecomeOptions(t *testing.T) {
+	original := &core.Submission{Spec: core.JobSpec{Nodes: 1, MaxNodes: 2, Tasks: 2, CPUsPerTask: 1}, Options: []string{"ntasks"}}
+	for want, d := range map[string]details{
+		"":                                  {"NumNodes": "2", "NumTasks": "2", "TRES": "cpu=2,node=1"},
+		"nodes=2-4 use-min-nodes= ntasks=4": {"NumNodes": "2", "NumTasks": "4", "TRES": "cpu=4,node=2"},
+		"nodes=1-1 mincpus=4":               {"NumNodes": "1-1", "NumTasks": "2", "ReqTRES": "cpu=4,node=1"},
+	} {
+		var s settings
+		if s.addCounts(d, original); strings.Join(s, " ") != want {
+			t.Errorf("%v: got %q", d, s)
+		}
+	}
+}
+
 func FuzzParsers(f *testing.F) {
 	f.Add("sbatch -Hn4 -J a b --mem 1G : -- s.sh x", "/w/s.sh x")
 	f.Add(" JobName=a\n   MinMemoryCPU=1.5G NumNodes=1-2\n   StdOut=\n", "a")

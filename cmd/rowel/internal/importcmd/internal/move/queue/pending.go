@@ -18,7 +18,8 @@ type Job struct {
 	Adoption core.Adoption // its Parts are the submissions
 	Stays    error         // why it cannot move; then Adoption may be empty
 
-	records  []*record // all that are pending
+	records  []*record // all that are pending or, once the import has held some, those
+	unheld   []*record // the other pending ones
 	included []*record // those in Adoption
 	source   source
 	notes    []string

@@ -81,7 +81,11 @@ func readStored(ctx context.Context, run runner, ids []core.JobID, all map[core.
 			}
 			return readStored(ctx, run, ids[half:], all)
 		}
-		texts = make([]string, len(rows)+1)
+		same := slices.Compact(texts[1:]) // the elements of an array have one
+		if len(same) != 1 {
+			same = []string{""}
+		}
+		texts = slices.Repeat(same, len(rows)+1)
 	}
 	for i, row := range rows {
 		if id, _ := rowID(row); slices.Contains(ids, id) && all[id].environment == nil {

@@ -145,9 +145,11 @@ func (s *settings) addCounts(d details, original *core.Submission) {
 	_, upper, bounded := strings.Cut(d["NumNodes"], "-")
 	nodes := max(1, tres["node"])
 	most := max(nodes, number(upper))
-	if bounded && (nodes != uint64(spec.Nodes) || most != uint64(spec.MostNodes())) || nodes > uint64(spec.MostNodes()) {
-		s.add("nodes", fmt.Sprintf("%d-%d", nodes, most))
+	if !bounded && nodes > uint64(spec.Nodes) { // an update has set only the minimum
+		s.add("nodes", fmt.Sprintf("%d-%d", nodes, max(nodes, number(d["NumTasks"]))))
+		s.add("use-min-nodes", "")
 	}
+	s.addIf(bounded && (nodes != uint64(spec.Nodes) || most != uint64(spec.MostNodes())), "nodes", fmt.Sprintf("%d-%d", nodes, most))
 	perNodeText, _, _ := strings.Cut(d["NtasksPerN:B:S:C"], ":")
 	perNode, perTask, tasks := number(perNodeText), max(1, number(d["CPUs/Task"])), max(nodes, number(d["NumTasks"]))
 	s.addIf(perNode > 0 && perNode != uint64(spec.On().TasksPerNode), "ntasks-per-node", perNode)
