@@ -1,8 +1,10 @@
 package cgroup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,29 +17,48 @@ import (
 const (
 	unifiedMount  = "/sys/fs/cgroup"
 	unifiedParent = "rowel"
+
+	// delegatedCgroup is the cgroup of deploy/systemd/rowel-jobs.service, relative to the mount.
+	delegatedCgroup = "system.slice/rowel-jobs.service"
 )
 
 // unified is version 2: one tree. A group there cannot have both processes and limited
 // children, so jobs do not go beneath the agent's own but into a group of all jobs, which
-// stays when the agent is restarted.
+// stays when the agent is restarted. That group is in the cgroup that systemd has delegated or, without one, in the root.
 type unified struct {
 	mount       string
-	controllers []string
+	root        string   // of the group of all jobs: the mount, or the delegated cgroup
+	controllers []string // of root
 }
 
 func openUnified(mount string) (*unified, error) {
-	text, err := os.ReadFile(filepath.Join(mount, "cgroup.controllers"))
-	if err != nil {
-		return nil, fmt.Errorf("cgroups are not available: %w", err)
+	u := &unified{mount: mount}
+	return u, u.findRoot()
+}
+
+// roots returns the directories that can hold the group of all jobs, the preferred one first.
+func (u *unified) roots() []string { return []string{filepath.Join(u.mount, delegatedCgroup), u.mount} }
+
+// findRoot runs for every job, because the delegating unit may have started or stopped since the last one.
+func (u *unified) findRoot() (err error) {
+	for _, root := range u.roots() {
+		var text []byte
+		if text, err = os.ReadFile(filepath.Join(root, "cgroup.controllers")); err == nil {
+			u.root, u.controllers = root, strings.Fields(string(text))
+			return nil
+		}
 	}
-	return &unified{mount, strings.Fields(string(text))}, nil
+	return fmt.Errorf("cgroups are not available: %w", err)
 }
 
 func (u *unified) active() []string { return u.controllers }
 
-func (u *unified) dir(name string) string { return filepath.Join(u.mount, unifiedParent, name) }
+func (u *unified) dir(name string) string { return filepath.Join(u.root, unifiedParent, name) }
 
 func (u *unified) create(name string, limits Limits) (group, error) {
+	if err := u.findRoot(); err != nil {
+		return nil, err
+	}
 	g := &unifiedGroup{u.mount, u.dir(name)}
 	if err := os.MkdirAll(g.dir, 0o755); err != nil {
 		return nil, err
@@ -75,18 +96,39 @@ func (u *unified) limit(dir string, limits Limits) error {
 		}
 	}
 	list := strings.Join(enable, " ")
-	_ = apply(setting{u.mount, "cgroup.subtree_control", list}) // harmless if they are enabled there already
+	_ = apply(setting{u.root, "cgroup.subtree_control", list}) // harmless if they are enabled there already
 	if err := apply(setting{u.dir(""), "cgroup.subtree_control", list}); err != nil {
 		return fmt.Errorf("enable the controllers %s: %w", list, err)
 	}
 	return apply(settings...)
 }
 
-func (u *unified) drop(name string) error { return removeTree(u.dir(name)) }
+// drop and names cover all roots, because jobs outlive the change from one to the other.
+func (u *unified) drop(name string) (err error) {
+	for _, root := range u.roots() {
+		err = cmp.Or(removeTree(filepath.Join(root, unifiedParent, name)), err)
+	}
+	return err
+}
 
-func (u *unified) close() error { return nil }
+func (u *unified) names() (names []string, _ error) {
+	for _, root := range u.roots() {
+		found, err := children(filepath.Join(root, unifiedParent))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		names = append(names, found...)
+	}
+	return names, nil
+}
 
-func (u *unified) names() ([]string, error) { return children(u.dir("")) }
+// close removes the group of all jobs from the mount, once a delegated one has replaced it.
+func (u *unified) close() error {
+	if u.root != u.mount {
+		_ = unix.Rmdir(filepath.Join(u.mount, unifiedParent)) // fails while it has jobs
+	}
+	return nil
+}
 
 type unifiedGroup struct{ mount, dir string }
 

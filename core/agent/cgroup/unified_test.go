@@ -1,9 +1,11 @@
 package cgroup
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -29,13 +31,15 @@ func TestUnifiedWritesTheLimitsOfItsControllers(t *testing.T) {
 		for name := range want {
 			writeFile(t, filepath.Join(mount, name), "")
 		}
+		want["cgroup.controllers"] = strings.Join(c.controllers, " ")
+		writeFile(t, filepath.Join(mount, "cgroup.controllers"), want["cgroup.controllers"])
 		for name, value := range c.files {
 			want["rowel/job/"+name] = value
 		}
 		if _, err := os.Stat("/proc/swaps"); err != nil {
 			delete(want, "rowel/job/memory.swap.max")
 		}
-		if _, err := (&unified{mount, c.controllers}).create("job", c.limits); err != nil {
+		if _, err := (&unified{mount: mount}).create("job", c.limits); err != nil {
 			t.Fatal(err)
 		}
 		got := map[string]string{}
@@ -53,7 +57,7 @@ func TestUnifiedWritesTheLimitsOfItsControllers(t *testing.T) {
 
 func TestUnifiedReportsOnlyKillsAsOutOfMemory(t *testing.T) {
 	u := &unified{mount: t.TempDir()}
-	writeFile(t, filepath.Join(u.mount, "rowel/cgroup.subtree_control"), "")
+	writeFile(t, filepath.Join(u.mount, "cgroup.controllers"), "")
 	g, err := u.create("job", Limits{})
 	if err != nil {
 		t.Fatal(err)
@@ -62,6 +66,37 @@ func TestUnifiedReportsOnlyKillsAsOutOfMemory(t *testing.T) {
 		writeFile(t, filepath.Join(u.mount, "rowel/job/memory.events"), "max 7\noom 3\noom_kill "+kills+"\noom_group_kill 0\n")
 		if g.outOfMemory() != want {
 			t.Errorf("%s kills: out of memory is not %v", kills, want)
+		}
+	}
+}
+
+func TestUnifiedPrefersTheDelegatedCgroupAndSweepsBoth(t *testing.T) {
+	mount := t.TempDir()
+	delegated := filepath.Join(mount, delegatedCgroup)
+	writeFile(t, filepath.Join(mount, "cgroup.controllers"), "")
+	u, err := openUnified(mount)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := &Host{hierarchy: u}
+	if _, err := h.Create("old", Limits{}); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, filepath.Join(mount, "cgroup.controllers"), "memory pids")
+	writeFile(t, filepath.Join(delegated, "cgroup.controllers"), "pids")
+	g, err := h.Create("new", Limits{})
+	if err != nil || g.ProcsFile() != filepath.Join(delegated, "rowel/new/cgroup.procs") {
+		t.Fatalf("got %+v, %v", g, err)
+	}
+	if enabled, err := os.ReadFile(filepath.Join(delegated, "cgroup.subtree_control")); string(enabled) != "+pids" {
+		t.Errorf("the delegated cgroup has enabled %q (%v)", enabled, err)
+	}
+	if err := errors.Join(h.Sweep(func(string) bool { return false }), h.Close()); err != nil {
+		t.Error(err)
+	}
+	for _, path := range []string{"cgroup.subtree_control", "rowel", delegatedCgroup + "/rowel/new"} {
+		if _, err := os.Stat(filepath.Join(mount, path)); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("%s exists (%v)", path, err)
 		}
 	}
 }

@@ -141,7 +141,7 @@ func sshToNodes(t *testing.T, s site) {
 	s.login.sh(t, asUser("rowel submit -J host -w n001 --chdir /tmp --wrap 'sleep 600'"))
 	s.machines["ctl-1"].until(t, "squeue -h -n host -o %T", "RUNNING")
 	s.machines["n001"].sh(t, strings.ReplaceAll(block(t, "ssh.md", "pam-adopt"), " ann", " ada"))
-	s.login.sh(t, asUser("ssh n001 cat /proc/self/cgroup"), "0::/rowel/")
+	s.login.sh(t, asUser("ssh n001 cat /proc/self/cgroup"), "0::"+jobCgroups)
 	s.machines["ctl-1"].sh(t, "scancel -n host")
 	s.login.until(t, asUser("! ssh n001 true"))
 }

@@ -26,6 +26,7 @@ func TestSingleMachine(t *testing.T) {
 		{"budget", budget},
 		{"idle and mail", idleAndMail},
 		{"hooks", hooks},
+		{"cgroups", cgroups},
 		{"containers", containers},
 		{"health checks", healthChecks},
 		{"lua", luaScripts},
