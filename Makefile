@@ -23,9 +23,12 @@ override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(
 # rowel uses the rowel-lite beside it only if that has the build ID linked in here.
 LITE_ID = $(MODULE)/cmd/rowel/internal/lite/redirect.buildID
 
+# $(call programs,DIR) builds both into DIR.
+programs = go build -ldflags '-X main.version=$(VERSION)' -o $(1)/rowel-lite ./cmd/rowel/rowel-lite && \
+	go build -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(GOOS= GOARCH= go run cmd/buildid $(1)/rowel-lite)" -o $(1)/rowel ./cmd/rowel
+
 build: plugins ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
-	go build -ldflags '-X main.version=$(VERSION)' -o bin/rowel-lite ./cmd/rowel/rowel-lite
-	go build -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(GOOS= GOARCH= go run cmd/buildid bin/rowel-lite)" -o bin/rowel ./cmd/rowel
+	$(call programs,bin)
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
 

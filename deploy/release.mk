@@ -3,10 +3,10 @@
 NFPM        = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
-.PHONY: operator image deb test-install test-systemd vuln
+.PHONY: operator image native-share deb rpm packages test-install test-release test-systemd vuln
 
 # A release is built and scanned with the Go that go.mod names, whichever is installed.
-deb image vuln: export GOTOOLCHAIN = auto
+deb rpm packages image vuln: export GOTOOLCHAIN = auto
 
 # It is a separate Go module, so building a controller fetches nothing of Kubernetes.
 operator: ## build bin/rowel-operator, which runs a cluster's jobs as pods
@@ -27,12 +27,42 @@ image: build ## build the container image rowel:VERSION with buildah; CA_BUNDLE=
 	cd kubernetes && $(STATIC) -o ../bin/static/ ./cmd/rowel-operator
 	buildah build --timestamp 0 --build-arg VERSION=$(VERSION) --file deploy/Containerfile --tag rowel:$(VERSION) .
 
-# Debian wants a version that begins with a digit.
-deb: build ## build a Debian package, bin/rowel_VERSION_ARCH.deb
-	ARCH=$$(go env GOARCH) VERSION=$$(echo $(VERSION) | sed -E 's/^v//; /^[0-9]+\./!s/^/0~/') \
-		LIBC_VERSION=$$(grep -aohE 'GLIBC_2\.[0-9]+' bin/rowel bin/rowel-lite | sort -V | sed -n '$$s/GLIBC_\(.*\)/(>= \1)/p') \
-		SOURCE_DATE_EPOCH=$$(test -e .git && git log -1 --format=%ct || stat -c %Y go.mod) \
-		go run $(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target bin/
+COMMIT_TIME     = $(shell test -e .git && git log -1 --format=%ct || stat -c %Y go.mod)
+PACKAGE_VERSION = $(shell deploy/package/version.sh '$(VERSION)' $(COMMIT_TIME))
+
+# $(call share,ROWEL) writes that program's manual pages and completions to bin/share. If it does not run on this
+# machine, one is built that does.
+share = rm -rf bin/share && rowel=$(1) && export GOOS= GOARCH= && \
+	{ $$rowel version >/dev/null 2>&1 || { rowel=bin/share/rowel && CC= go build -o $$rowel ./cmd/rowel; }; } && \
+	go run ./core/internal/mangen -version '$(PACKAGE_VERSION)' -time $(COMMIT_TIME) $$rowel bin/share/man1 && \
+	for shell in bash zsh fish; do $$rowel completion $$shell >bin/share/$$shell || exit; done
+
+# $(call package,FORMAT,ARCH,PROGRAMS,TARGET) packs the programs of one directory, and writes the package to another.
+package = ARCH=$(2) PROGRAMS=$(3) VERSION='$(PACKAGE_VERSION)' SOURCE_DATE_EPOCH=$(COMMIT_TIME) GOOS= GOARCH= \
+	GLIBC=$$({ echo 2; grep -aohE 'GLIBC_2\.[0-9]+' $(3)/rowel $(3)/rowel-lite | cut -d_ -f2; } | sort -V | tail -n 1) \
+	go run $(NFPM) package --config deploy/package/nfpm.yaml --packager $(1) --target $(4)/
+
+native-share: build
+	@$(call share,bin/rowel)
+
+deb: ## build a Debian package for this machine's glibc, bin/rowel_VERSION_ARCH.deb
+rpm: ## build an RPM for this machine's glibc, bin/rowel-VERSION-1.ARCH.rpm
+deb rpm: native-share
+	@arch=$$(go env GOARCH) && $(call package,$@,$$arch,bin,bin)
+
+ARCHS ?= amd64 arm64
+
+packages: plugins ## build Debian packages and RPMs for glibc 2.28 and ARCHS="amd64 arm64" in bin/packages; requires micromamba
+	rm -rf bin/packages
+	@for arch in $(ARCHS); do \
+		CC=$$(deploy/package/compiler.sh $$arch) && export CC CGO_ENABLED=1 GOOS=linux GOARCH=$$arch && \
+		echo "compile bin/packages/$$arch" && $(call programs,bin/packages/$$arch) && \
+		READELF=$${CC%gcc}readelf deploy/package/check-binary.sh bin/packages/$$arch/* || exit; \
+	done
+	@$(call share,bin/packages/$$(go env GOHOSTARCH)/rowel)
+	@for arch in $(ARCHS); do for format in deb rpm; do \
+		$(call package,$$format,$$arch,bin/packages/$$arch,bin/packages) || exit; \
+	done; done
 
 # The tests run offline, so this first fetches nfpm and the modules that `go install` reads.
 test-install: ## test `go install` and the Debian package
@@ -40,9 +70,18 @@ test-install: ## test `go install` and the Debian package
 	go run $(NFPM) --version >/dev/null
 	go $(GOTEST) $(TAGS),install ./test/install
 
+SYSTEMD_TEST = root=$$(test/install/systemd/testdata/debian.sh) && CI=true go $(GOTEST) $(TAGS),install ./test/install/systemd -root "$$root"
+
 test-systemd: deb ## run the manual's examples with the Debian package and a real systemd, in namespaces; requires root
-	root=$$(test/install/systemd/testdata/debian.sh) && CI=true go $(GOTEST) $(TAGS),install ./test/install/systemd \
-		-root "$$root" -deb "$$PWD/$$(ls -t bin/rowel_*.deb | head -n 1)"
+	$(SYSTEMD_TEST) -skip '^TestRPM$$' -deb "$$PWD/$$(ls -t bin/rowel_*.deb | head -n 1)"
+
+# The second RPM is for the upgrade.
+test-release: private PACKAGE_VERSION = 999
+test-release: packages ## inspect the four packages, run them on glibc 2.28, and install the RPM; requires Debian on amd64 and root
+	bash -c '. test/tools.sh && install_debian rpm=rpm secilc=secilc gcc=gcc libc6-dev ip=iproute2 busybox-static && install_qemu && "$$@"' - \
+		env CI=true go $(GOTEST) $(TAGS),install ./test/install/release -packages "$$PWD/bin/packages"
+	@$(call package,rpm,amd64,bin/packages/amd64,bin/share)
+	$(SYSTEMD_TEST) -run '^TestRPM$$' -rpm "$$PWD"/bin/packages/*.x86_64.rpm -newer-rpm "$$PWD"/bin/share/*.rpm
 
 # The vulnerability database is a Go module too, so the scan needs only the module proxy.
 VULNDB = golang.org/x/vulndb

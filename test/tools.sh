@@ -47,6 +47,15 @@ install_sshd() {
 			dpkg -x openssh-server_*.deb openssh && rm openssh-server_*.deb)
 }
 
+# install_qemu puts QEMU's user mode on PATH. Debian 12's lacks PR_SET_CHILD_SUBREAPER, which shims need.
+install_qemu() {
+	local version=10.2.2
+	local prefix=$tools/qemu-$version
+	[[ -x $prefix/bin/qemu-execve-aarch64 ]] ||
+		micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "qemu-execve-aarch64=$version"
+	PATH=$prefix/bin:$PATH
+}
+
 # install_basic_tools installs what `make test-all` uses of the ecosystem.
 install_basic_tools() {
 	# gcc alone has no C headers when recommended packages are left out.

@@ -76,6 +76,8 @@ func withoutGo(t *testing.T, m machine) {
 func TestDebianPackage(t *testing.T) {
 	m := newMachine(t, unpackDeb(t))
 	m.want(0, "rowel "+tag+" (", "version")
+	checkManualPages(t, m)
+	checkBashCompletion(t, m)
 	m.startCluster()
 	m.until("the module is in use", func() bool { return m.status().Policy.Runtime == "wasm" })
 	m.runJob("backfill", "wasm")

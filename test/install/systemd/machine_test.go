@@ -79,7 +79,7 @@ func inUserNamespace(dir, script string, args ...string) *exec.Cmd {
 // unpackDebian returns a directory for machines, with their shared root file system.
 func unpackDebian(t *testing.T) string {
 	testenv.Root(t, "create namespaces")
-	if *rootArchive == "" || *debFile == "" {
+	if *rootArchive == "" {
 		testenv.Missing(t, "-root and -deb: run make test-systemd")
 	}
 	dir, err := os.MkdirTemp("", "rowel-systemd-")

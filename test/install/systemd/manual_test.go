@@ -53,7 +53,7 @@ func (m *machine) install(t *testing.T) {
 // configure restarts the daemons with the packaged configuration and these blocks.
 func (m *machine) configure(t *testing.T, blocks ...string) {
 	t.Helper()
-	m.write(t, "/etc/rowel/config.hcl", readFile(t, "../../../deploy/deb/config.hcl")+strings.Join(blocks, "\n")+"\n")
+	m.write(t, "/etc/rowel/config.hcl", readFile(t, "../../../deploy/package/config.hcl")+strings.Join(blocks, "\n")+"\n")
 	m.sh(t, span(t, "deployment.md", "systemctl daemon-reload")+" rowel-agent")
 }
 

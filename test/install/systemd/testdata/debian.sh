@@ -5,7 +5,7 @@ set -euo pipefail
 . test/tools.sh
 
 packages=systemd-sysv,dbus,sudo,curl,ca-certificates,jq,postfix,bsd-mailx,openssh-server,iproute2,iputils-ping,procps,minisign
-packages+=,crun,runc,squashfuse,fuse-overlayfs,squashfs-tools,busybox-static
+packages+=,crun,runc,squashfuse,fuse-overlayfs,squashfs-tools,busybox-static,rpm
 # shellcheck source=/dev/null
 suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
 archive=$tools/debian-$suite-$(cksum <"$0" | cut -d' ' -f1).tar
