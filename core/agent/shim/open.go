@@ -7,6 +7,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -17,6 +18,9 @@ const (
 	maxLinks      = 40     // in one path, as in the kernel
 	procRootInode = 1      // PROC_ROOT_INO
 	noSymlinks    = 0x2000 // ST_NOSYMFOLLOW
+
+	leasePoll    = 20 * time.Millisecond
+	leaseTimeout = 5 * time.Minute // the kernel ends a lease after fs.lease-break-time, by default 45 s
 )
 
 var (
@@ -31,10 +35,16 @@ var (
 // pipe: a job whose output is a pipe that nobody reads is refused rather than stuck.
 func openAs(acc account, path string, flags int, mode uint32) (*os.File, error) {
 	fd := -1
-	err := acc.do(func() (err error) {
+	open := func() (err error) {
 		fd, err = acc.openPath(path, flags|unix.O_NONBLOCK|unix.O_NOCTTY, mode)
 		return err
-	})
+	}
+	err := acc.do(open)
+	// The file has a lease, such as an NFS delegation. The first attempt has told its holder to give it up.
+	for late := time.Now().Add(leaseTimeout); errors.Is(err, unix.EWOULDBLOCK) && time.Now().Before(late); {
+		time.Sleep(leasePoll)
+		err = acc.do(open)
+	}
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: path, Err: err}
 	}
