@@ -40,10 +40,10 @@ root                1 1.000000   2.0  1.000000
   physics|ann|7200|0.500000|0.500000
   physics|bob|0|1.000000|inf
 `,
-		"sshare -n -P -U -u ann -lm":                "  physics|ann||1|0.500000|7200|1.000000|1.000000|0.500000|0.500000||cpu=0,mem=0,energy=0,node=0,billing=0,fs/disk=0,vmem=0,pages=0\n",
+		"sshare -n -P -U -u ann -lm":                "physics|ann||1|0.500000|7200|1.000000|1.000000|0.500000|0.500000||cpu=0,mem=0,energy=0,node=0,billing=0,fs/disk=0,vmem=0,pages=0\n",
 		"sshare -h -P -U -u bob -o user,normshares": "bob|0.500000\n",
-		"sshare -n -u ann -A physics": " physics                                 3    0.750000        7200      1.000000            \n" +
-			"  physics                   ann          1    0.500000        7200      1.000000   0.500000 \n",
+		"sshare -n -u ann -A physics": "physics                                  3    0.750000        7200      1.000000            \n" +
+			" physics                    ann          1    0.500000        7200      1.000000   0.500000 \n",
 	} {
 		if diff := cmp.Diff(want, populated(t).run(t, strings.Fields(words)...).ok(t)); diff != "" {
 			t.Errorf("%s: %s", words, diff)

@@ -164,7 +164,21 @@ func selectShares(c *cli.Context, shares []Share) []Share {
 	if c.Bool("all") {
 		users = nil
 	}
-	return slices.DeleteFunc(shares, func(s Share) bool { return !s.matches(accounts, users) || s.User == "" && c.Bool("Users") })
+	shares = slices.DeleteFunc(shares, func(s Share) bool { return !s.matches(accounts, users) || s.User == "" && c.Bool("Users") })
+	indent(shares)
+	return shares
+}
+
+// indent makes each line one deeper than that of its parent, or not at all if the parent is not listed, as Slurm does.
+func indent(shares []Share) {
+	depths := map[string]uint32{} // of the members of the listed accounts
+	for i := range shares {
+		s := &shares[i]
+		s.Depth = depths[s.parent]
+		if s.User == "" {
+			depths[cmp.Or(s.Account, "root")] = s.Depth + 1
+		}
+	}
 }
 
 // Shares returns the member "shares" of sshare --json. An empty list selects all.
