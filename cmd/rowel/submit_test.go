@@ -148,7 +148,6 @@ func TestSubmitRefusesBadOptionsWith64(t *testing.T) {
 		`submit: --nice: invalid value "-5"`:                      {"--nice=-5", "--wrap", "true"},
 		`submit: --export: missing variable name in "A,,B"`:       {"--export=A,,B", "--wrap", "true"},
 		`submit: --wrap and a script are`:                         {"--wrap", "true", "x.sh"},
-		`submit: --wrap: the value is empty`:                      {"--wrap", ""},
 		`submit: missing command`:                                 {"--"},
 		`submit: job name is 10000 bytes long`:                    {"-J", strings.Repeat("x", 10000), "--wrap", "true"},
 		`submit: argument "\xff" is not valid UTF-8`:              {"--", "echo", "\xff"},

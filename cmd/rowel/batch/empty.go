@@ -2,14 +2,21 @@ package batch
 
 import "slices"
 
+// AcceptsEmpty reports whether an option that is refused counts as not given if its value is empty.
+func (o *Option) AcceptsEmpty() bool {
+	return slices.Contains([]string{"bb", "cluster-constraint", "container", "container-id", "context", "extra", "mcs-label", "resv-ports"}, o.Name)
+}
+
 // applyEmpty handles an option with an empty value, as a template with an unset variable writes it, and reports whether
 // Slurm accepts that. The option then counts as not given, also by an earlier source.
 func (r *Request) applyEmpty(name string) (accepted bool) {
 	texts := map[string]*string{
-		"account": &r.spec.Account, "chdir": &r.chdir, "clusters": &r.Clusters, "comment": &r.spec.Comment,
+		"account": &r.spec.Account, "chdir": &r.chdir, "comment": &r.spec.Comment,
 		"constraint": &r.terms.Constraint, "error": &r.spec.Error, "exclude": &r.terms.Exclude, "input": &r.terms.Input,
 		"job-name": &r.spec.Name, "mail-user": &r.terms.MailTo, "nodelist": &r.terms.NodeList, "output": &r.spec.Output,
 		"prefer": &r.terms.Prefer, "qos": &r.spec.QOS, "reservation": &r.terms.Reservation, "wckey": &r.terms.WCKey,
+		"prolog": &r.steps.prolog, "epilog": &r.steps.epilog, "task-prolog": &r.steps.taskProlog, "task-epilog": &r.steps.taskEpilog,
+		"bcast": &r.steps.broadcast.Destination,
 	}
 	switch name {
 	case "partition":
@@ -34,7 +41,15 @@ func (r *Request) applyEmpty(name string) (accepted bool) {
 		r.spec.Nice = 0
 	case "priority":
 		r.terms.Priority = 0
-	case "export", "export-file", "extra-node-info", "get-user-env", "hint", "nodefile", "propagate", "wait-all-nodes":
+	case "immediate":
+		r.steps.immediate = 0
+	case "kill-command":
+		r.Alloc.KillSignal = 0
+	case "kill-on-bad-exit":
+		r.steps.killOnBadExit = false
+	case "wait":
+		r.steps.wait = 0
+	case "bcast-exclude", "export", "extra-node-info", "get-user-env", "propagate", "wait-all-nodes", "wrap":
 		return true // an earlier value stays
 	default:
 		if texts[name] == nil {

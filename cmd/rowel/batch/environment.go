@@ -34,7 +34,7 @@ func Variables(environment []string) ([]Setting, error) {
 		o := &options[i]
 		value, ok := current[o.Variable]
 		switch {
-		case o.Variable == "" || !ok:
+		case o.Variable == "" || !ok, value == "" && o.AcceptsEmpty():
 		case o.Lacks != "":
 			return nil, fmt.Errorf("%s: %w", o.Variable, o.Refusal())
 		case o.Value != "" || value == "" || value == "yes" || strings.Trim(value, "0123456789") == "" && strings.Trim(value, "0") != "":

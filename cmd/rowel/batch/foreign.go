@@ -31,6 +31,7 @@ func foreignOptions() []Option {
 		options = append(options, Option{Name: o.name, Variable: sbatchVariable(o.name), Lacks: o.lacks})
 	}
 	return slices.Concat(options, []Option{
+		{Name: "context", Lacks: "Rowel sets no SELinux context; remove it"},
 		{Name: "runtime", Lacks: noContainers},
 		{Name: "consolidate-segments", Lacks: segments},
 		{Name: "spread-segments", Lacks: segments},

@@ -74,6 +74,11 @@ func match(options []Option, words []string) ([]Setting, error) {
 		switch {
 		case err != nil:
 			return nil, err
+		case o.AcceptsEmpty() && hasValue && value == "":
+			continue
+		case o.AcceptsEmpty() && !hasValue && len(words) > 0 && words[0] == "":
+			words = words[1:]
+			continue
 		case o.Lacks != "":
 			return nil, o.Refusal()
 		case !o.At(InScript):

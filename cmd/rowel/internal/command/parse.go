@@ -134,7 +134,16 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	if name = namesOf(flag)[0]; name == "exclusive" { // the later one wins, but job options are applied in a fixed order
 		l.flags = slices.DeleteFunc(l.flags, func(given string) bool { return given == "--oversubscribe=true" })
 	}
+	if name == "overlap" && value == "" { // its value is optional in Slurm
+		hasValue = false
+	}
 	if refused, ok := flag.(*refusedFlag); ok {
+		switch accepted := refused.option.AcceptsEmpty(); {
+		case accepted && hasValue && value == "":
+			return rest, nil
+		case accepted && !hasValue && len(rest) > 0 && rest[0] == "":
+			return rest[1:], nil
+		}
 		return nil, UsageErrorf("%s%w", l.errorPrefix(), refused.option.Refusal())
 	}
 	if !takesValue(flag) {
