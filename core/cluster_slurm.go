@@ -1,6 +1,10 @@
 package core
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
 
 // SlurmSettings is the specification's slurm block. It requires feature level 4.
 type SlurmSettings struct {
@@ -8,6 +12,10 @@ type SlurmSettings struct {
 	Strict      bool   `json:"strict,omitempty"`
 	MPIDefault  string `json:"mpi_default,omitempty"`  // of steps without --mpi; empty: MPIAuto
 	ClusterName string `json:"cluster_name,omitempty"` // empty: DefaultClusterName
+
+	// These require feature level 6.
+	PropagateLimits string `json:"propagate_limits,omitempty"` // the ulimits of jobs without --propagate, comma-separated
+	SingleTRESLine  bool   `json:"single_tres_line,omitempty"` // "scontrol show job" omits ReqTRES and AllocTRES, as Slurm 22.05
 }
 
 // The values of SlurmSettings.MPIDefault.
@@ -26,6 +34,12 @@ func (s SlurmSettings) Name() string { return cmp.Or(s.ClusterName, DefaultClust
 
 func (c *specChecker) checkSlurm(s SlurmSettings) {
 	c.oneOf("slurm.mpi_default", s.MPIDefault, MPIAuto, MPINone, MPIPMI2, MPIPMIx)
+	for name := range strings.SplitSeq(s.PropagateLimits, ",") {
+		valid := []string{"ALL", "NONE", "AS", "CORE", "CPU", "DATA", "FSIZE", "MEMLOCK", "NOFILE", "NPROC", "RSS", "STACK"}
+		if s.PropagateLimits != "" && !slices.Contains(valid, name) {
+			c.add("slurm.propagate_limits", "spec_ulimit_invalid", name, strings.Join(valid, ", "))
+		}
+	}
 	if s.ClusterName != "" && !isWord(s.ClusterName) {
 		c.add("slurm.cluster_name", "spec_name_invalid", s.ClusterName, maxGresName)
 	}

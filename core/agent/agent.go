@@ -19,6 +19,8 @@ import (
 	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/internal/localsock"
+	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/core/internal/wallclock"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -38,6 +40,7 @@ type Agent struct {
 	boot        string // of the machine
 	spoolID     string
 	cluster     atomic.Pointer[wire.ClusterBinding] // nil: the node has never registered
+	slurm       atomic.Pointer[wire.SlurmSettings]  // nil: no leader has sent them
 
 	dial   Dialer
 	logger hclog.Logger
@@ -86,6 +89,11 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	spoolID, err := dir.ID()
 	if err != nil {
 		return nil, err
+	}
+	daemon := program.Daemon{Commands: dir.CommandsDir(), Socket: localsock.InSpool(dir.Dir())}
+	cfg.Commands = slices.Clone(cfg.Commands)
+	for i := range cfg.Commands {
+		cfg.Commands[i].Env = daemon.Env(cfg.Commands[i].Env)
 	}
 	killWait := cfg.KillWait
 	if killWait == 0 {

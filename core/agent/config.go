@@ -77,16 +77,25 @@ type DirectLinks struct {
 	Advertise string // host:port at which others reach the listener; empty: its own address
 }
 
-// Hooks are the operator's programs around jobs, each an absolute path or empty.
+// Hooks are the operator's programs around jobs, each an absolute path or empty. Prolog and Epilog are lists; see
+// hook.Programs.
 type Hooks struct {
 	Prolog, Epilog         string
 	TaskProlog, TaskEpilog string
 	Timeout                time.Duration // of each
+
+	AtAllocation bool // run the prolog when a job gets the node, not before its first task there
+	Serial       bool // run one prolog or epilog at a time
 }
+
+func (h Hooks) aroundJobs() bool { return h.Prolog != "" || h.Epilog != "" }
+
+func (h Hooks) atAllocation() bool { return h.AtAllocation && h.aroundJobs() }
 
 func (h Hooks) message() *wire.Hooks {
 	return &wire.Hooks{
 		Prolog: h.Prolog, Epilog: h.Epilog, TaskProlog: h.TaskProlog, TaskEpilog: h.TaskEpilog, Timeout: durationpb.New(h.Timeout),
+		Serial: h.Serial,
 	}
 }
 

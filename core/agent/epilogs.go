@@ -11,17 +11,17 @@ import (
 
 // epilogNews holds what the leader needs to keep jobs COMPLETING while their epilogs run. None of it is acknowledged.
 type epilogNews struct {
-	mu      sync.Mutex                        // guards all below
-	running map[spool.Attempt]*wire.JobReport // the results of the jobs whose epilog runs
-	exits   []*wire.JobReport                 // unsent
-	cleared []*wire.RunningJob                // unsent
+	mu      sync.Mutex                       // guards all below
+	running map[spool.Attempt]*wire.ShimNews // the results of the jobs whose epilog runs
+	exits   []*wire.ShimNews                 // unsent
+	cleared []*wire.RunningJob               // unsent
 }
 
-func (n *epilogNews) begin(attempt spool.Attempt, result *wire.JobReport) {
+func (n *epilogNews) begin(attempt spool.Attempt, result *wire.ShimNews) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.running == nil {
-		n.running = map[spool.Attempt]*wire.JobReport{}
+		n.running = map[spool.Attempt]*wire.ShimNews{}
 	}
 	n.running[attempt], n.exits = result, append(n.exits, result)
 }
@@ -46,7 +46,13 @@ func (n *epilogNews) take() *wire.JobReports {
 	if len(n.exits)+len(n.cleared) == 0 {
 		return nil
 	}
-	news := &wire.JobReports{Exits: n.exits, Cleared: n.cleared}
+	news := &wire.JobReports{Cleared: n.cleared}
+	for _, exit := range n.exits {
+		news.Exits = append(news.Exits, exit.GetExited())
+		if status := exit.GetStatus(); status != nil { // older shims send none
+			news.Statuses = append(news.Statuses, status)
+		}
+	}
 	n.exits, n.cleared = nil, nil
 	return news
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // hook writes an operator's program.
@@ -118,5 +119,92 @@ func TestHooksSeeOnlyTheJobsOwnHints(t *testing.T) {
 	s.report()
 	if got, want := readFile(t, log), strings.Repeat("$(id),, GPU_MODE=other gpu-mode=$(id)\n", 4); got != want {
 		t.Errorf("log %q, want %q", got, want)
+	}
+}
+
+// Slurm 22.05 and 26.05 give these to a prolog and an epilog. Rowel has no SLUID, --extra or SELinux context.
+const slurmsHookVariables = `SLURMD_NODENAME SLURM_CLUSTER_NAME SLURM_CONF SLURM_JOBID SLURM_JOB_ACCOUNT SLURM_JOB_COMMENT
+	SLURM_JOB_CONSTRAINTS SLURM_JOB_CORE_SPEC_COUNT SLURM_JOB_CORE_SPEC_TYPE SLURM_JOB_CPUS_PER_NODE SLURM_JOB_END_TIME
+	SLURM_JOB_EXCLUSIVE SLURM_JOB_GID SLURM_JOB_ID SLURM_JOB_LICENSES SLURM_JOB_NODELIST SLURM_JOB_NTASKS SLURM_JOB_NUM_NODES
+	SLURM_JOB_OVERSUBSCRIBE SLURM_JOB_PARTITION SLURM_JOB_QOS SLURM_JOB_RESERVATION SLURM_JOB_RESTART_COUNT SLURM_JOB_START_TIME
+	SLURM_JOB_STDERR SLURM_JOB_STDIN SLURM_JOB_STDOUT SLURM_JOB_UID SLURM_JOB_USER SLURM_JOB_WORK_DIR SLURM_NODELIST
+	SLURM_SCRIPT_CONTEXT SLURM_UID`
+
+func TestHooksGetSlurmsVariablesOnEveryNode(t *testing.T) {
+	t.Parallel()
+	for _, first := range []string{"n1", "n0"} {
+		dir := t.TempDir()
+		note := hook(t, "env > "+dir+"/$SLURM_SCRIPT_CONTEXT")
+		_, s := connected(t, func(a *Agent) {
+			a.cfg.Hooks, a.cfg.Host = Hooks{Prolog: note, Epilog: note, AtAllocation: true, Timeout: patience}, []string{"sleep", "300"}
+		})
+		job := testJob(t, 7)
+		job.StartedAt, job.Placements = time.Now(), []core.Placement{{Node: first}, {Node: "n1"}}
+		job.Spec.Account, job.Spec.QOS, job.Spec.Comment, job.Spec.Output, job.Spec.Error = "lab", "fast", "a b", "out", "err"
+		job.Spec.Terms = &core.Terms{Constraint: "ib", Licenses: "matlab:1", Reservation: "class"}
+		s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Slurm{Slurm: &wire.SlurmSettings{ClusterName: "alps"}}})
+		if first == "n1" {
+			s.launch(job, script("exit 3"))
+		} else { // the order to end it cannot overtake the prolog
+			s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StartHost{StartHost: wire.FromJob(job)}})
+			s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: &wire.Terminate{
+				Job: 7, Attempt: job.Attempt, Exit: &wire.JobExit{Status: 3 << 8},
+			}}})
+		}
+		s.report()
+		for file, more := range map[string]string{
+			"prolog_slurmd": "", "epilog_slurmd": " SLURM_JOB_DERIVED_EC=0 SLURM_JOB_EXIT_CODE=768 SLURM_JOB_EXIT_CODE2=3:0",
+		} {
+			got := "\n" + readFile(t, dir+"/"+file)
+			for name := range strings.FieldsSeq(slurmsHookVariables + " SLURM_CLUSTER_NAME=alps" + more) {
+				if !strings.Contains(got, "\n"+name+"=") && !strings.Contains(got, "\n"+name+"\n") {
+					t.Errorf("first node %s: %s lacks %s", first, file, name)
+				}
+			}
+		}
+	}
+}
+
+func TestHooksFindTheAgentsCommandsFirst(t *testing.T) {
+	t.Parallel()
+	log := filepath.Join(t.TempDir(), "log")
+	note := hook(t, `echo "${PATH%%:*}" >> `+log+`; echo "export PATH=$PATH:/site"`)
+	var commands string
+	_, s := connected(t, func(a *Agent) {
+		a.cfg.Hooks = Hooks{Prolog: note, TaskProlog: note, TaskEpilog: note, Epilog: note, Timeout: patience}
+		commands = a.spool.CommandsDir()
+	})
+	payload := script(`echo "$PATH" >> ` + log)
+	payload.Environment = []string{"PATH=/usr/bin:/bin"}
+	s.launch(testJob(t, 7), payload)
+	s.report()
+	twice := strings.Repeat(commands+"\n", 2)
+	if got, want := readFile(t, log), twice+"/usr/bin:/bin:/site\n"+twice; got != want {
+		t.Errorf("log %q, want %q", got, want)
+	}
+}
+
+func TestSeveralPrologsRunUntilOneFails(t *testing.T) {
+	t.Parallel()
+	log := filepath.Join(t.TempDir(), "log")
+	s := hooked(t, Hooks{Prolog: hook(t, "echo a >> "+log) + "\n" + hook(t, "echo b >> "+log+"; exit 1") + "\n" + hook(t, "echo c >> "+log)})
+	s.launch(testJob(t, 1), script("true"))
+	if report, got := s.report(), readFile(t, log); !report.Unstarted || report.Drain == "" || got != "a\nb\n" {
+		t.Errorf("log %q, report %+v", got, report)
+	}
+}
+
+func TestSerialHooksDoNotOverlap(t *testing.T) {
+	t.Parallel()
+	busy := filepath.Join(t.TempDir(), "busy")
+	alone := hook(t, "mkdir "+busy+" && sleep 0.1 && rmdir "+busy)
+	s := hooked(t, Hooks{Prolog: alone, Epilog: alone, Serial: true})
+	for id := range core.JobID(3) {
+		s.launch(testJob(t, id+1), script("true"))
+	}
+	for range 3 {
+		if report := s.report(); report.Drain != "" {
+			t.Error(report.Drain)
+		}
 	}
 }

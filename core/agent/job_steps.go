@@ -117,8 +117,8 @@ func (a *Agent) stepNews(j *job) func(*wire.ShimNews) {
 		if m := news.GetStep(); m != nil && m.GetJob() == uint64(j.attempt.Job) {
 			a.fromManager(m, uid)
 		}
-		if result := news.GetExited(); result != nil {
-			a.epilogs.begin(j.attempt, result)
+		if news.GetExited() != nil {
+			a.epilogs.begin(j.attempt, news)
 			raise(a.outbox.wake)
 		}
 		if failure := news.GetSpoolFailure(); failure != nil {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,10 +21,12 @@ import (
 type job struct {
 	attempt spool.Attempt
 	done    chan struct{} // closed when it is over and its end is in the outbox
+	hooked  bool          // its prolog and epilog run even if it is told to end before it has a shim
 
 	mu      sync.Mutex         // guards all below
 	shim    *shim.Client       // nil: it has none yet
 	stopped *core.JobReport    // what to report of a job that was told to end
+	exit    *wire.JobExit      // set with stopped; nil: unknown
 	left    bool               // this agent goes; the next one will ask after the job
 	paused  *wire.SuspendJob   // the last order to suspend it or let it run on; nil: none came
 	moved   *wire.Share        // its share after a change of CPUs; nil: unchanged
@@ -90,8 +93,8 @@ func (a *Agent) orderOf(launch *wire.Launch, attempt spool.Attempt, here demand)
 	return &wire.RunJob{
 		Launch: launch, Node: a.cfg.NodeName, KillWait: durationpb.New(a.killWait), Share: a.takeShare(attempt, here),
 		TmpDir: a.tmpDir, ControlGroups: a.groups, MaxProcesses: a.cfg.MaxProcs, Hooks: a.cfg.Hooks.message(),
-		HostCommand: a.cfg.Host,
-		MaxOutput:   a.cfg.MaxOutput, Container: a.cfg.Container, UnkillableTimeout: durationpb.New(a.cfg.UnkillableTimeout),
+		HostCommand: a.cfg.Host, Slurm: cmp.Or(launch.GetSlurm(), a.slurm.Load()),
+		MaxOutput: a.cfg.MaxOutput, Container: a.cfg.Container, UnkillableTimeout: durationpb.New(a.cfg.UnkillableTimeout),
 	}
 }
 
@@ -166,11 +169,14 @@ func (a *Agent) settle(j *job) {
 func (j *job) handTo(c *shim.Client, order *wire.RunJob) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.stopped != nil || j.left {
+	if j.stopped != nil && !j.hooked || j.left {
 		return false
 	}
 	j.shim = c
 	_ = c.Run(order) // that a shim is dead, who awaits it finds out
+	if j.stopped != nil {
+		_ = c.EndAfter(*j.stopped, wire.KillCause_KILL_CAUSE_UNSPECIFIED, j.exit)
+	}
 	if j.moved != nil {
 		_ = c.Move(j.attempt, j.moved)
 	}
@@ -221,19 +227,21 @@ func (j *job) isLeft() bool {
 
 // stop tells the job to end; its report will be the given one with the exit status
 // added. The first to call decides. It does not wait for the end.
-func (j *job) stop(report core.JobReport) { j.stopFor(report, wire.KillCause_KILL_CAUSE_UNSPECIFIED) }
+func (j *job) stop(report core.JobReport) {
+	j.stopFor(report, wire.KillCause_KILL_CAUSE_UNSPECIFIED, nil)
+}
 
-// stopFor is stop with the cause for the notice in the job's output.
-func (j *job) stopFor(report core.JobReport, cause wire.KillCause) {
+// stopFor is stop with the cause for the notice in the job's output, and its exit for the epilog.
+func (j *job) stopFor(report core.JobReport, cause wire.KillCause, exit *wire.JobExit) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.stopped != nil {
 		return
 	}
 	report.Job, report.Attempt = j.attempt.Job, j.attempt.Number
-	j.stopped = &report
+	j.stopped, j.exit = &report, exit
 	if j.shim != nil {
-		_ = j.shim.EndFor(report, cause)
+		_ = j.shim.EndAfter(report, cause, exit)
 	}
 }
 

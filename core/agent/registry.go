@@ -66,6 +66,13 @@ func (r *registry) admitHost(j *job) bool {
 	return true
 }
 
+// hasSeen reports whether this or a newer attempt was taken on.
+func (r *registry) hasSeen(key spool.Attempt) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.newest[key.Job] >= key.Number
+}
+
 // adopt notes a job that runs here already.
 func (r *registry) adopt(j *job) {
 	r.recall(j.attempt)

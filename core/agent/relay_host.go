@@ -32,10 +32,26 @@ func (a *Agent) localJobs() localJobs {
 	}
 }
 
+// startHostAtAllocation starts a job's host, and with it the prolog, unless the attempt has had one here.
+func (a *Agent) startHostAtAllocation(record *wire.Job) {
+	info, err := wire.ToJob(record)
+	if err != nil {
+		a.logger.Error("step host not started", "job", record.GetId(), "error", err)
+		return
+	}
+	name := endName{attempt: spool.Attempt{Job: info.ID, Number: info.Attempt}}
+	a.relay.mu.Lock()
+	defer a.relay.mu.Unlock()
+	if !a.registry.hasSeen(name.attempt) {
+		a.relay.expectHost(name, info)
+	}
+}
+
 // admitHost takes on the host of a job whose script, if it has one, runs on another node. The caller must call run,
 // which is hostOf. It returns nil if an earlier host still runs.
 func (a *Agent) admitHost(info *core.Job) (run func() *core.JobReport) {
 	j := newJob(spool.Attempt{Job: info.ID, Number: info.Attempt})
+	j.hooked = a.cfg.Hooks.atAllocation()
 	if !a.registry.admitHost(j) {
 		return nil
 	}
@@ -55,6 +71,9 @@ func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	host.Spec = &spec
 	order := a.orderOf(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, demandOf(info, a.cfg.NodeName))
 	order.Host = true
+	if a.cfg.Hooks.aroundJobs() {
+		order.WholeJob = wire.FromJob(info)
+	}
 	report, over := a.run(j, order)
 	if !over {
 		return nil

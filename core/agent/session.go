@@ -135,6 +135,7 @@ func (a *Agent) hello() *wire.AgentHello {
 		},
 
 		StepQueries: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "", Commands: a.commandNames(),
+		HooksAtAllocation: a.cfg.Hooks.atAllocation(), SlurmSettings: true,
 	}
 }
 
@@ -287,6 +288,10 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 	switch kind := message.GetKind().(type) {
 	case *wire.ControllerMessage_Launch:
 		a.launch(kind.Launch)
+	case *wire.ControllerMessage_StartHost:
+		a.startHostAtAllocation(kind.StartHost)
+	case *wire.ControllerMessage_Slurm:
+		a.slurm.Store(kind.Slurm)
 	case *wire.ControllerMessage_Terminate:
 		a.terminate(kind.Terminate)
 	case *wire.ControllerMessage_Suspend:
@@ -334,7 +339,7 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 func (a *Agent) terminate(order *wire.Terminate) {
 	j := a.running(order.GetJob(), order.GetAttempt())
 	if j != nil {
-		j.stopFor(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()}, order.GetCause())
+		j.stopFor(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()}, order.GetCause(), order.GetExit())
 	}
 	if order.GetConfirm() {
 		go a.confirmEnd(j, &wire.RunningJob{Job: order.GetJob(), Attempt: order.GetAttempt()})

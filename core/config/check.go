@@ -242,8 +242,10 @@ func (k *checker) hooks() {
 		{"hooks.task_prolog", k.Hooks.TaskProlog},
 		{"hooks.task_epilog", k.Hooks.TaskEpilog},
 	} {
-		if hook.path != "" && !filepath.IsAbs(hook.path) {
-			k.addf(hook.key, "%.80q is not an absolute path", hook.path)
+		for path := range strings.SplitSeq(hook.path, "\n") {
+			if hook.path != "" && !filepath.IsAbs(path) {
+				k.addf(hook.key, "%.80q is not an absolute path", path)
+			}
 		}
 	}
 	k.atLeast("hooks.timeout", k.Hooks.Timeout, time.Second)

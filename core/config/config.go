@@ -172,13 +172,16 @@ type Agent struct {
 const NoSocket = "none"
 
 // Hooks are programs that a node's operator has run around jobs, each an absolute path or
-// empty.
+// empty. Prolog and Epilog have a line for each program, directory or glob pattern; a file gives them as a list.
 type Hooks struct {
 	Prolog     string        `hcl:"prolog"`
 	Epilog     string        `hcl:"epilog"`
 	TaskProlog string        `hcl:"task_prolog"`
 	TaskEpilog string        `hcl:"task_epilog"`
 	Timeout    time.Duration `hcl:"timeout"` // of each
+
+	AtAllocation bool `hcl:"at_allocation"` // run the prolog when a job gets the node, not before its first task there
+	Serial       bool `hcl:"serial"`        // run one prolog or epilog at a time
 }
 
 // What agents do about control groups.

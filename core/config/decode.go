@@ -77,7 +77,8 @@ func (d *decoder) labelled(block *hclsyntax.Block, list reflect.Value, key strin
 }
 
 func (d *decoder) nested(block *hclsyntax.Block, target reflect.Value, key string) {
-	if first, twice := d.source.keys[key]; twice {
+	// The manual's steps each add keys to rights, and an imported specification has that block already.
+	if first, twice := d.source.keys[key]; twice && key != "rights" {
 		d.problems.add(block.TypeRange, key, "duplicate block: merge its keys into the block in line %d", first.Start.Line)
 		return
 	}
@@ -87,15 +88,34 @@ func (d *decoder) nested(block *hclsyntax.Block, target reflect.Value, key strin
 
 func (d *decoder) attribute(attribute *hclsyntax.Attribute, target reflect.Value, key string) {
 	at := attribute.Expr.Range()
+	if first, twice := d.source.keys[key]; twice && strings.HasPrefix(key, "rights.") {
+		d.problems.add(attribute.NameRange, key, "duplicate key: it is also set in line %d", first.Start.Line)
+		return
+	}
 	d.source.keys[key] = at
 	value, diagnostics := attribute.Expr.Value(d.scope)
 	if diagnostics.HasErrors() {
 		d.problems.addDiagnostics(d.source.file, key, diagnostics)
 		return
 	}
-	if err := assign(target, value); err != nil {
+	set := assign
+	if key == "hooks.prolog" || key == "hooks.epilog" {
+		set = assignLines
+	}
+	if err := set(target, value); err != nil {
 		d.problems.add(hcl.Range{Filename: d.source.file, Start: at.Start}, key, "%v", err)
 	}
+}
+
+// assignLines takes a string, or a list of strings as its lines.
+func assignLines(target reflect.Value, value cty.Value) error {
+	if !value.Type().IsTupleType() && !value.Type().IsListType() {
+		return assign(target, value)
+	}
+	var lines []string
+	err := assignList(&lines, value)
+	target.SetString(strings.Join(lines, "\n"))
+	return err
 }
 
 // assign converts a value strictly to the type of the field: 6817 is no string and "3"

@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
@@ -34,10 +35,20 @@ func (c *Controller) openAutomations() {
 	c.automations.supervisor.BeginAdmission = func(ctx context.Context) (automation.Admission, error) { return c.api.BeginAdmission(ctx) }
 	for _, command := range c.config.Commands {
 		c.automations.executor.Commands = append(c.automations.executor.Commands, program.Command{
-			Name: command.Name, Argv: command.Argv, User: command.User, Env: command.Env, Timeout: command.Timeout,
+			Name: command.Name, Argv: command.Argv, User: command.User, Env: c.daemon().Env(command.Env), Timeout: command.Timeout,
 			MaxOutput: int(command.MaxOutput),
 		})
 	}
+}
+
+// CommandsDir returns the directory that comes first in the PATH of commands and the mail program.
+func (c *Controller) CommandsDir() string { return filepath.Join(c.config.DataDir, "commands") }
+
+// daemon has absolute paths, because programs run in the root directory.
+func (c *Controller) daemon() program.Daemon {
+	commands, _ := filepath.Abs(c.CommandsDir()) // the data directory could not have been opened otherwise
+	socket, _ := filepath.Abs(c.SocketPath())
+	return program.Daemon{Commands: commands, Socket: socket}
 }
 
 func (c *Controller) automationWarnings() []string {

@@ -293,7 +293,11 @@ func (c *Controller) openRooms(context.Context) error {
 		AgentSettings:   c.dispatch.AgentSettings,
 		ResetStatistics: c.resetStatistics,
 	})
-	c.mail = mail.New(mail.Config{Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster}, view, c.log.Named("mail"))
+	c.mail = mail.New(mail.Config{
+		Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster,
+		Commands: c.daemon().Commands, Socket: c.daemon().Socket,
+	}, view, c.log.Named("mail"))
+	c.mail.Steps = c.history
 	c.openAutomations()
 	c.seeder = &seeder{
 		name: c.config.Name, seeds: c.config.Seeds, strict: c.config.Bootstrap.Strict, shipped: c.shipped(),

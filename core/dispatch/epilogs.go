@@ -13,6 +13,8 @@ import (
 type epilogs struct {
 	mu   sync.Mutex
 	held map[core.JobID]*heldReport // guarded by mu, with their content
+
+	exits sync.Map // the *wire.JobExit of jobs with several nodes, by core.JobID
 }
 
 type heldReport struct {
@@ -22,8 +24,14 @@ type heldReport struct {
 }
 
 // takeExits files the results of jobs whose epilog is running.
-func (s *session) takeExits(messages []*wire.JobReport) {
+func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit) {
 	view := s.tenure.view()
+	for _, exit := range statuses {
+		job := view.Job(core.JobID(exit.GetJob().GetJob()))
+		if !s.isLate(job, core.JobReport{Attempt: exit.GetJob().GetAttempt()}) && len(job.Placements) > 1 {
+			s.tenure.epilogs.exits.Store(job.ID, exit)
+		}
+	}
 	for _, message := range messages {
 		if report, err := wire.ToReport(message); err == nil && report.State.Terminal() {
 			report.EndedAt = s.clock.convert(report.EndedAt)
@@ -58,7 +66,7 @@ func (s *session) holdForEpilogs(view *state.View, report core.JobReport) bool {
 	for _, on := range job.Placements[1:] {
 		other := s.tenure.session(on.Node)
 		if other != nil && other.hasEpilog && other.welcomed.Load() && !held.cleared[on.Node] {
-			order := terminate(attempt{job.ID, job.Attempt}, "the job has ended")
+			order := e.withExit(terminate(attempt{job.ID, job.Attempt}, "the job has ended"))
 			order.GetTerminate().Confirm, held.awaited[on.Node] = true, true
 			other.push(order)
 		}
@@ -72,6 +80,16 @@ func (s *session) holdForEpilogs(view *state.View, report core.JobReport) bool {
 	e.held[job.ID] = held
 	s.fileExit(view, report)
 	return true
+}
+
+// withExit adds the job's exit to a Terminate message, if its first node has told it.
+func (e *epilogs) withExit(m *wire.ControllerMessage) *wire.ControllerMessage {
+	order := m.GetTerminate()
+	stored, _ := e.exits.Load(core.JobID(order.GetJob()))
+	if exit, known := stored.(*wire.JobExit); known && exit.GetJob().GetAttempt() == order.GetAttempt() {
+		order.Exit = exit
+	}
+	return m
 }
 
 // takeCleared notes that nothing of these attempts is left on the session's node, and files the reports that waited
@@ -99,5 +117,6 @@ func (e *epilogs) forget(job *core.Job) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		delete(e.held, job.ID)
+		e.exits.Delete(job.ID)
 	}
 }

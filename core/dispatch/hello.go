@@ -41,6 +41,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	s.node, s.agent = registration.Name, registration.Agent
 	s.calls.defined = hello.GetCommands()
 	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
+	s.hooksAtAllocation, s.takesSlurmSettings = hello.GetHooksAtAllocation(), hello.GetSlurmSettings()
 	s.hasEpilog, s.settings = hello.GetEpilog(), hello.GetSettings()
 	if err := s.tenure.checkCluster(hello); err != nil {
 		return err

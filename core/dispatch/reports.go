@@ -245,8 +245,12 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 		}
 		for i, about := range subjects {
 			if about == otherNodesFault { // comes last; the rest of the report is filed already
+				end := core.JobNodeFail
+				if s.prologFailed(report) {
+					end = core.JobBootFail
+				}
 				about, report = jobsEnd, core.JobReport{
-					Job: report.Job, Attempt: report.Attempt, State: core.JobNodeFail, Reason: report.Reason,
+					Job: report.Job, Attempt: report.Attempt, State: end, Reason: report.Reason,
 					Message: "node " + s.node + ": " + report.Message, Unstarted: report.Unstarted, FaultyNode: s.node,
 				}
 			}
@@ -279,7 +283,7 @@ func (s *session) interpret(view *state.View, report core.JobReport) core.JobRep
 
 // failsJob reports whether a report from a node that only runs a job's tasks ends the attempt.
 func (s *session) failsJob(job *core.Job, report core.JobReport) bool {
-	return (report.FaultyNode != "" || report.State == core.JobNodeFail) &&
+	return (report.FaultyNode != "" || report.State == core.JobNodeFail || s.prologFailed(report)) &&
 		job.Attempt == report.Attempt && holdsNode(job, s.node) && !job.Spec.On().NoKill &&
 		(job.State == core.JobRunning || job.State == core.JobSuspended)
 }

@@ -25,6 +25,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // room is a Dispatch over a real state store whose log is the test itself.
 type room struct {
+	hooks bool // agents run them at allocation
+
 	gres core.Gres // of the agents that dial
 
 	*dispatch.Dispatch
@@ -292,7 +294,7 @@ func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agen
 	hello.Capacity = hello.Capacity.Plus(core.Resources{Gres: r.gres}).Divided()
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{
 		Node: wire.FromRegisterNode(hello), Running: running, TimeLimits: r.timeLimits,
-		StepQueries: r.stepQueries,
+		StepQueries: r.stepQueries, HooksAtAllocation: r.hooks, SlurmSettings: r.hooks,
 	}}})
 	return a
 }

@@ -54,6 +54,11 @@ func (r *router) follow(view *state.View) {
 		clear(r.holders)
 		r.tenure.steps.jobs.clear()
 	} else {
+		if r.rules == nil || r.rules.Spec().Slurm != view.Rules().Spec().Slurm {
+			for _, s := range r.joined {
+				s.tellSlurmSettings(view)
+			}
+		}
 		for job := range view.JobsModifiedSince(r.index) {
 			r.observe(view, job)
 		}
@@ -85,6 +90,7 @@ func (r *router) reconcile(join joining) {
 	view := r.tenure.view()
 	r.joined[s.node] = s
 	s.tellChecks(view) // they may have changed since the welcome
+	s.tellSlurmSettings(view)
 	r.tenure.steps.jobs.join(view, s, join.stepJobs)
 	for _, run := range join.running {
 		job := view.Job(run.job)
@@ -102,6 +108,7 @@ func (r *router) reconcile(join joining) {
 	}
 	for job := range view.JobsOn(s.node) {
 		r.observe(view, job)
+		r.startHost(s, job)
 	}
 }
 
@@ -109,8 +116,8 @@ func (r *router) reconcile(join joining) {
 func (r *router) observe(view *state.View, job *core.Job) {
 	r.tenure.steps.jobs.observe(view, job)
 	r.settle(job)
-	r.tenure.epilogs.forget(job)
 	r.tenure.steps.settle(job)
+	r.tenure.epilogs.forget(job)
 	s := r.joined[firstNode(job)]
 	if s == nil || !job.State.Allocated() || job.EndHeld() {
 		return
@@ -200,6 +207,9 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	}}})
 	r.tellTimeLimit(s, view, job)
 	r.tenure.steps.jobs.launched(job)
+	for _, on := range job.Placements[1:] {
+		r.startHost(r.joined[on.Node], job)
+	}
 }
 
 // addresses returns where the nodes of a job can be reached by its processes.

@@ -51,7 +51,9 @@ type session struct {
 
 	undivided bool // the feature level was too low to register the node's shards; only serve's goroutine
 
-	hasEpilog bool // set before admit
+	hasEpilog, hooksAtAllocation, takesSlurmSettings bool // set before admit
+
+	slurm *wire.SlurmSettings // that the agent was told of last; only the router
 
 	settings       *wire.AgentSettings // likewise; nil: an older agent
 	evenOnly       bool                // the agent is too old for unequal shares; set before admit
@@ -244,7 +246,7 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		return nil
 	case *wire.AgentMessage_Reports:
 		s.takeSteps(kind.Reports.GetSteps())
-		s.takeExits(kind.Reports.GetExits())
+		s.takeExits(kind.Reports.GetExits(), kind.Reports.GetStatuses())
 		s.takeCleared(kind.Reports.GetCleared())
 		return s.takeReports(kind.Reports.GetReports())
 	case *wire.AgentMessage_Output:

@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/jobenv"
 )
 
 // letter is what the program is given.
@@ -15,6 +16,8 @@ type letter struct {
 	subject     string
 	body        string
 	environment []string
+	job         *core.Job
+	final       bool // it tells of the end of the job
 }
 
 // write puts news into words, those of Slurm's mails. Its error says that nobody can get them.
@@ -51,18 +54,10 @@ func write(n news, cluster string, strict bool, now time.Time) (letter, error) {
 		}
 	}
 	l.body = b.String()
-	l.environment = []string{
-		"SLURM_CLUSTER_NAME=" + cluster, "SLURM_JOB_ID=" + job.ID.String(), "SLURM_JOB_NAME=" + job.Spec.Name, "SLURM_JOB_USER=" + job.Spec.User,
-		"SLURM_JOB_PARTITION=" + job.Spec.Partition, "SLURM_JOB_STATE=" + job.State.String(), "SLURM_JOB_MAIL_TYPE=" + mailType,
-		"SLURM_JOBID=" + job.ID.String(), "SLURM_JOB_ACCOUNT=" + job.Spec.Account, "SLURM_JOB_NODELIST=" + nodesOf(job),
-		"SLURM_JOB_WORK_DIR=" + job.Spec.WorkDir, fmt.Sprint("SLURM_JOB_UID=", job.Spec.UID), fmt.Sprint("SLURM_JOB_GID=", job.Spec.GID),
-	}
-	if job.ArrayID != 0 {
-		l.environment = append(l.environment, "SLURM_ARRAY_JOB_ID="+job.ArrayID.String(), fmt.Sprint("SLURM_ARRAY_TASK_ID=", job.ArrayIndex))
-	}
-	if job.HetLeader() != 0 {
-		l.environment = append(l.environment, "SLURM_HET_JOB_ID="+job.HetLeader().String(), fmt.Sprint("SLURM_HET_JOB_OFFSET=", job.Spec.On().HetOffset))
-	}
+	variables := append(jobenv.Of(job, cluster), subjectVariables(n, now)...)
+	variables.Set("JOB_STATE", job.State)
+	variables.Set("JOB_MAIL_TYPE", mailType)
+	l.environment, l.job, l.final = variables, job, n.event == ended || n.event == failed
 	return l, nil
 }
 

@@ -29,10 +29,21 @@ type Config struct {
 	Program string        // called with -s SUBJECT ADDRESS..., the text on its standard input; empty: no mail
 	Timeout time.Duration // of each call
 	Cluster string        // its name
+
+	// Commands is the directory that comes first in the PATH of the program, and Socket the API that its commands use.
+	Commands, Socket string
+}
+
+// StepReader is the part of history.History that mail needs.
+type StepReader interface {
+	Steps(ctx context.Context, jobs []core.JobID, from core.StepKey, limit int) (steps []core.Step, more bool, err error)
 }
 
 // Office sends mail while Run runs.
 type Office struct {
+	// Steps reads the history, for the exit codes of a job's steps. It may be set before Run.
+	Steps StepReader
+
 	config Config
 	view   func() *state.View
 	log    hclog.Logger
@@ -113,7 +124,7 @@ func (o *Office) send(ctx context.Context, l letter) error {
 	said := &bounded{most: 1 << 10}
 	cmd := exec.CommandContext(ctx, o.config.Program, append([]string{"-s", l.subject}, l.to...)...)
 	cmd.Dir = "/"
-	cmd.Env = append([]string{"PATH=/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin", "LANG=C.UTF-8"}, l.environment...)
+	cmd.Env = o.environment(ctx, l)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(l.body), said, said
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/jobenv"
 )
 
 // subject returns a mail's subject. In strict mode it is Slurm's, from which programs such as slurm-mail read the job
@@ -52,6 +54,26 @@ func elapsed(n news, now time.Time) string {
 		return ""
 	}
 	return ", Run time " + clock(n.job.Elapsed(now))
+}
+
+// subjectVariables returns the times and exit codes of Slurm's subject as its variables.
+func subjectVariables(n news, now time.Time) (v jobenv.Variables) {
+	if n.event == began {
+		v.Set("JOB_QUEUED_TIME", clock(n.job.StartedAt.Sub(n.job.SubmittedAt)))
+	} else if !n.job.StartedAt.IsZero() {
+		v.Set("JOB_RUN_TIME", clock(n.job.Elapsed(now)))
+	}
+	switch array := n.array; {
+	case n.event != ended && n.event != failed:
+	case array == nil:
+		v.Set("JOB_EXIT_CODE_MAX", n.job.ExitCode)
+	case array.maxSignal > 0:
+		v.Set("JOB_TERM_SIGNAL_MAX", array.maxSignal)
+	default:
+		v.Set("JOB_EXIT_CODE_MIN", array.minExit)
+		v.Set("JOB_EXIT_CODE_MAX", array.maxExit)
+	}
+	return v
 }
 
 func outcome(n news) string {

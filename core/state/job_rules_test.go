@@ -60,3 +60,17 @@ func TestRequeueOfAnUnfinishedArrayIncludesFinishedElementsByKey(t *testing.T) {
 		wantState(r, first, test.want)
 	}
 }
+
+func TestFailedPrologOnAnotherNodeHoldsAJob(t *testing.T) {
+	for state, held := range map[core.JobState]core.Hold{core.JobBootFail: core.HeldByOperator, core.JobNodeFail: core.NotHeld} {
+		r := newReplica(t)
+		r.addNode("n1", 1, 0)
+		r.addNode("n2", 1, 0)
+		r.specify(func(s *core.ClusterSpec) { s.Jobs.MaxFailedStarts = most(1) })
+		id := r.mustStart(r.submit(job(func(s *core.JobSpec) { s.Nodes, s.Tasks = 2, 2 }))[0], "n1", "n2")
+		r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: state, Unstarted: true, FaultyNode: "n2"}}})
+		r.report(id, core.JobCancelled)
+		want(t, "state", r.View().Job(id).State, core.JobPending)
+		want(t, "held", r.View().Job(id).Held, held)
+	}
+}

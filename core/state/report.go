@@ -68,6 +68,9 @@ func (e *entry) complete(job *core.Job, report core.JobReport) {
 	e.explain(job, report.Reason, core.Text(report.Message))
 }
 
+// levelOfRemotePrologs is the feature level from which a failed prolog on another node than the first can hold a job.
+const levelOfRemotePrologs = 6
+
 // requeueAfterScript requeues a job that a node other than its first has failed, and reports false if
 // the job is to end instead. The job stays COMPLETING until its script is gone, so attempts never overlap.
 func (e *entry) requeueAfterScript(job *core.Job, report core.JobReport) bool {
@@ -84,6 +87,12 @@ func (e *entry) requeueAfterScript(job *core.Job, report core.JobReport) bool {
 	job = e.editJob(job.ID)
 	e.transition(job, core.JobCompleting)
 	job.RequeuedBy = "agent"
+	if report.State == core.JobBootFail && e.level >= levelOfRemotePrologs { // a failed prolog counts as on the first node
+		job.FailedStarts = min(job.FailedStarts, 254) + 1
+		if e.startsOf(job) >= *e.rules.JobRules(job.Spec.Partition).MaxFailedStarts {
+			job.Held = core.HeldByOperator
+		}
+	}
 	e.explain(job, report.Reason, core.Text(report.Message))
 	return true
 }

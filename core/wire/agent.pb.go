@@ -352,19 +352,21 @@ func (*AgentMessage_StepAnswer) isAgentMessage_Kind() {}
 func (*AgentMessage_Outcome) isAgentMessage_Kind() {}
 
 type AgentHello struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Running       []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                          // all jobs whose end has not been acknowledged
-	Cluster       *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                          // not set: the node has never registered, or its agent is older than this field
-	TimeLimits    *TimeLimitSupport      `protobuf:"bytes,40,opt,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"` // not set: the node cannot change the time limit of a running job
-	Settings      *AgentSettings         `protobuf:"bytes,200,opt,name=settings,proto3" json:"settings,omitempty"`
-	StepQueries   bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"`       // the agent answers StepQuery
-	Steps         *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                       // not set: neither managed steps nor direct links
-	UnequalShares bool                   `protobuf:"varint,50,opt,name=unequal_shares,json=unequalShares,proto3" json:"unequal_shares,omitempty"` // the agent reads Placement.tasks
-	Epilog        bool                   `protobuf:"varint,51,opt,name=epilog,proto3" json:"epilog,omitempty"`                                    // the node has an epilog, and the agent obeys Terminate.confirm
-	Commands      []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                // the names of those that it runs for a CommandCall
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Node              *RegisterNode          `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Running           []*RunningJob          `protobuf:"bytes,2,rep,name=running,proto3" json:"running,omitempty"`                          // all jobs whose end has not been acknowledged
+	Cluster           *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                          // not set: the node has never registered, or its agent is older than this field
+	TimeLimits        *TimeLimitSupport      `protobuf:"bytes,40,opt,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"` // not set: the node cannot change the time limit of a running job
+	Settings          *AgentSettings         `protobuf:"bytes,200,opt,name=settings,proto3" json:"settings,omitempty"`
+	StepQueries       bool                   `protobuf:"varint,30,opt,name=step_queries,json=stepQueries,proto3" json:"step_queries,omitempty"`                     // the agent answers StepQuery
+	Steps             *StepSupport           `protobuf:"bytes,10,opt,name=steps,proto3" json:"steps,omitempty"`                                                     // not set: neither managed steps nor direct links
+	UnequalShares     bool                   `protobuf:"varint,50,opt,name=unequal_shares,json=unequalShares,proto3" json:"unequal_shares,omitempty"`               // the agent reads Placement.tasks
+	Epilog            bool                   `protobuf:"varint,51,opt,name=epilog,proto3" json:"epilog,omitempty"`                                                  // the node has an epilog, and the agent obeys Terminate.confirm
+	HooksAtAllocation bool                   `protobuf:"varint,52,opt,name=hooks_at_allocation,json=hooksAtAllocation,proto3" json:"hooks_at_allocation,omitempty"` // the agent wants start_host for each job whose first node is another
+	SlurmSettings     bool                   `protobuf:"varint,53,opt,name=slurm_settings,json=slurmSettings,proto3" json:"slurm_settings,omitempty"`               // the agent reads ControllerMessage.slurm
+	Commands          []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                              // the names of those that it runs for a CommandCall
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *AgentHello) Reset() {
@@ -456,6 +458,20 @@ func (x *AgentHello) GetUnequalShares() bool {
 func (x *AgentHello) GetEpilog() bool {
 	if x != nil {
 		return x.Epilog
+	}
+	return false
+}
+
+func (x *AgentHello) GetHooksAtAllocation() bool {
+	if x != nil {
+		return x.HooksAtAllocation
+	}
+	return false
+}
+
+func (x *AgentHello) GetSlurmSettings() bool {
+	if x != nil {
+		return x.SlurmSettings
 	}
 	return false
 }
@@ -812,9 +828,10 @@ func (x *JobMeasurement) GetGpu() *GpuUsage {
 type JobReports struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reports       []*JobReport           `protobuf:"bytes,1,rep,name=reports,proto3" json:"reports,omitempty"`
-	Steps         []*StepReport          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`     // recorded before the reports; older controllers ignore them
-	Exits         []*JobReport           `protobuf:"bytes,3,rep,name=exits,proto3" json:"exits,omitempty"`     // the results of jobs whose epilog runs; not acknowledged
-	Cleared       []*RunningJob          `protobuf:"bytes,4,rep,name=cleared,proto3" json:"cleared,omitempty"` // answers to Terminate.confirm
+	Steps         []*StepReport          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`       // recorded before the reports; older controllers ignore them
+	Exits         []*JobReport           `protobuf:"bytes,3,rep,name=exits,proto3" json:"exits,omitempty"`       // the results of jobs whose epilog runs; not acknowledged
+	Cleared       []*RunningJob          `protobuf:"bytes,4,rep,name=cleared,proto3" json:"cleared,omitempty"`   // answers to Terminate.confirm
+	Statuses      []*JobExit             `protobuf:"bytes,5,rep,name=statuses,proto3" json:"statuses,omitempty"` // of the jobs in exits
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -877,6 +894,74 @@ func (x *JobReports) GetCleared() []*RunningJob {
 	return nil
 }
 
+func (x *JobReports) GetStatuses() []*JobExit {
+	if x != nil {
+		return x.Statuses
+	}
+	return nil
+}
+
+// How a job's script and steps ended, for the epilogs of its other nodes. The statuses are those of wait(2).
+type JobExit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           *RunningJob            `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Status        uint32                 `protobuf:"varint,2,opt,name=status,proto3" json:"status,omitempty"`
+	DerivedStatus uint32                 `protobuf:"varint,3,opt,name=derived_status,json=derivedStatus,proto3" json:"derived_status,omitempty"` // the highest of its steps
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobExit) Reset() {
+	*x = JobExit{}
+	mi := &file_core_wire_agent_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobExit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobExit) ProtoMessage() {}
+
+func (x *JobExit) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobExit.ProtoReflect.Descriptor instead.
+func (*JobExit) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *JobExit) GetJob() *RunningJob {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *JobExit) GetStatus() uint32 {
+	if x != nil {
+		return x.Status
+	}
+	return 0
+}
+
+func (x *JobExit) GetDerivedStatus() uint32 {
+	if x != nil {
+		return x.DerivedStatus
+	}
+	return 0
+}
+
 type ControllerMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Kind:
@@ -895,6 +980,8 @@ type ControllerMessage struct {
 	//	*ControllerMessage_LeaderTime
 	//	*ControllerMessage_StepQuery
 	//	*ControllerMessage_TimeLimit
+	//	*ControllerMessage_StartHost
+	//	*ControllerMessage_Slurm
 	//	*ControllerMessage_Call
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -903,7 +990,7 @@ type ControllerMessage struct {
 
 func (x *ControllerMessage) Reset() {
 	*x = ControllerMessage{}
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +1002,7 @@ func (x *ControllerMessage) String() string {
 func (*ControllerMessage) ProtoMessage() {}
 
 func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1015,7 @@ func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerMessage.ProtoReflect.Descriptor instead.
 func (*ControllerMessage) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ControllerMessage) GetKind() isControllerMessage_Kind {
@@ -1064,6 +1151,24 @@ func (x *ControllerMessage) GetTimeLimit() *SetTimeLimit {
 	return nil
 }
 
+func (x *ControllerMessage) GetStartHost() *Job {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_StartHost); ok {
+			return x.StartHost
+		}
+	}
+	return nil
+}
+
+func (x *ControllerMessage) GetSlurm() *SlurmSettings {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_Slurm); ok {
+			return x.Slurm
+		}
+	}
+	return nil
+}
+
 func (x *ControllerMessage) GetCall() *CommandCall {
 	if x != nil {
 		if x, ok := x.Kind.(*ControllerMessage_Call); ok {
@@ -1133,6 +1238,14 @@ type ControllerMessage_TimeLimit struct {
 	TimeLimit *SetTimeLimit `protobuf:"bytes,40,opt,name=time_limit,json=timeLimit,proto3,oneof"`
 }
 
+type ControllerMessage_StartHost struct {
+	StartHost *Job `protobuf:"bytes,52,opt,name=start_host,json=startHost,proto3,oneof"` // run the job's prolog and hold its share of the node, unless that was done
+}
+
+type ControllerMessage_Slurm struct {
+	Slurm *SlurmSettings `protobuf:"bytes,53,opt,name=slurm,proto3,oneof"` // after the welcome, and when they change
+}
+
 type ControllerMessage_Call struct {
 	Call *CommandCall `protobuf:"bytes,110,opt,name=call,proto3,oneof"` // run a command of the agent's configuration
 }
@@ -1165,6 +1278,10 @@ func (*ControllerMessage_StepQuery) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_TimeLimit) isControllerMessage_Kind() {}
 
+func (*ControllerMessage_StartHost) isControllerMessage_Kind() {}
+
+func (*ControllerMessage_Slurm) isControllerMessage_Kind() {}
+
 func (*ControllerMessage_Call) isControllerMessage_Kind() {}
 
 type Welcome struct {
@@ -1180,7 +1297,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1309,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1322,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Welcome) GetLeader() string {
@@ -1256,7 +1373,7 @@ type Checks struct {
 
 func (x *Checks) Reset() {
 	*x = Checks{}
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1268,7 +1385,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1281,7 +1398,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Checks) GetList() []*ActiveCheck {
@@ -1324,7 +1441,7 @@ type ActiveCheck struct {
 
 func (x *ActiveCheck) Reset() {
 	*x = ActiveCheck{}
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1453,7 @@ func (x *ActiveCheck) String() string {
 func (*ActiveCheck) ProtoMessage() {}
 
 func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1466,7 @@ func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveCheck.ProtoReflect.Descriptor instead.
 func (*ActiveCheck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ActiveCheck) GetActivation() *Activation {
@@ -1391,7 +1508,7 @@ type LeaderTime struct {
 
 func (x *LeaderTime) Reset() {
 	*x = LeaderTime{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1403,7 +1520,7 @@ func (x *LeaderTime) String() string {
 func (*LeaderTime) ProtoMessage() {}
 
 func (x *LeaderTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1416,7 +1533,7 @@ func (x *LeaderTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderTime.ProtoReflect.Descriptor instead.
 func (*LeaderTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *LeaderTime) GetAskedAt() *timestamppb.Timestamp {
@@ -1448,7 +1565,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1460,7 +1577,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1473,7 +1590,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Launch) GetJob() *Job {
@@ -1537,7 +1654,7 @@ type LaunchComponent struct {
 
 func (x *LaunchComponent) Reset() {
 	*x = LaunchComponent{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1549,7 +1666,7 @@ func (x *LaunchComponent) String() string {
 func (*LaunchComponent) ProtoMessage() {}
 
 func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1562,7 +1679,7 @@ func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchComponent.ProtoReflect.Descriptor instead.
 func (*LaunchComponent) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *LaunchComponent) GetJob() *Job {
@@ -1588,17 +1705,18 @@ func (x *LaunchComponent) GetThreadsPerCore() []uint32 {
 
 // The specification's slurm block, as it was when a job was launched.
 type SlurmSettings struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Strict        bool                   `protobuf:"varint,1,opt,name=strict,proto3" json:"strict,omitempty"`
-	MpiDefault    string                 `protobuf:"bytes,2,opt,name=mpi_default,json=mpiDefault,proto3" json:"mpi_default,omitempty"` // empty: "auto"
-	ClusterName   string                 `protobuf:"bytes,3,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Strict          bool                   `protobuf:"varint,1,opt,name=strict,proto3" json:"strict,omitempty"`
+	MpiDefault      string                 `protobuf:"bytes,2,opt,name=mpi_default,json=mpiDefault,proto3" json:"mpi_default,omitempty"` // empty: "auto"
+	ClusterName     string                 `protobuf:"bytes,3,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
+	PropagateLimits string                 `protobuf:"bytes,4,opt,name=propagate_limits,json=propagateLimits,proto3" json:"propagate_limits,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1610,7 +1728,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1623,7 +1741,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -1647,6 +1765,13 @@ func (x *SlurmSettings) GetClusterName() string {
 	return ""
 }
 
+func (x *SlurmSettings) GetPropagateLimits() string {
+	if x != nil {
+		return x.PropagateLimits
+	}
+	return ""
+}
+
 // Terminates a job: SIGTERM, then SIGKILL after the kill wait, to all its processes. An agent that does not know
 // the job reports nothing.
 type Terminate struct {
@@ -1656,13 +1781,14 @@ type Terminate struct {
 	Why           string                 `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
 	Cause         KillCause              `protobuf:"varint,4,opt,name=cause,proto3,enum=rowel.v1.KillCause" json:"cause,omitempty"`
 	Confirm       bool                   `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"` // list the attempt in JobReports.cleared once nothing of it is left on the node
+	Exit          *JobExit               `protobuf:"bytes,6,opt,name=exit,proto3" json:"exit,omitempty"`        // not set: unknown
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1800,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1813,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -1725,6 +1851,13 @@ func (x *Terminate) GetConfirm() bool {
 	return false
 }
 
+func (x *Terminate) GetExit() *JobExit {
+	if x != nil {
+		return x.Exit
+	}
+	return nil
+}
+
 // Replace the time limit of a running job. It may be repeated.
 type SetTimeLimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1738,7 +1871,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +1883,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +1896,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -1804,7 +1937,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1949,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1962,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -1851,7 +1984,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +1996,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +2009,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -1913,7 +2046,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1925,7 +2058,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +2071,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -1980,7 +2113,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1992,7 +2125,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2005,7 +2138,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -2036,7 +2169,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2181,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2194,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -2108,7 +2241,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2253,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2266,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -2156,7 +2289,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2168,7 +2301,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2181,7 +2314,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -2234,7 +2367,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"stepAnswer\x124\n" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xba\x03\n" +
+	"\x04kind\"\x91\x04\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2247,7 +2380,9 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05steps\x18\n" +
 	" \x01(\v2\x15.rowel.v1.StepSupportR\x05steps\x12%\n" +
 	"\x0eunequal_shares\x182 \x01(\bR\runequalShares\x12\x16\n" +
-	"\x06epilog\x183 \x01(\bR\x06epilog\x12\x1a\n" +
+	"\x06epilog\x183 \x01(\bR\x06epilog\x12.\n" +
+	"\x13hooks_at_allocation\x184 \x01(\bR\x11hooksAtAllocation\x12%\n" +
+	"\x0eslurm_settings\x185 \x01(\bR\rslurmSettings\x12\x1a\n" +
 	"\bcommands\x18n \x03(\tR\bcommands\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
@@ -2275,13 +2410,18 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12)\n" +
 	"\x10cpu_milliseconds\x18\x03 \x01(\x03R\x0fcpuMilliseconds\x12!\n" +
 	"\fmemory_bytes\x18\x04 \x01(\x04R\vmemoryBytes\x12$\n" +
-	"\x03gpu\x18\x05 \x01(\v2\x12.rowel.v1.GpuUsageR\x03gpu\"\xc2\x01\n" +
+	"\x03gpu\x18\x05 \x01(\v2\x12.rowel.v1.GpuUsageR\x03gpu\"\xf1\x01\n" +
 	"\n" +
 	"JobReports\x12-\n" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
 	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepReportR\x05steps\x12)\n" +
 	"\x05exits\x18\x03 \x03(\v2\x13.rowel.v1.JobReportR\x05exits\x12.\n" +
-	"\acleared\x18\x04 \x03(\v2\x14.rowel.v1.RunningJobR\acleared\"\x86\x06\n" +
+	"\acleared\x18\x04 \x03(\v2\x14.rowel.v1.RunningJobR\acleared\x12-\n" +
+	"\bstatuses\x18\x05 \x03(\v2\x11.rowel.v1.JobExitR\bstatuses\"p\n" +
+	"\aJobExit\x12&\n" +
+	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
+	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xe7\x06\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -2302,7 +2442,10 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"step_query\x18\x1e \x01(\v2\x13.rowel.v1.StepQueryH\x00R\tstepQuery\x127\n" +
 	"\n" +
-	"time_limit\x18( \x01(\v2\x16.rowel.v1.SetTimeLimitH\x00R\ttimeLimit\x12+\n" +
+	"time_limit\x18( \x01(\v2\x16.rowel.v1.SetTimeLimitH\x00R\ttimeLimit\x12.\n" +
+	"\n" +
+	"start_host\x184 \x01(\v2\r.rowel.v1.JobH\x00R\tstartHost\x12/\n" +
+	"\x05slurm\x185 \x01(\v2\x17.rowel.v1.SlurmSettingsH\x00R\x05slurm\x12+\n" +
 	"\x04call\x18n \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04callB\x06\n" +
 	"\x04kind\"\xc9\x01\n" +
 	"\aWelcome\x12\x16\n" +
@@ -2342,18 +2485,20 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
-	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\"k\n" +
+	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\"\x96\x01\n" +
 	"\rSlurmSettings\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +
 	"mpiDefault\x12!\n" +
-	"\fcluster_name\x18\x03 \x01(\tR\vclusterName\"\x8e\x01\n" +
+	"\fcluster_name\x18\x03 \x01(\tR\vclusterName\x12)\n" +
+	"\x10propagate_limits\x18\x04 \x01(\tR\x0fpropagateLimits\"\xb5\x01\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\tR\x03why\x12)\n" +
 	"\x05cause\x18\x04 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\x12\x18\n" +
-	"\aconfirm\x18\x05 \x01(\bR\aconfirm\"w\n" +
+	"\aconfirm\x18\x05 \x01(\bR\aconfirm\x12%\n" +
+	"\x04exit\x18\x06 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\"w\n" +
 	"\fSetTimeLimit\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -2422,7 +2567,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 25)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 26)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -2435,42 +2580,43 @@ var (
 		(*Measurements)(nil),          // 8: rowel.v1.Measurements
 		(*JobMeasurement)(nil),        // 9: rowel.v1.JobMeasurement
 		(*JobReports)(nil),            // 10: rowel.v1.JobReports
-		(*ControllerMessage)(nil),     // 11: rowel.v1.ControllerMessage
-		(*Welcome)(nil),               // 12: rowel.v1.Welcome
-		(*Checks)(nil),                // 13: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 14: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 15: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 16: rowel.v1.Launch
-		(*LaunchComponent)(nil),       // 17: rowel.v1.LaunchComponent
-		(*SlurmSettings)(nil),         // 18: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 19: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 20: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 21: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 22: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 23: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 24: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 25: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 26: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 27: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 28: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 29: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 30: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 31: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 32: rowel.v1.RegisterNode
-		(*AgentSettings)(nil),         // 33: rowel.v1.AgentSettings
-		(*StepSupport)(nil),           // 34: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 35: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 36: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 37: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 38: rowel.v1.JobReport
-		(*StepReport)(nil),            // 39: rowel.v1.StepReport
-		(*StepJob)(nil),               // 40: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 41: rowel.v1.StepQuery
-		(*CommandCall)(nil),           // 42: rowel.v1.CommandCall
-		(*Activation)(nil),            // 43: rowel.v1.Activation
-		(*Job)(nil),                   // 44: rowel.v1.Job
-		(*Payload)(nil),               // 45: rowel.v1.Payload
-		(*StepRange)(nil),             // 46: rowel.v1.StepRange
+		(*JobExit)(nil),               // 11: rowel.v1.JobExit
+		(*ControllerMessage)(nil),     // 12: rowel.v1.ControllerMessage
+		(*Welcome)(nil),               // 13: rowel.v1.Welcome
+		(*Checks)(nil),                // 14: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 15: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 16: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 17: rowel.v1.Launch
+		(*LaunchComponent)(nil),       // 18: rowel.v1.LaunchComponent
+		(*SlurmSettings)(nil),         // 19: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 20: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 21: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 22: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 23: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 24: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 25: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 26: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 27: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 28: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 29: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 30: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 31: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 32: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 33: rowel.v1.RegisterNode
+		(*AgentSettings)(nil),         // 34: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 35: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 36: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 37: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 38: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 39: rowel.v1.JobReport
+		(*StepReport)(nil),            // 40: rowel.v1.StepReport
+		(*StepJob)(nil),               // 41: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 42: rowel.v1.StepQuery
+		(*Job)(nil),                   // 43: rowel.v1.Job
+		(*CommandCall)(nil),           // 44: rowel.v1.CommandCall
+		(*Activation)(nil),            // 45: rowel.v1.Activation
+		(*Payload)(nil),               // 46: rowel.v1.Payload
+		(*StepRange)(nil),             // 47: rowel.v1.StepRange
 	}
 )
 
@@ -2478,68 +2624,73 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
 	10, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	27, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	28, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	29, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	30, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	31, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	32, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	28, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	29, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	30, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	31, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	32, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	33, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,  // 9: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 10: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	21, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	33, // 12: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	34, // 13: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	31, // 14: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	35, // 15: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	22, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	34, // 12: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	35, // 13: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	32, // 14: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	36, // 15: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
 	8,  // 16: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
-	36, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	37, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
 	9,  // 18: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	37, // 19: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	38, // 20: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	39, // 21: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	38, // 22: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	38, // 19: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	39, // 20: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	40, // 21: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	39, // 22: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
 	6,  // 23: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	12, // 24: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	16, // 25: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	19, // 26: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	24, // 27: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	25, // 28: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	26, // 29: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	22, // 30: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	23, // 31: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	28, // 32: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	40, // 33: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	13, // 34: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	15, // 35: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	41, // 36: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	20, // 37: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	42, // 38: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	5,  // 39: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	13, // 40: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	14, // 41: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	14, // 42: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	43, // 43: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	31, // 44: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	31, // 45: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	44, // 46: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	45, // 47: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	18, // 48: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	17, // 49: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	44, // 50: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	0,  // 51: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	6,  // 52: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 53: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 54: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	46, // 55: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	44, // 56: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 57: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 58: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	11, // 59: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	59, // [59:60] is the sub-list for method output_type
-	58, // [58:59] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	11, // 24: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
+	6,  // 25: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
+	13, // 26: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	17, // 27: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	20, // 28: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	25, // 29: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	26, // 30: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	27, // 31: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	23, // 32: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	24, // 33: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	29, // 34: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	41, // 35: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	14, // 36: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	16, // 37: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	42, // 38: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	21, // 39: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	43, // 40: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	19, // 41: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	44, // 42: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	5,  // 43: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	14, // 44: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	15, // 45: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	15, // 46: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	45, // 47: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	32, // 48: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	32, // 49: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	43, // 50: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	46, // 51: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	19, // 52: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	18, // 53: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	43, // 54: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	0,  // 55: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	11, // 56: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 57: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 58: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 59: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	47, // 60: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	43, // 61: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 62: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 63: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	12, // 64: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	64, // [64:65] is the sub-list for method output_type
+	63, // [63:64] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -2563,7 +2714,7 @@ func file_core_wire_agent_proto_init() {
 		(*AgentMessage_StepAnswer)(nil),
 		(*AgentMessage_Outcome)(nil),
 	}
-	file_core_wire_agent_proto_msgTypes[8].OneofWrappers = []any{
+	file_core_wire_agent_proto_msgTypes[9].OneofWrappers = []any{
 		(*ControllerMessage_Welcome)(nil),
 		(*ControllerMessage_Launch)(nil),
 		(*ControllerMessage_Terminate)(nil),
@@ -2578,6 +2729,8 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_LeaderTime)(nil),
 		(*ControllerMessage_StepQuery)(nil),
 		(*ControllerMessage_TimeLimit)(nil),
+		(*ControllerMessage_StartHost)(nil),
+		(*ControllerMessage_Slurm)(nil),
 		(*ControllerMessage_Call)(nil),
 	}
 	type x struct{}
@@ -2586,7 +2739,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

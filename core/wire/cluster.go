@@ -28,7 +28,7 @@ func FromClusterSpec(s *core.ClusterSpec) ([]byte, error) {
 
 // FromSlurmSettings returns the message for agents, with the cluster's name filled in.
 func FromSlurmSettings(s core.SlurmSettings) *SlurmSettings {
-	return &SlurmSettings{Strict: s.Strict, MpiDefault: s.MPIDefault, ClusterName: s.Name()}
+	return &SlurmSettings{Strict: s.Strict, MpiDefault: s.MPIDefault, ClusterName: s.Name(), PropagateLimits: s.PropagateLimits}
 }
 
 // ToClusterSpec reads what FromClusterSpec wrote. A key that this version does not know is

@@ -251,6 +251,8 @@ type RunJob struct {
 	Host              bool                   `protobuf:"varint,11,opt,name=host,proto3" json:"host,omitempty"`                                                   // the program is a task host, so the task prolog and epilog apply to its tasks instead
 	UnkillableTimeout *durationpb.Duration   `protobuf:"bytes,12,opt,name=unkillable_timeout,json=unkillableTimeout,proto3" json:"unkillable_timeout,omitempty"` // from SIGKILL to draining the node; 0: a minute
 	HostCommand       []string               `protobuf:"bytes,13,rep,name=host_command,json=hostCommand,proto3" json:"host_command,omitempty"`                   // what start_host runs
+	Slurm             *SlurmSettings         `protobuf:"bytes,14,opt,name=slurm,proto3" json:"slurm,omitempty"`                                                  // also for a host, whose launch has none; not set: unknown
+	WholeJob          *Job                   `protobuf:"bytes,15,opt,name=whole_job,json=wholeJob,proto3" json:"whole_job,omitempty"`                            // for the hooks of a host, whose launch has only a part of the job
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -376,7 +378,21 @@ func (x *RunJob) GetHostCommand() []string {
 	return nil
 }
 
-// The node's prolog and epilog programs. Each is a path, or empty.
+func (x *RunJob) GetSlurm() *SlurmSettings {
+	if x != nil {
+		return x.Slurm
+	}
+	return nil
+}
+
+func (x *RunJob) GetWholeJob() *Job {
+	if x != nil {
+		return x.WholeJob
+	}
+	return nil
+}
+
+// The node's prolog and epilog programs. Each is a path, or empty. Prolog and epilog are lists; see hook.Programs.
 type Hooks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Prolog        string                 `protobuf:"bytes,1,opt,name=prolog,proto3" json:"prolog,omitempty"`                           // before the job, as the agent's user
@@ -384,6 +400,7 @@ type Hooks struct {
 	TaskProlog    string                 `protobuf:"bytes,3,opt,name=task_prolog,json=taskProlog,proto3" json:"task_prolog,omitempty"` // before the job's program and each task, with the same user and environment
 	TaskEpilog    string                 `protobuf:"bytes,4,opt,name=task_epilog,json=taskEpilog,proto3" json:"task_epilog,omitempty"`
 	Timeout       *durationpb.Duration   `protobuf:"bytes,5,opt,name=timeout,proto3" json:"timeout,omitempty"` // of each
+	Serial        bool                   `protobuf:"varint,6,opt,name=serial,proto3" json:"serial,omitempty"`  // one prolog or epilog at a time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -451,6 +468,13 @@ func (x *Hooks) GetTimeout() *durationpb.Duration {
 		return x.Timeout
 	}
 	return nil
+}
+
+func (x *Hooks) GetSerial() bool {
+	if x != nil {
+		return x.Serial
+	}
+	return false
 }
 
 // The CPUs and devices of a node that a job has, by number. It is set if the node binds jobs to CPUs, or has
@@ -770,6 +794,7 @@ type EndJob struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Report        *JobReport             `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
 	Cause         KillCause              `protobuf:"varint,2,opt,name=cause,proto3,enum=rowel.v1.KillCause" json:"cause,omitempty"` // unspecified: it follows from the report
+	Exit          *JobExit               `protobuf:"bytes,3,opt,name=exit,proto3" json:"exit,omitempty"`                            // as in Terminate
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -818,6 +843,13 @@ func (x *EndJob) GetCause() KillCause {
 	return KillCause_KILL_CAUSE_UNSPECIFIED
 }
 
+func (x *EndJob) GetExit() *JobExit {
+	if x != nil {
+		return x.Exit
+	}
+	return nil
+}
+
 type ShimNews struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Kind:
@@ -829,6 +861,7 @@ type ShimNews struct {
 	//	*ShimNews_Exited
 	//	*ShimNews_SpoolFailure
 	Kind          isShimNews_Kind `protobuf_oneof:"kind"`
+	Status        *JobExit        `protobuf:"bytes,21,opt,name=status,proto3" json:"status,omitempty"` // with exited
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -920,6 +953,13 @@ func (x *ShimNews) GetSpoolFailure() *SpoolFailure {
 		if x, ok := x.Kind.(*ShimNews_SpoolFailure); ok {
 			return x.SpoolFailure
 		}
+	}
+	return nil
+}
+
+func (x *ShimNews) GetStatus() *JobExit {
+	if x != nil {
+		return x.Status
 	}
 	return nil
 }
@@ -1097,7 +1137,7 @@ var File_core_wire_shim_proto protoreflect.FileDescriptor
 
 const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x19core/wire/step_link.proto\x1a\x1bcore/wire/step_record.proto\"\xf2\x03\n" +
+	"\x14core/wire/shim.proto\x12\browel.v1\x1a\x15core/wire/agent.proto\x1a\x13core/wire/log.proto\x1a\x14core/wire/step.proto\x1a\x19core/wire/step_link.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\x1a\x1egoogle/protobuf/duration.proto\"\xf2\x03\n" +
 	"\vShimRequest\x12$\n" +
 	"\x03run\x18\x01 \x01(\v2\x10.rowel.v1.RunJobH\x00R\x03run\x12$\n" +
 	"\x03end\x18\x02 \x01(\v2\x10.rowel.v1.EndJobH\x00R\x03end\x120\n" +
@@ -1113,7 +1153,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x04move\x18\f \x01(\v2\x11.rowel.v1.MoveJobH\x00R\x04move\x122\n" +
 	"\n" +
 	"lost_nodes\x18\x14 \x01(\v2\x11.rowel.v1.StepJobH\x00R\tlostNodesB\x06\n" +
-	"\x04kind\"\xef\x03\n" +
+	"\x04kind\"\xca\x04\n" +
 	"\x06RunJob\x12(\n" +
 	"\x06launch\x18\x01 \x01(\v2\x10.rowel.v1.LaunchR\x06launch\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x126\n" +
@@ -1129,7 +1169,9 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	" \x03(\tR\tcontainer\x12\x12\n" +
 	"\x04host\x18\v \x01(\bR\x04host\x12H\n" +
 	"\x12unkillable_timeout\x18\f \x01(\v2\x19.google.protobuf.DurationR\x11unkillableTimeout\x12!\n" +
-	"\fhost_command\x18\r \x03(\tR\vhostCommand\"\xae\x01\n" +
+	"\fhost_command\x18\r \x03(\tR\vhostCommand\x12-\n" +
+	"\x05slurm\x18\x0e \x01(\v2\x17.rowel.v1.SlurmSettingsR\x05slurm\x12*\n" +
+	"\twhole_job\x18\x0f \x01(\v2\r.rowel.v1.JobR\bwholeJob\"\xc6\x01\n" +
 	"\x05Hooks\x12\x16\n" +
 	"\x06prolog\x18\x01 \x01(\tR\x06prolog\x12\x16\n" +
 	"\x06epilog\x18\x02 \x01(\tR\x06epilog\x12\x1f\n" +
@@ -1137,7 +1179,8 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"taskProlog\x12\x1f\n" +
 	"\vtask_epilog\x18\x04 \x01(\tR\n" +
 	"taskEpilog\x123\n" +
-	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\"\x89\x04\n" +
+	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
+	"\x06serial\x18\x06 \x01(\bR\x06serial\"\x89\x04\n" +
 	"\x05Share\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12*\n" +
 	"\adevices\x18\x02 \x03(\v2\x10.rowel.v1.DeviceR\adevices\x12\x1d\n" +
@@ -1173,10 +1216,11 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
 	"visible_id\x18\x05 \x01(\tR\tvisibleId\x12\x1d\n" +
 	"\n" +
-	"numa_nodes\x18\x06 \x03(\rR\tnumaNodes\"`\n" +
+	"numa_nodes\x18\x06 \x03(\rR\tnumaNodes\"\x87\x01\n" +
 	"\x06EndJob\x12+\n" +
 	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x12)\n" +
-	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\"\xc0\x02\n" +
+	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\x12%\n" +
+	"\x04exit\x18\x03 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\"\xeb\x02\n" +
 	"\bShimNews\x12+\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.rowel.v1.ShimHelloH\x00R\x05hello\x12+\n" +
 	"\x05ended\x18\x02 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x05ended\x12+\n" +
@@ -1184,7 +1228,8 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\vstep_answer\x18\x04 \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
 	"stepAnswer\x12-\n" +
 	"\x06exited\x18\x05 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x06exited\x12=\n" +
-	"\rspool_failure\x18\x14 \x01(\v2\x16.rowel.v1.SpoolFailureH\x00R\fspoolFailureB\x06\n" +
+	"\rspool_failure\x18\x14 \x01(\v2\x16.rowel.v1.SpoolFailureH\x00R\fspoolFailure\x12)\n" +
+	"\x06status\x18\x15 \x01(\v2\x11.rowel.v1.JobExitR\x06statusB\x06\n" +
 	"\x04kind\"P\n" +
 	"\fSpoolFailure\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\x12*\n" +
@@ -1230,10 +1275,13 @@ var (
 		(*StepJob)(nil),             // 16: rowel.v1.StepJob
 		(*Launch)(nil),              // 17: rowel.v1.Launch
 		(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
-		(*JobReport)(nil),           // 19: rowel.v1.JobReport
-		KillCause(0),                // 20: rowel.v1.KillCause
-		(*StepAnswer)(nil),          // 21: rowel.v1.StepAnswer
-		(*StepRecord)(nil),          // 22: rowel.v1.StepRecord
+		(*SlurmSettings)(nil),       // 19: rowel.v1.SlurmSettings
+		(*Job)(nil),                 // 20: rowel.v1.Job
+		(*JobReport)(nil),           // 21: rowel.v1.JobReport
+		KillCause(0),                // 22: rowel.v1.KillCause
+		(*JobExit)(nil),             // 23: rowel.v1.JobExit
+		(*StepAnswer)(nil),          // 24: rowel.v1.StepAnswer
+		(*StepRecord)(nil),          // 25: rowel.v1.StepRecord
 	}
 )
 
@@ -1253,26 +1301,30 @@ var file_core_wire_shim_proto_depIdxs = []int32{
 	3,  // 12: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
 	2,  // 13: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
 	18, // 14: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
-	18, // 15: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
-	5,  // 16: rowel.v1.Share.devices:type_name -> rowel.v1.Device
-	15, // 17: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
-	3,  // 18: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
-	19, // 19: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
-	20, // 20: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
-	9,  // 21: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
-	19, // 22: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
-	13, // 23: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
-	21, // 24: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
-	19, // 25: rowel.v1.ShimNews.exited:type_name -> rowel.v1.JobReport
-	8,  // 26: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
-	22, // 27: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
-	15, // 28: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 29: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	19, // 15: rowel.v1.RunJob.slurm:type_name -> rowel.v1.SlurmSettings
+	20, // 16: rowel.v1.RunJob.whole_job:type_name -> rowel.v1.Job
+	18, // 17: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
+	5,  // 18: rowel.v1.Share.devices:type_name -> rowel.v1.Device
+	15, // 19: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
+	3,  // 20: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
+	21, // 21: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
+	22, // 22: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
+	23, // 23: rowel.v1.EndJob.exit:type_name -> rowel.v1.JobExit
+	9,  // 24: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
+	21, // 25: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
+	13, // 26: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
+	24, // 27: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
+	21, // 28: rowel.v1.ShimNews.exited:type_name -> rowel.v1.JobReport
+	8,  // 29: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
+	23, // 30: rowel.v1.ShimNews.status:type_name -> rowel.v1.JobExit
+	25, // 31: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
+	15, // 32: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	3,  // 33: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -1285,6 +1337,7 @@ func file_core_wire_shim_proto_init() {
 	file_core_wire_step_proto_init()
 	file_core_wire_step_link_proto_init()
 	file_core_wire_step_record_proto_init()
+	file_core_wire_types_proto_init()
 	file_core_wire_shim_proto_msgTypes[0].OneofWrappers = []any{
 		(*ShimRequest_Run)(nil),
 		(*ShimRequest_End)(nil),

@@ -20,7 +20,7 @@ var parts = []part{
 		"core/inputfile":           0,
 		"sdk":                      1,
 		"plugins":                  2,
-		"core/internal/plugindata": 2, "core/internal/program": 1,
+		"core/internal/plugindata": 2, "core/internal/jobenv": 1, "core/internal/program": 2,
 		"core/plugin":     3,
 		"core/activation": 4, "core/recording": 4, "core/shadow": 4,
 	}},

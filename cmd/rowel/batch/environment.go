@@ -68,7 +68,7 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 			chosen["ROWEL_GET_USER_ENV"] = r.loginTimeout
 		}
 	}
-	maps.Copy(chosen, r.passedOn(by.Limits))
+	r.passLimits(chosen, by.Limits)
 	maps.Copy(chosen, r.contained)
 	notes = r.guardContainer(chosen)
 	for name, value := range chosen {

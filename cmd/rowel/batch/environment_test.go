@@ -149,7 +149,10 @@ func TestPropagateChoosesSoftLimits(t *testing.T) {
 		"--propagate=NONE":       {},
 	} {
 		got := []string{}
-		for name := range apply(t, option).passedOn(limits) {
+		passed := map[string]string{}
+		apply(t, option).passLimits(passed, limits)
+		delete(passed, "ROWEL_RLIMITS")
+		for name := range passed {
 			if limit, ok := strings.CutPrefix(name, "SLURM_RLIMIT_"); ok {
 				got = append(got, limit)
 			}

@@ -187,7 +187,7 @@ func TestASignalIsReadAsSbatchDoes(t *testing.T) {
 func TestOptionsRefuseWhatCannotBe(t *testing.T) {
 	for _, option := range []string{
 		"--nodes=4-2", "--nodes=0", "--nodes=1-", "--mail-type=SOON", "--open-mode=x", "--kill-on-invalid-dep=maybe", "--nodelist=n[", "--nodefile=/missing",
-		"--begin=soon", "--gpus=x:y:z", "--threads-per-core=0", "--hint=fast", "--propagate=RSS", "--tres-per-task=bb=1", "--tres-per-task=cpu", "--nice=-5",
+		"--begin=soon", "--gpus=x:y:z", "--threads-per-core=0", "--hint=fast", "--propagate=RAM", "--tres-per-task=bb=1", "--tres-per-task=cpu", "--nice=-5",
 	} {
 		if err := New(testNow).try(option); err == nil {
 			t.Errorf("%s was accepted", option)

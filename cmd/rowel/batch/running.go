@@ -2,6 +2,7 @@ package batch
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -58,7 +59,7 @@ func runOptions() []Option {
 		{
 			Name: "propagate", Value: "LIMITS", Bare: "ALL", Variable: "SBATCH_PROPAGATE",
 			Usage: "ulimits to copy from your shell: ALL, NONE, or any of " + strings.Join(shellLimits, ", ") +
-				" (default: the first four)",
+				" (default: slurm.propagate_limits of the specification, or the first four)",
 			set: func(r *Request, v string) error { return r.setPropagate(v) },
 		},
 		{
@@ -103,7 +104,7 @@ func (r *Request) TakeInput() (in Input) {
 
 // shellLimits are the soft limits that a job can get from the shell that submits it. Without --propagate those of files
 // that are open, processes and locked memory are left to the node: a login node's are often small, and a job needs more.
-var shellLimits = []string{"CORE", "CPU", "FSIZE", "STACK", "MEMLOCK", "NOFILE", "NPROC"}
+var shellLimits = []string{"CORE", "CPU", "FSIZE", "STACK", "MEMLOCK", "NOFILE", "NPROC", "AS", "DATA", "RSS"}
 
 const usualLimits = 4 // the first
 
@@ -123,18 +124,31 @@ func (r *Request) setPropagate(text string) error {
 	return nil
 }
 
-// passedOn leaves out the limits that the job is not to have.
-func (r *Request) passedOn(limits []string) map[string]string {
+// passLimits adds the umask and the limits that the job is to have. Without --propagate it also adds all limits, from
+// which the node picks those of slurm.propagate_limits.
+func (r *Request) passLimits(to map[string]string, limits []string) {
+	const prefix, allVariable = "SLURM_RLIMIT_", "ROWEL_RLIMITS"
 	passed, wanted := variableMap(limits), r.propagate
 	if wanted == nil {
 		wanted = shellLimits[:usualLimits]
 	}
+	var all []string
 	for _, name := range shellLimits {
+		if value, known := passed[prefix+name]; known {
+			all = append(all, name+"="+value)
+		}
 		if !slices.Contains(wanted, name) {
-			delete(passed, "SLURM_RLIMIT_"+name)
+			delete(passed, prefix+name)
+		}
+		if r.propagate != nil {
+			delete(to, prefix+name) // of the job that submits
 		}
 	}
-	return passed
+	maps.Copy(to, passed)
+	delete(to, allVariable)
+	if r.propagate == nil && all != nil {
+		to[allVariable] = strings.Join(all, ",")
+	}
 }
 
 // newsOptions say who is told what, and when.

@@ -50,6 +50,9 @@ func (r *runner) run(ctx context.Context, node *core.Node) abi.CommandResult {
 		Env: []string{"SLURMD_NODENAME=" + node.Name},
 		Prepare: func(cmd *exec.Cmd) (err error) {
 			local, err = localnode.New(node, cmd.SysProcAttr.Credential)
+			if commands := r.Env[program.CommandsVariable]; err == nil && commands != "" {
+				local.LinkCommands(commands)
+			}
 			cmd.Env = append(cmd.Env, localnode.Variable+"="+string(local), "PATH="+string(local)+":"+r.Path())
 			return err
 		},

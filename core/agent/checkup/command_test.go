@@ -78,3 +78,14 @@ func TestEndOfClaimInterruptsCommands(t *testing.T) {
 		t.Errorf("the command finished: %+v", results)
 	}
 }
+
+func TestCheckDirectoryHasAllOfTheAgentsCommands(t *testing.T) {
+	commands := t.TempDir()
+	if err := os.Symlink("/bin/sh", commands+"/squeue"); err != nil {
+		t.Fatal(err)
+	}
+	c := Command{Argv: shell(`PATH=$ROWEL_CHECK_DIR squeue -c 'echo found'`), Env: map[string]string{"ROWEL_COMMANDS_DIR": commands}}
+	if got := newRunners([]Command{c})[""].run(t.Context(), &core.Node{Name: "n1"}); got.Stdout != "found\n" {
+		t.Errorf("got %+v", got)
+	}
+}

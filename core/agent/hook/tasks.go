@@ -13,19 +13,24 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
+	"github.com/rowelhq/rowel/core/internal/jobenv"
 )
 
 // Tasks are the programs that a node has run around each task, as its user.
 type Tasks struct {
 	Prolog, Epilog string        // paths; empty: none
 	Timeout        time.Duration // of each
+	Commands       string        // the directory that comes first in their PATH; empty: none
 }
 
 // Names of the variables by which the processes of a job know them.
 const (
-	prologVariable  = "ROWEL_HOOK_TASK_PROLOG"
-	epilogVariable  = "ROWEL_HOOK_TASK_EPILOG"
-	timeoutVariable = "ROWEL_HOOK_TIMEOUT"
+	prologVariable   = "ROWEL_HOOK_TASK_PROLOG"
+	epilogVariable   = "ROWEL_HOOK_TASK_EPILOG"
+	timeoutVariable  = "ROWEL_HOOK_TIMEOUT"
+	commandsVariable = "ROWEL_HOOK_COMMANDS"
 )
 
 // OfNode reports whether a variable says what hooks a node has: other nodes may have others.
@@ -39,7 +44,7 @@ func (t Tasks) Variables() (variables []string) {
 		}
 	}
 	if len(variables) > 0 {
-		variables = append(variables, timeoutVariable+"="+t.Timeout.String())
+		variables = append(variables, timeoutVariable+"="+t.Timeout.String(), commandsVariable+"="+t.Commands)
 	}
 	return variables
 }
@@ -47,7 +52,31 @@ func (t Tasks) Variables() (variables []string) {
 // Here returns the hooks of the node where this process is a part of a job.
 func Here() Tasks {
 	timeout, _ := time.ParseDuration(os.Getenv(timeoutVariable)) // not set: there are none
-	return Tasks{Prolog: os.Getenv(prologVariable), Epilog: os.Getenv(epilogVariable), Timeout: timeout}
+	return Tasks{Prolog: os.Getenv(prologVariable), Epilog: os.Getenv(epilogVariable), Timeout: timeout, Commands: os.Getenv(commandsVariable)}
+}
+
+// Environment returns the environment of the hooks for that of their task.
+func (t Tasks) Environment(task []string) []string {
+	if t.Commands == "" {
+		return slices.Clip(task)
+	}
+	path := "/usr/local/bin:/usr/bin:/bin"
+	for _, variable := range task {
+		if value, is := strings.CutPrefix(variable, "PATH="); is {
+			path = value
+		}
+	}
+	priority, _ := unix.Getpriority(unix.PRIO_PROCESS, 0) // 20 minus the nice value, which the task inherits
+	defaults := []string{"SLURM_CONF=" + jobenv.SlurmConf(), fmt.Sprint("SLURM_PRIO_PROCESS=", 20-priority)}
+	return jobenv.Merge([]string{"PATH=" + t.Commands + ":" + path}, task, defaults, ulimit.Variables(task))
+}
+
+// WithoutCommands removes that directory from a prolog's output, so that "export PATH=$PATH:..." does not pass it on.
+func (t Tasks) WithoutCommands(output string) string {
+	if t.Commands == "" {
+		return output
+	}
+	return strings.ReplaceAll(output, t.Commands+":", "")
 }
 
 // Before runs the prolog of a task and returns the environment that the task is to have. What the
@@ -60,7 +89,7 @@ func (t Tasks) Before(environment []string, directory string, out io.Writer) ([]
 	if err != nil {
 		return nil, fmt.Errorf("task prolog %s: %w", t.Prolog, err)
 	}
-	environment, printed := Amend(environment, said)
+	environment, printed := Amend(environment, t.WithoutCommands(said))
 	_, err = io.WriteString(out, printed)
 	return environment, err
 }
@@ -87,10 +116,10 @@ func (t Tasks) run(moment, path string, environment []string, directory string) 
 	defer output.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), t.Timeout)
 	defer cancel()
-	program := exec.CommandContext(ctx, path)
-	program.Dir, program.Env = directory, append(slices.Clip(environment), Moment(moment)...)
-	program.Stdout, program.Stderr = output, output
-	err = program.Run()
+	cmd := exec.CommandContext(ctx, path)
+	cmd.Dir, cmd.Env = directory, append(t.Environment(environment), Moment(moment)...)
+	cmd.Stdout, cmd.Stderr = output, output
+	err = cmd.Run()
 	if ctx.Err() != nil {
 		return "", fmt.Errorf("timed out after %v", t.Timeout)
 	}
@@ -102,5 +131,5 @@ func (t Tasks) run(moment, path string, environment []string, directory string) 
 	if err != nil {
 		return "", fmt.Errorf("read output: %w", err)
 	}
-	return string(text), Verdict(unix.WaitStatus(program.ProcessState.Sys().(syscall.WaitStatus)), string(text))
+	return string(text), Verdict(unix.WaitStatus(cmd.ProcessState.Sys().(syscall.WaitStatus)), string(text))
 }

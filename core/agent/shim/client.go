@@ -127,7 +127,12 @@ func (c *Client) End(report core.JobReport) error {
 
 // EndFor is End with the cause for the notice in the job's output.
 func (c *Client) EndFor(report core.JobReport, cause wire.KillCause) error {
-	end := &wire.EndJob{Report: wire.FromReport(report), Cause: cause}
+	return c.EndAfter(report, cause, nil)
+}
+
+// EndAfter is EndFor for a host, whose epilog is told how the job has exited on its first node.
+func (c *Client) EndAfter(report core.JobReport, cause wire.KillCause, exit *wire.JobExit) error {
+	end := &wire.EndJob{Report: wire.FromReport(report), Cause: cause, Exit: exit}
 	return c.send(&wire.ShimRequest{Kind: &wire.ShimRequest_End{End: end}})
 }
 

@@ -4,15 +4,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/internal/jobenv"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// unlimitedRunTime stands in for the time limit of a job without one in SLURM_JOB_END_TIME, as in Slurm.
-const unlimitedRunTime = 365 * 24 * time.Hour
 
 // Description holds what the variables of a running job are derived from. Only Job is required.
 type Description struct {
@@ -41,7 +38,7 @@ func (d Description) Variables() []string {
 		v.set("CLUSTER_NAME", name)
 	}
 	if start := d.Job.StartedAt; !start.IsZero() {
-		end := start.Add(unlimitedRunTime)
+		end := start.Add(jobenv.UnlimitedRunTime)
 		if limit := d.Job.Spec.TimeLimit; limit != core.Unlimited {
 			end = start.Add(limit + d.Job.Paused().Earlier)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -33,7 +34,7 @@ func TestScriptHasTheVariablesOfEachComponent(t *testing.T) {
 }
 
 func TestPrologKnowsItsComponent(t *testing.T) {
-	got := (&job{info: component(1, "b"), node: "b"}).nodeHook().environment
+	got := (&job{info: component(1, "b"), node: "b", spool: spool.At("/spool")}).nodeHookVariables()
 	for _, want := range []string{"SLURM_JOB_ID=8", "SLURM_HET_JOB_ID=7", "SLURM_HET_JOB_OFFSET=1"} {
 		if !slices.Contains(got, want) {
 			t.Errorf("%s is missing in %q", want, got)

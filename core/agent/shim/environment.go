@@ -7,6 +7,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -30,8 +31,9 @@ type place struct {
 	threads []uint32 // per core on the job's nodes
 	slurm   *wire.SlurmSettings
 	hooks   hook.Tasks
-	script  bool // the process is a batch script
-	host    bool // the process runs tasks for callers
+	limits  string // slurm.propagate_limits
+	script  bool   // the process is a batch script
+	host    bool   // the process runs tasks for callers
 
 	components []Description // of a heterogeneous job
 }
@@ -50,6 +52,9 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	}
 	described = append(described, "SLURM_SUBMIT_DIR="+directory, "ROWEL_SUBMIT_DIR="+directory, recordVariable+"="+at.record, "SLURM_TMPDIR="+at.tmp, "ROWEL_TMPDIR="+at.tmp)
 	described = append(described, at.hooks.Variables()...)
+	if _, inherited := lookupVariable(submitted, ulimit.SettingVariable); inherited || at.limits != "" {
+		described = append(described, ulimit.SettingVariable+"="+at.limits)
+	}
 
 	environment := make([]string, 0, len(submitted)+len(described)+7)
 	for _, variable := range bind.WithoutOtherGPUs(submitted, at.share) {

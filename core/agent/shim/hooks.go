@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,9 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/internal/jobenv"
+	"github.com/rowelhq/rowel/core/internal/localsock"
+	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -22,13 +26,15 @@ import (
 func (j *job) runHook(moment, path string, c command) (output string, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("%s %s on %s: %w", strings.Split(moment, "_")[0], path, j.node, err)
+			err = fmt.Errorf("%s %s on %s: %w", hookName(moment), path, j.node, err)
 		}
 	}()
 	c.path, c.argv = path, []string{path}
 	c.environment = append(slices.Clip(c.environment), hook.Moment(moment)...)
 	return j.capture(c, j.order.GetHooks().GetTimeout().AsDuration(), hook.MaxOutput)
 }
+
+func hookName(moment string) string { return strings.Split(moment, "_")[0] }
 
 // capture runs a command before or after the job's own processes, and returns up to most bytes of its output.
 func (j *job) capture(c command, limit time.Duration, most int64) (output string, err error) {
@@ -62,19 +68,59 @@ func (j *job) capture(c command, limit time.Duration, most int64) (output string
 	return string(text), hook.Verdict(status, string(text))
 }
 
-// nodeHook returns how prolog and epilog run: as the agent's user, and told about the job
-// but with nothing of its own environment, which they must not trust.
-func (j *job) nodeHook(more ...string) command {
-	d := Description{Job: j.info, Slurm: &wire.SlurmSettings{ClusterName: j.order.GetLaunch().GetSlurm().GetClusterName()}}
-	environment := append(describeJob(d, j.node, false), bind.HookVariables(j.order.GetShare())...)
-	environment = append(environment, "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-		"SLURM_JOB_WORK_DIR="+j.info.Spec.WorkDir)
-	if leader := j.info.HetLeader(); leader != 0 {
-		offset := number(uint64(j.info.Spec.On().HetOffset))
-		environment = append(environment, "SLURM_HET_JOB_ID="+leader.String(), "SLURM_HET_JOB_OFFSET="+offset,
-			"SLURM_PACK_JOB_ID="+leader.String(), "SLURM_PACK_JOB_OFFSET="+offset)
+// nodeHookVariables tell prolog and epilog about the job, but nothing of its own environment, which they must not trust.
+func (j *job) nodeHookVariables() []string {
+	info, slurm := j.info, j.order.GetSlurm()
+	if whole := j.order.GetWholeJob(); whole != nil {
+		if record, err := wire.ToJob(whole); err == nil { // the agent has read it
+			info = record
+		}
 	}
-	return command{directory: "/", environment: append(environment, more...)}
+	daemon := program.Daemon{Commands: j.spool.CommandsDir(), Socket: localsock.InSpool(j.spool.Dir())}
+	d := Description{Job: info, Slurm: &wire.SlurmSettings{ClusterName: slurm.GetClusterName()}}
+	first, second := describeJob(d, j.node, false), []string(jobenv.Of(info, slurm.GetClusterName()))
+	if slurm.GetStrict() { // for the folded list of nodes
+		first, second = second, first
+	}
+	return jobenv.Merge(daemon.Variables(nil), first, second, bind.HookVariables(j.order.GetShare()))
+}
+
+// runNodeHooks runs the programs of the prolog or epilog as the agent's user, until one fails.
+func (j *job) runNodeHooks(moment, list string, more []string) error {
+	programs, err := hook.Programs(list)
+	if err != nil {
+		return fmt.Errorf("%s on %s: %w", hookName(moment), j.node, err)
+	}
+	if j.order.GetHooks().GetSerial() {
+		lock, err := lockHooks(j.spool.Dir())
+		if err != nil {
+			return fmt.Errorf("%s on %s: %w", hookName(moment), j.node, err)
+		}
+		defer lock.Close()
+	}
+	c := command{directory: "/", environment: append(j.nodeHookVariables(), more...)}
+	for _, path := range programs {
+		if _, err := j.runHook(moment, path, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// lockHooks waits until no other shim runs a prolog or epilog. Closing the file releases the lock.
+func lockHooks(spool string) (*os.File, error) {
+	file, err := os.OpenFile(filepath.Join(spool, "hooks.lock"), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	for err = unix.EINTR; err == unix.EINTR; {
+		err = unix.Flock(int(file.Fd()), unix.LOCK_EX)
+	}
+	if err != nil {
+		_ = file.Close()
+		return nil, fmt.Errorf("lock %s: %w", file.Name(), err)
+	}
+	return file, nil
 }
 
 // unfitNode is the end of an attempt that never began: its node is no good, until
@@ -88,37 +134,56 @@ func unfitNode(err error) core.JobReport {
 
 // runProlog prepares the node for the job.
 func (j *job) runProlog() error {
-	path := j.order.GetHooks().GetProlog()
-	if path == "" {
+	list := j.order.GetHooks().GetProlog()
+	if list == "" {
 		return nil
 	}
-	_, err := j.runHook(hook.Prolog, path, j.nodeHook())
-	return err
+	return j.runNodeHooks(hook.Prolog, list, nil)
 }
 
 // runEpilog cleans up after the job, and drains the node if that fails.
 func (j *job) runEpilog(report *core.JobReport) {
-	path := j.order.GetHooks().GetEpilog()
-	if path == "" {
+	list := j.order.GetHooks().GetEpilog()
+	if list == "" {
 		return
 	}
+	exit := j.exit.Load()
+	if nodeIndex(j.info, j.node) == 0 {
+		exit = &wire.JobExit{Job: j.attempt.Message(), Status: jobenv.Status(report.ExitCode, report.Signal), DerivedStatus: j.derived.Load()}
+	}
 	if j.exited != nil {
-		j.exited(j.stamp(*report))
+		j.exited(j.stamp(*report), exit)
 	}
-	var end []string
-	if nodeIndex(j.info, j.node) == 0 { // elsewhere nobody knows how the job ends
-		wait := report.ExitCode<<8 | report.Signal // as wait(2) gives it
-		end = []string{"SLURM_JOB_EXIT_CODE=" + number(uint64(uint32(wait))), fmt.Sprintf("SLURM_JOB_EXIT_CODE2=%d:%d", report.ExitCode, report.Signal)}
-	}
-	_, err := j.runHook(hook.Epilog, path, j.nodeHook(end...))
+	// As in Slurm, the status is 0 for a job that is ended before its script has exited.
+	err := j.runNodeHooks(hook.Epilog, list, jobenv.Exit(exit.GetStatus(), exit.GetDerivedStatus()))
 	if err != nil && report.Drain == "" {
 		report.Drain = err.Error()
 	}
 }
 
+// recordStep takes a finished step from the step manager, which calls it for one at a time.
+func (j *job) recordStep(record *wire.StepRecord) {
+	if core.StepID(record.GetStep()) != core.BatchStep {
+		j.derived.Store(max(j.derived.Load(), jobenv.Status(record.GetExitCode(), record.GetSignal())))
+	}
+	j.backlog.addStep(record)
+}
+
 // taskHooks returns what the processes of a job are to run around each task that they start.
-func taskHooks(hooks *wire.Hooks) hook.Tasks {
-	return hook.Tasks{Prolog: hooks.GetTaskProlog(), Epilog: hooks.GetTaskEpilog(), Timeout: hooks.GetTimeout().AsDuration()}
+func (j *job) taskHooks() hook.Tasks {
+	hooks := j.order.GetHooks()
+	return hook.Tasks{
+		Prolog: hooks.GetTaskProlog(), Epilog: hooks.GetTaskEpilog(), Timeout: hooks.GetTimeout().AsDuration(),
+		Commands: j.spool.CommandsDir(),
+	}
+}
+
+// runTaskHook runs the task prolog or epilog of the job's first process.
+func (j *job) runTaskHook(moment, path string, c command) (output string, err error) {
+	hooks := j.taskHooks()
+	c.environment = hooks.Environment(c.environment)
+	output, err = j.runHook(moment, path, c)
+	return hooks.WithoutCommands(output), err
 }
 
 // runTaskProlog lets the operator's program change what the job's first process sees.
@@ -127,7 +192,7 @@ func (j *job) runTaskProlog(c *command) error {
 	if path == "" || j.order.GetHost() {
 		return nil
 	}
-	said, err := j.runHook(hook.TaskProlog, path, *c)
+	said, err := j.runTaskHook(hook.TaskProlog, path, *c)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -44,7 +45,9 @@ type job struct {
 	steps    *steps // nil: the job has no step manager here
 	agent    newsTransport
 
-	exited func(core.JobReport) // tells the result before the epilog; may be nil
+	exited  func(core.JobReport, *wire.JobExit) // tells the result before the epilog; may be nil
+	exit    atomic.Pointer[wire.JobExit]        // for a host: how the job ended on its first node; nil: unknown
+	derived atomic.Uint32                       // the highest wait status of its steps
 
 	confinement confinement
 
@@ -195,7 +198,7 @@ func (j *job) work(acc account) core.JobReport {
 		j.syncer.schedule(j.attempt)
 	}
 	if path := j.order.GetHooks().GetTaskEpilog(); path != "" && !j.order.GetHost() {
-		if _, err := j.runHook(hook.TaskEpilog, path, c); err != nil {
+		if _, err := j.runTaskHook(hook.TaskEpilog, path, c); err != nil {
 			j.logger.Warn("task epilog failed", "job", j.attempt, "error", err) // the job is over as it was
 		}
 	}

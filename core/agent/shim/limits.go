@@ -8,21 +8,12 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
 )
 
-// umaskVariable and limitPrefix are how sbatch and `rowel submit` pass on the umask and
-// the soft limits of the shell that submitted: SLURM_UMASK=0022, SLURM_RLIMIT_CORE=0.
-const (
-	umaskVariable = "SLURM_UMASK"
-	limitPrefix   = "SLURM_RLIMIT_"
-)
-
-// processLimits are the limits that are passed on. Those of memory are left out: the
-// shim would have them too for a moment, and control groups limit a job's.
-var processLimits = map[string]int{
-	"CORE": unix.RLIMIT_CORE, "CPU": unix.RLIMIT_CPU, "FSIZE": unix.RLIMIT_FSIZE, "MEMLOCK": unix.RLIMIT_MEMLOCK,
-	"NOFILE": unix.RLIMIT_NOFILE, "NPROC": unix.RLIMIT_NPROC, "STACK": unix.RLIMIT_STACK,
-}
+// umaskVariable is how sbatch and `rowel submit` pass on the umask of the shell that submitted: SLURM_UMASK=0022.
+const umaskVariable = "SLURM_UMASK"
 
 // applyProcessLimits gives this process, and so the next that it starts, what a
 // submission's environment says. restore undoes it.
@@ -37,23 +28,36 @@ func applyProcessLimits(environment []string) (restore func(), err error) {
 		old := unix.Umask(mask)
 		undo = append(undo, func() { unix.Umask(old) })
 	}
-	for _, variable := range environment {
-		name, value, _ := strings.Cut(variable, "=")
-		resource, known := processLimits[strings.TrimPrefix(name, limitPrefix)]
-		soft, err := strconv.ParseUint(value, 10, 64)
-		if !known || !strings.HasPrefix(name, limitPrefix) || err != nil {
+	for resource, soft := range ulimit.Of(environment) {
+		if ulimit.OfMemory(resource) {
 			continue
 		}
 		var old syscall.Rlimit
 		if err := syscall.Getrlimit(resource, &old); err != nil {
-			return restore, fmt.Errorf("read limit %s: %w", name, err)
+			return restore, fmt.Errorf("read resource limit %d: %w", resource, err)
 		}
 		if err := syscall.Setrlimit(resource, &syscall.Rlimit{Cur: min(soft, old.Max), Max: old.Max}); err != nil {
-			return restore, fmt.Errorf("set limit %s: %w", variable, err)
+			return restore, fmt.Errorf("set resource limit %d to %d: %w", resource, soft, err)
 		}
 		undo = append(undo, func() { _ = syscall.Setrlimit(resource, &old) }) // it was allowed before
 	}
 	return restore, nil
+}
+
+// withMemoryLimits starts a command through "rowel task" if its limits on memory differ from the shim's. The shim could
+// not survive under them.
+func withMemoryLimits(c command) command {
+	wrapper := []string{"/proc/self/exe", "task"}
+	for resource, soft := range ulimit.Of(c.environment) {
+		var own unix.Rlimit
+		if ulimit.OfMemory(resource) && unix.Getrlimit(resource, &own) == nil && own.Cur != min(soft, own.Max) {
+			wrapper = append(wrapper, fmt.Sprintf("--limit=%d=%d", resource, min(soft, own.Max)))
+		}
+	}
+	if len(wrapper) > 2 {
+		c.path, c.argv = wrapper[0], slices.Concat(wrapper, []string{"--", c.path}, c.argv)
+	}
+	return c
 }
 
 // umaskOf returns the submitter's umask, if the environment has a valid one.

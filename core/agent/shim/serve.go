@@ -208,6 +208,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 			return err
 		}
 		if j := s.job; j != nil && j.attempt == spool.Reported(report) {
+			j.exit.Store(kind.End.GetExit())
 			go j.stopFor(report, kind.End.GetCause()) // it looks at every process of the machine
 		}
 	case *wire.ShimRequest_Suspend:
@@ -259,10 +260,10 @@ func (s *server) group(limits cgroup.Limits) (group *cgroup.Group, err error) {
 	return s.groups.Create(s.name, limits)
 }
 
-func (s *server) tellExit(result core.JobReport) {
+func (s *server) tellExit(result core.JobReport, status *wire.JobExit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.exit = &wire.ShimNews{Kind: &wire.ShimNews_Exited{Exited: wire.FromReport(result)}}
+	s.exit = &wire.ShimNews{Kind: &wire.ShimNews_Exited{Exited: wire.FromReport(result)}, Status: status}
 	s.tell(s.exit)
 }
 

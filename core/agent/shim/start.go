@@ -20,7 +20,7 @@ import (
 func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, err error) {
 	at := place{
 		node: j.node, record: j.spool.RecordPath(j.attempt), tmp: tmp, account: acc, share: j.order.GetShare(),
-		peers: j.order.GetLaunch().GetAddresses(), hooks: taskHooks(j.order.GetHooks()),
+		peers: j.order.GetLaunch().GetAddresses(), hooks: j.taskHooks(), limits: j.order.GetSlurm().GetPropagateLimits(),
 		threads: j.order.GetLaunch().GetThreadsPerCore(), slurm: j.order.GetLaunch().GetSlurm(),
 		script: len(j.payload.Script) > 0, host: j.order.GetHost(),
 	}
@@ -75,7 +75,7 @@ func (j *job) start(c command) (*process, error) {
 		return nil, nil
 	}
 	j.family.takeUsage() // that of hooks is not the job's
-	p, err := startProcess(j.family, c)
+	p, err := startProcess(j.family, withMemoryLimits(c))
 	if err != nil {
 		return nil, explainExec(err, c.path, j.payload.Script)
 	}

@@ -57,7 +57,7 @@ func newSteps(j *job) *steps {
 	s := &steps{job: j, callers: map[*net.UnixConn]int{}}
 	s.Manager = stepmgr.New(stepmgr.Config{
 		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Later: later, Slurm: launch.GetSlurm(), KillWait: j.killWait,
-		LimitMemory: j.order.GetControlGroups(), Hosts: j.agent, Kill: killSessions, Record: j.backlog.addStep,
+		LimitMemory: j.order.GetControlGroups(), Hosts: j.agent, Kill: killSessions, Record: j.recordStep,
 	})
 	return s
 }

@@ -111,6 +111,9 @@ func (s *Spool) scriptPath(a Attempt) string { return filepath.Join(s.dir, "scri
 // ShimDir returns where shims have their sockets.
 func (s *Spool) ShimDir() string { return filepath.Join(s.dir, "shims") }
 
+// CommandsDir returns the directory that comes first in the PATH of hooks and commands.
+func (s *Spool) CommandsDir() string { return filepath.Join(s.dir, "commands") }
+
 // SSHDir returns the directory with the sockets and records for ssh logins.
 func (s *Spool) SSHDir() string { return filepath.Join(s.dir, "ssh") }
 

@@ -5,10 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/hook"
@@ -138,21 +135,6 @@ func lookup(environment []string, name string) (value string, found bool) {
 
 // FileLimit returns the soft limit on open files of the shell that started this process. Go has raised the process's own.
 func FileLimit() uint64 { return spawn.FileLimit().Cur }
-
-// limitsOf returns the soft limits that srun has passed on from its shell.
-func limitsOf(environment []string) map[int]uint64 {
-	limits := map[int]uint64{}
-	for name, resource := range map[string]int{
-		"CORE": unix.RLIMIT_CORE, "CPU": unix.RLIMIT_CPU, "FSIZE": unix.RLIMIT_FSIZE, "MEMLOCK": unix.RLIMIT_MEMLOCK,
-		"NOFILE": unix.RLIMIT_NOFILE, "NPROC": unix.RLIMIT_NPROC, "STACK": unix.RLIMIT_STACK,
-	} {
-		text, _ := lookup(environment, "SLURM_RLIMIT_"+name)
-		if soft, err := strconv.ParseUint(text, 10, 64); err == nil {
-			limits[resource] = soft
-		}
-	}
-	return limits
-}
 
 // personal variables are the caller's wherever its tasks run. TMPDIR is, unless it is the temporary
 // directory that the job has on the caller's node.

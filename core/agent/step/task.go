@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
+	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -77,7 +78,7 @@ func (t *task) start(environment []string, binding bind.Task) error {
 	command := &spawn.Command{
 		Env: t.environment, Dir: c.directory, Files: t.descriptors, Terminal: c.order.GetTerminal() != nil,
 		PIDVariables: pidVariables, CPUs: binding.CPUs, MemoryMode: binding.MemoryMode, MemoryNodes: binding.MemoryNodes,
-		Umask: c.files.umask, Limits: limitsOf(t.environment),
+		Umask: c.files.umask, Limits: ulimit.Of(t.environment),
 	}
 	var err error
 	if command.Path, command.Args, err = t.program(); err != nil {

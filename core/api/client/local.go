@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -18,9 +19,13 @@ const agentRestart = 2 * time.Second
 
 // LocalAddress returns the address of a Unix socket on this machine, where the caller needs no credential. It prefers
 // a running controller's, then that of the agent that runs the calling job, then a login or compute node's agent. It
-// needs no environment variable. Without any socket it returns an Unavailable error.
+// needs no environment variable, but a controller's own commands get that controller's socket. Without any socket it returns an Unavailable error.
 func LocalAddress() (string, error) {
-	return findSocket(localsock.Controller, jobSocket(), localsock.LoginAgent, localsock.Agent)
+	daemon := os.Getenv(localsock.DaemonVariable)
+	if filepath.Base(daemon) == filepath.Base(localsock.Controller) { // its data directory need not be the default
+		return "unix:" + daemon, nil
+	}
+	return findSocket(localsock.Controller, cmp.Or(daemon, jobSocket()), localsock.LoginAgent, localsock.Agent)
 }
 
 func findSocket(controller, job string, agents ...string) (string, error) {

@@ -24,5 +24,8 @@ const RecordVariable = "ROWEL_JOB_RECORD"
 // OfRecord returns the API socket for the job with this value of RecordVariable.
 func OfRecord(record string) string { return InSpool(filepath.Dir(filepath.Dir(record))) }
 
+// DaemonVariable is set for the programs that a controller or an agent runs, to the daemon's API socket.
+const DaemonVariable = "ROWEL_DAEMON_SOCKET"
+
 // ShimName is the first word of a shim's command line. The last but one is the spool directory.
 const ShimName = "rowel-shim"

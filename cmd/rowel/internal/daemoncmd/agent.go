@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/agent/checkup"
+	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
@@ -127,7 +128,7 @@ func newAgent(
 	if err != nil {
 		return nil, err
 	}
-	return agent.New(agent.Config{
+	node, err := agent.New(agent.Config{
 		NodeName:    c.Name,
 		Controllers: controllers,
 		Labels:      c.Agent.Labels,
@@ -160,6 +161,10 @@ func newAgent(
 		Hardware:          hardwareOf(c),
 		Containers:        new(containerSettings(c.Containers)),
 	}, api.AgentDialer(options...), logger.Named("agent"))
+	if err != nil {
+		return nil, err
+	}
+	return node, linkCommands(c, spool.At(c.Spool()).CommandsDir())
 }
 
 func capacityOf(c *config.Config) (core.Resources, error) {

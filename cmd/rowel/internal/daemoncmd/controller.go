@@ -60,6 +60,9 @@ func runController(c *cli.Context) error {
 		return startError(err)
 	}
 	defer replica.Close()
+	if err := linkCommands(loaded, replica.CommandsDir()); err != nil {
+		return err
+	}
 	replica.Exit, replica.Reports, replica.Reload = guarded.Exit, guarded.Reports, reloader.Reload
 	replica.CompileInChild(compilePluginName)
 	return startError(replica.Run(ctx)) // plugins.policy is compiled after the start

@@ -148,6 +148,9 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 		return startError(err)
 	}
 	defer replica.Close()
+	if err := linkCommands(loaded, replica.CommandsDir()); err != nil {
+		return err
+	}
 	address := "unix:" + replica.SocketPath()
 	shareSocket := func() (func(), error) {
 		return func() {}, api.ShareControllerSocket(loaded.Spool(), replica.SocketPath())

@@ -22,7 +22,18 @@ func shellLimits() []string {
 	for _, limit := range []struct {
 		name     string
 		resource int
-	}{{"CORE", unix.RLIMIT_CORE}, {"CPU", unix.RLIMIT_CPU}, {"FSIZE", unix.RLIMIT_FSIZE}, {"STACK", unix.RLIMIT_STACK}, {"MEMLOCK", unix.RLIMIT_MEMLOCK}, {"NOFILE", unix.RLIMIT_NOFILE}, {"NPROC", unix.RLIMIT_NPROC}} {
+	}{
+		{"CORE", unix.RLIMIT_CORE},
+		{"CPU", unix.RLIMIT_CPU},
+		{"FSIZE", unix.RLIMIT_FSIZE},
+		{"STACK", unix.RLIMIT_STACK},
+		{"MEMLOCK", unix.RLIMIT_MEMLOCK},
+		{"NOFILE", unix.RLIMIT_NOFILE},
+		{"NPROC", unix.RLIMIT_NPROC},
+		{"AS", unix.RLIMIT_AS},
+		{"DATA", unix.RLIMIT_DATA},
+		{"RSS", unix.RLIMIT_RSS},
+	} {
 		var now unix.Rlimit
 		if err := unix.Getrlimit(limit.resource, &now); err == nil {
 			if limit.resource == unix.RLIMIT_NOFILE {

@@ -58,25 +58,52 @@ The links are: %s.`, strings.Join(slurmNames, ", ")),
 			"rowel slurm-links /usr/local/bin", command.ExitDone, "73 a link cannot be created", command.ExitUsage),
 		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
-			program, err := os.Executable()
-			if err != nil {
+			if err := link(c.Args().First(), linkTo); err != nil {
 				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
-			}
-			if companion := lite.Open(); companion != nil {
-				defer companion.Close()
-				program = companion.Path()
-			}
-			if err := os.MkdirAll(c.Args().First(), 0o755); err != nil {
-				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
-			}
-			for _, name := range slurmNames {
-				if err := linkTo(program, filepath.Join(c.Args().First(), name)); err != nil {
-					return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
-				}
 			}
 			return nil
 		},
 	}
+}
+
+// link creates a directory with a link for each of Slurm's commands.
+func link(dir string, create func(program, link string) error) error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	if companion := lite.Open(); companion != nil {
+		defer companion.Close()
+		program = companion.Path()
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	for _, name := range slurmNames {
+		if err := create(program, filepath.Join(dir, name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// LinkAll gives a daemon's own directory links for Slurm's commands and for rowel, which every user can run. It writes
+// nothing if they are up to date, so a daemon can restart on a full disk.
+func LinkAll(dir string) error {
+	replace := func(program, link string) error {
+		if target, _ := os.Readlink(link); target == program {
+			return nil
+		}
+		return renameio.Symlink(program, link)
+	}
+	self, err := os.Executable()
+	if err == nil {
+		err = link(dir, replace)
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.Chmod(dir, 0o755), replace(self, filepath.Join(dir, "rowel")))
 }
 
 // linkTo creates a symbolic link, or atomically replaces one that an earlier run made.

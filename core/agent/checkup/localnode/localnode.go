@@ -66,6 +66,14 @@ func (l Dir) populate(node *core.Node, owner *syscall.Credential) error {
 	return errors.Join(os.Chmod(l.path(nodeFile), 0o644), os.Chown(l.path(drainFile), int(owner.Uid), int(owner.Gid)))
 }
 
+// LinkCommands adds the commands of another directory. NHC has only this one in its PATH, and also calls squeue.
+func (l Dir) LinkCommands(dir string) {
+	entries, _ := os.ReadDir(dir) // an agent that is part of another program has none
+	for _, entry := range entries {
+		_ = os.Symlink(filepath.Join(dir, entry.Name()), l.path(entry.Name())) // scontrol and sinfo exist
+	}
+}
+
 // Node returns the node, which is drained only if this run has called Drain.
 func (l Dir) Node() (*core.Node, error) {
 	var node core.Node

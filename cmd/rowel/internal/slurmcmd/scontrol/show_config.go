@@ -43,7 +43,6 @@ JobFileAppend = 0
 KillOnBadExit = 0
 LaunchParameters = (null)
 LaunchType = launch/slurm
-PropagateResourceLimits = NONE
 ResumeRate = 0 nodes/min
 SchedulerParameters = (null)
 SchedulerTimeSlice = 1 sec
@@ -86,6 +85,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"AccountingStorageEnforce": either(len(spec.Users) > 0, "associations,limits,qos", "none"),
 		"PrivateData":              either(spec.Rights.OthersJobs != "", "jobs", "none"),
 		"MpiDefault":               cmp.Or(spec.Slurm.MPIDefault, core.MPIPMIx),
+		"PropagateResourceLimits":  cmp.Or(spec.Slurm.PropagateLimits, "CORE,CPU,FSIZE,STACK"),
 		"PreemptType":              preemptType, "PreemptMode": preemptMode,
 		"PriorityType": either(max(weights.Age, weights.FairShare, weights.JobSize, weights.Partition, weights.QOS) > 0,
 			"priority/multifactor", "priority/basic"),

@@ -50,12 +50,16 @@ func writeJobs(s *session, from *client.Client, jobs []*slurmjob.Job, cluster st
 	if err == nil && s.Bool("details") {
 		details, err = loadAssignments(s, from, jobs)
 	}
+	var settings core.SlurmSettings
+	if err == nil {
+		settings, err = from.SlurmSettings(s.ctx())
+	}
 	if err != nil {
 		return err
 	}
 	records := make([]record, len(jobs))
 	for i, j := range jobs {
-		records[i] = slices.Concat(jobState(j, s.now(), s.Bool("details")), jobResources(j, details), jobFiles(j))
+		records[i] = slices.Concat(jobState(j, s.now(), s.Bool("details")), jobResources(j, details, settings.SingleTRESLine), jobFiles(j))
 	}
 	return s.writeRecords("jobs", records)
 }
@@ -105,7 +109,7 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 }
 
 // jobResources adds a line for each node unless details is nil.
-func jobResources(j *slurmjob.Job, details jobAssignments) record {
+func jobResources(j *slurmjob.Job, details jobAssignments, singleTRES bool) record {
 	spec, on := j.Spec, j.Spec.On()
 	total, units, star := j.TRES(), slurmfmt.Units{}, slurmjob.Star
 	nodes := fmt.Sprint(j.NodeCount())
@@ -119,8 +123,8 @@ func jobResources(j *slurmjob.Job, details jobAssignments) record {
 				star(on.Layout.ThreadsPerCore)),
 		},
 		{"TRES", total.Format(units)}, // before Slurm 23.02, which has the next two instead
-		{"ReqTRES", slurmfmt.Requested(j.Job).Format(units)},
-		{"AllocTRES", orNull(slurmfmt.Allocated(j.Job).Format(units))},
+		{"ReqTRES", when(!singleTRES, slurmfmt.Requested(j.Job).Format(units))},
+		{"AllocTRES", when(!singleTRES, orNull(slurmfmt.Allocated(j.Job).Format(units)))},
 		{
 			"Socks/Node", star(on.Layout.Sockets),
 			"NtasksPerN:B:S:C", fmt.Sprintf("%d:0:%s:*", on.TasksPerNode, star(on.Layout.TasksPerSocket)), "CoreSpec", "*",

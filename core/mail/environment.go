@@ -1,0 +1,69 @@
+package mail
+
+import (
+	"context"
+	"math"
+	"os/user"
+	"strconv"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/jobenv"
+	"github.com/rowelhq/rowel/core/internal/program"
+)
+
+const systemPath = "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin"
+
+// environment completes a letter's variables with those that may take time to look up.
+func (o *Office) environment(ctx context.Context, l letter) []string {
+	variables := jobenv.Variables{"PATH=" + systemPath, "LANG=C.UTF-8"}
+	if o.config.Commands != "" {
+		daemon := program.Daemon{Commands: o.config.Commands, Socket: o.config.Socket}
+		variables = daemon.Variables(map[string]string{"PATH": systemPath, "LANG": "C.UTF-8"})
+	}
+	if job := l.job; job != nil {
+		variables.Set("CLUSTER_NAME", o.view().Rules().Spec().Slurm.ClusterName) // if it is set, jobs have it too
+		name := strconv.FormatUint(uint64(job.Spec.GID), 10)
+		if group, err := user.LookupGroupId(name); err == nil {
+			name = group.Name
+		}
+		variables.Set("JOB_GROUP", name)
+		o.setComponentNodes(&variables, job)
+	}
+	if l.final {
+		variables = append(variables, jobenv.Exit(jobenv.Status(l.job.ExitCode, l.job.Signal), o.derivedStatus(ctx, l.job))...)
+	}
+	return jobenv.Merge(variables, l.environment)
+}
+
+// setComponentNodes gives the leader of a heterogeneous job the nodes of all components.
+func (o *Office) setComponentNodes(variables *jobenv.Variables, job *core.Job) {
+	if job.HetLeader() != job.ID {
+		return
+	}
+	var names []string
+	for id := range job.Components() {
+		if component := o.view().Job(id); component != nil {
+			for _, on := range component.Placements {
+				names = append(names, on.Node)
+			}
+		}
+	}
+	variables.Set("HET_JOB_NODELIST", core.FoldHosts(names))
+	variables.Set("PACK_JOB_NODELIST", core.FoldHosts(names))
+}
+
+// derivedStatus returns the highest wait status of a job's steps.
+func (o *Office) derivedStatus(ctx context.Context, job *core.Job) (status uint32) {
+	from := core.StepKey{Job: job.ID, Attempt: job.Attempt}
+	for more := o.Steps != nil; more; {
+		var steps []core.Step
+		steps, more, _ = o.Steps.Steps(ctx, []core.JobID{job.ID}, from, math.MaxInt32) // the mail is sent all the same
+		for _, step := range steps {
+			if step.Attempt != job.Attempt || step.ID == core.BatchStep {
+				return status
+			}
+			status, from.ID = max(status, jobenv.Status(step.ExitCode, step.Signal)), step.ID+1
+		}
+	}
+	return status
+}
