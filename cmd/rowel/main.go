@@ -23,6 +23,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/jobcomp"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacct"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacctmgr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scancel"
@@ -143,6 +144,7 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.Broadcast(),
 		runcmd.Sattach(),
 		slurmcmd.SlurmLinks(),
+		jobcomp.Command(),
 
 		command.Completion(),
 		command.Complete(),

@@ -28,7 +28,7 @@ func Import() *cli.Command {
 			Usage:     "convert a Slurm configuration, or import a running Slurm",
 			ArgsUsage: "[SLURM.CONF | DIRECTORY]",
 			Description: command.Manual(`Reads slurm.conf (default: $SLURM_CONF, or /etc/slurm/slurm.conf) with its
-included files, and the gres.conf, topology.conf and cgroup.conf beside it. Writes spec.hcl, controller.hcl and one
+included files, and the gres.conf, cgroup.conf and topology files beside it. Writes spec.hcl, controller.hcl and one
 agent-NODE.hcl for each group of equal nodes. Every setting that is not carried over unchanged is printed and saved in
 report.txt, with its file, line and reason. A partition whose users cannot be determined is imported as inactive.
 Without --live, no cluster is contacted.
@@ -51,7 +51,7 @@ repeated, also after an interruption, and imports only what is new. Run it as ro
 					Usage: "`FILE` output of \"sacctmgr -P show qos\", if the dump has no QOS lines (default: none)",
 				},
 				&cli.StringFlag{Name: "gres", Usage: "`FILE` path of gres.conf (default: beside slurm.conf)"},
-				&cli.StringFlag{Name: "topology", Usage: "`FILE` path of topology.conf (default: beside slurm.conf)"},
+				&cli.StringFlag{Name: "topology", Usage: "`FILE` path of topology.yaml or topology.conf (default: beside slurm.conf)"},
 				&cli.StringFlag{Name: "cgroup", Usage: "`FILE` path of cgroup.conf (default: beside slurm.conf)"},
 				&cli.StringFlag{
 					Name: "enroot", Usage: "`FILE` path of enroot.conf (default: beside slurm.conf, in ../enroot or in /etc/enroot)",
@@ -61,6 +61,7 @@ repeated, also after an interruption, and imports only what is new. Run it as ro
 					Name: "port", Value: 6817,
 					Usage: "`PORT` API port of the controllers (default: 6817, which slurmctld also uses)",
 				},
+				&cli.StringFlag{Name: "login-nodes", Usage: "`NODES` on which users submit jobs, such as login[1-2] (default: none)"},
 				&cli.BoolFlag{Name: "force", Usage: "replace existing output files"},
 				&cli.BoolFlag{Name: "live", Usage: "read the running Slurm, and update the Rowel cluster"},
 				&cli.StringFlag{Name: "slurm-bin", Usage: "`DIR` directory of Slurm's commands (default: the first in PATH that is not Rowel's)"},
@@ -101,6 +102,11 @@ func checkFlags(c *cli.Context) error {
 	if port := c.Int("port"); port < 1 || port > 65535 {
 		return command.UsageErrorf("%s: invalid --port %d: expected 1 to 65535", command.Name(c), port)
 	}
+	if nodes := c.String("login-nodes"); nodes != "" {
+		if _, err := core.ExpandHosts(nodes); err != nil {
+			return command.UsageErrorf("%s: --login-nodes: %w", command.Name(c), err)
+		}
+	}
 	if c.Duration("interval") <= 0 {
 		return command.UsageErrorf("%s: --interval must be positive, such as 10s", command.Name(c))
 	}
@@ -136,7 +142,7 @@ func inputOf(c *cli.Context) slurmimport.Input {
 	return slurmimport.Input{
 		SlurmConf: confPath(c), GresConf: c.String("gres"), TopologyConf: c.String("topology"), CgroupConf: c.String("cgroup"),
 		EnrootConf: c.String("enroot"),
-		Dump:       c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"),
+		Dump:       c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"), LoginNodes: c.String("login-nodes"),
 	}
 }
 

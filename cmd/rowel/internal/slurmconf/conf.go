@@ -150,6 +150,16 @@ func (r *confReader) places(name, including string) [][2]string {
 	return places
 }
 
+// Find returns the files that a name or pattern in the configuration in dir stands for. It looks where Include does.
+func Find(name, dir string) []string {
+	for _, place := range (&confReader{dir: dir}).places(name, dir) {
+		if paths := matches(place[0], place[1]); len(paths) > 0 {
+			return paths
+		}
+	}
+	return nil
+}
+
 // matches returns the files in dir that a name or pattern stands for, in alphabetical order.
 func matches(dir, name string) []string {
 	if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {

@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/zclconf/go-cty/cty"
-
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -18,18 +16,14 @@ const (
 
 // command is a command block.
 type command struct {
-	name, user string
-	argv       []string
-	timeout    time.Duration
+	name    string
+	argv    []string
+	timeout time.Duration
 }
 
 func (b body) command(c command) {
-	block, argv := b.block("command", c.name), make([]cty.Value, len(c.argv))
-	for i, arg := range c.argv {
-		argv[i] = cty.StringVal(arg)
-	}
-	block.SetAttributeValue("argv", cty.TupleVal(argv))
-	block.text("user", c.user)
+	block := b.block("command", c.name)
+	block.list("argv", c.argv)
 	block.duration("timeout", c.timeout)
 }
 
@@ -49,30 +43,14 @@ func (im *importer) useIfSmall(plugin core.PluginUse, config any) bool {
 	return true
 }
 
-// addCommand gives the controllers a program that slurmctld runs as SlurmUser, and without a time limit.
+// addCommand gives the controllers a program that slurmctld runs as SlurmUser, and without a time limit. It names no user,
+// because the packaged controller cannot change its own.
 func (im *importer) addCommand(name string, s *setting, atLeast time.Duration, argv ...string) {
-	d := &im.daemons
-	if d.user == "" {
-		d.user = "root"
-		if user := im.take(im.global, "slurmuser"); user != nil {
-			d.user = user.Value
-		}
-	}
-	c := command{name: name, user: d.user, argv: argv, timeout: max(atLeast, defaultHookTimeout)}
-	d.commands = append(d.commands, c)
-	im.note(Changed, s, "the command %q runs as %s, for up to %v and with a minimal environment: run the controllers as that "+
-		"user or as root, or remove the command's user", name, c.user, core.Duration(c.timeout))
+	c := command{name: name, argv: argv, timeout: max(atLeast, defaultHookTimeout)}
+	im.daemons.commands = append(im.daemons.commands, c)
+	im.note(Changed, s, "the command %q runs as the controller's user instead of SlurmUser, for up to %v and with a minimal "+
+		"environment; see docs/deployment.md#systemd-sandbox-and-commands", name, core.Duration(c.timeout))
 }
-
-// jobcompAdapter runs the script $1 with the variables of jobcomp/script, taken from the JSON that "export" provides.
-// Slurm ignores the script's exit status, and "export" would repeat a failure for ever.
-const jobcompAdapter = `vars=$(jq -r '["JOBID=\(.id)", "ARRAYJOBID=\(.array_id // 0)", ` +
-	`"ARRAYTASKID=\(if .array_id then .array_index // 0 else 4294967294 end)", "JOBNAME=\(.name)", "JOBSTATE=\(.state)", ` +
-	`"EXITCODE=\(.exit_code):\(.signal // 0)", "UID=\(.uid)", "USERNAME=\(.user)", "ACCOUNT=\(.account // "")", ` +
-	`"QOS=\(.qos // "")", "PARTITION=\(.partition)", "WORK_DIR=\(.work_dir // "")", "PROCS=\(.cpus)", ` +
-	`"NODES=\(.nodes // [] | join(","))", "NODECNT=\(.nodes | length)", "SUBMIT=\(.submitted / 1000 | floor)", ` +
-	`"START=\((.start // .end) / 1000 | floor)", "END=\(.end / 1000 | floor)"] | @sh') || exit; ` +
-	`eval "env $vars CLUSTER=\"\$2\" \"\$1\""; exit 0`
 
 // convertJobCompletion converts JobCompType.
 func (im *importer) convertJobCompletion() {
@@ -86,10 +64,8 @@ func (im *importer) convertJobCompletion() {
 		}
 		im.use(core.PluginUse{Name: "export", Version: exportVersion, Grants: []string{"command:export"}},
 			map[string]any{"attempts": true, "max_batch": 1})
-		im.addCommand("export", script, 0, "/bin/sh", "-c", jobcompAdapter, "jobcomp", script.Value, im.spec.Slurm.Name())
-		im.note(Changed, kind, "the automation export runs the script at least once for each job, and requires jq on the controllers. "+
-			"It lacks GID, GROUPNAME, LIMIT, BATCH, DERIVED_EC, CONSTRAINTS, DEPENDENCY, RESERVATION, STATEREASONPREV, DB_FLAGS, "+
-			"STDIN, STDOUT and STDERR")
+		im.addCommand("export", script, 0, "/usr/bin/env", "rowel", "jobcomp", script.Value)
+		im.note(Changed, kind, "the automation export runs the script at least once for each job")
 	case "jobcomp/filetxt":
 		im.take(im.global, "jobcomptype")
 		im.note(Unsupported, kind, `Rowel does not write this format. For a file of JSON lines, give the controllers command "export" `+

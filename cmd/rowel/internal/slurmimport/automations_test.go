@@ -2,14 +2,8 @@ package slurmimport
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/rowelhq/rowel/core/config"
-	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestAutomationsAreSetUp(t *testing.T) {
@@ -31,7 +25,7 @@ func TestAutomationsAreSetUp(t *testing.T) {
 			conf: programs + "SuspendTime=300 SlurmUser=slurm ResumeFailProgram=/s/fail" + partition,
 			want: []string{
 				`failure_command = "resume-fail" idle_seconds = 300 resume_seconds = 60 suspend_seconds = 30`, `"command:resume-fail"`,
-				`command "suspend" { argv = ["/s/off"] user = "slurm" timeout = "1h" }`, `command "resume-fail"`,
+				`command "suspend" { argv = ["/s/off"] timeout = "1h" }`, `command "resume-fail"`,
 			},
 		},
 		{
@@ -39,7 +33,7 @@ func TestAutomationsAreSetUp(t *testing.T) {
 				"\nPartitionName=q Nodes=n4 SuspendTime=0 ResumeTimeout=7200",
 			want: []string{
 				`exclude_nodes = ["n3"] idle_seconds = -1 partition_idle_seconds = { p = -1 q = 0 } resume_seconds = 7200 spare_nodes = 1`,
-				`user = "root" timeout = "2h"`, `reboot_timeout = "2h"`, "changed ResumeTimeout: the longest",
+				`timeout = "2h"`, `reboot_timeout = "2h"`, "changed ResumeTimeout: the longest",
 			},
 		},
 		{
@@ -70,7 +64,7 @@ func TestAutomationsAreSetUp(t *testing.T) {
 		{conf: `RebootProgram="/bin/sync; reboot"` + partition, want: []string{`["/bin/sh", "-c", "/bin/sync; reboot"]`}},
 		{
 			conf: "RebootProgram=/s/ipmi SlurmctldParameters=reboot_from_controller" + partition,
-			want: []string{`command "reboot" { argv = ["/s/ipmi"] user = "root"`}, without: `["/s/ipmi"] }`,
+			want: []string{`command "reboot" { argv = ["/s/ipmi"] timeout`}, without: `["/s/ipmi"] }`,
 		},
 		{
 			conf: "PriorityUsageResetPeriod=QUARTERLY PriorityDecayHalfLife=0" + partition, dump: lab,
@@ -102,19 +96,5 @@ func TestAutomationsAreSetUp(t *testing.T) {
 		if test.without != "" && strings.Contains(got, test.without) {
 			t.Errorf("%q: unwanted %s in\n%.3000s", test.conf, test.without, got)
 		}
-	}
-}
-
-func TestJobCompletionScriptGetsSlurmsVariables(t *testing.T) {
-	testenv.Program(t, "jq", "jq")
-	script := filepath.Join(t.TempDir(), "done")
-	text := "#!/bin/sh\necho \"$CLUSTER $JOBID $JOBNAME $EXITCODE $NODES $NODECNT $END\"; exit 1"
-	must(0, os.WriteFile(script, []byte(text), 0o755))(t)
-	conf := "ClusterName=alps JobCompType=jobcomp/script JobCompLoc=" + script + "\nPartitionName=p Nodes=ALL"
-	argv := must(config.Parse(controllerFile, must(importText(t, nodes+conf, ""))(t).Files[1].Contents))(t).Commands[0].Argv
-	cmd := exec.Command("/bin/sh", append([]string{"-c", `exec "$0" "$@"`}, argv...)...)
-	cmd.Stdin = strings.NewReader(`{"id":7,"name":"it's $(id)","exit_code":2,"nodes":["a","b"],"submitted":1,"end":1800000000500}`)
-	if got, err := cmd.CombinedOutput(); err != nil || string(got) != "alps 7 it's $(id) 2:0 a,b 2 1800000000\n" {
-		t.Errorf("got %q, %v", got, err)
 	}
 }

@@ -8,12 +8,7 @@ import (
 	"time"
 
 	"github.com/zclconf/go-cty/cty"
-
-	"github.com/rowelhq/rowel/core"
 )
-
-// defaultHookTimeout stands for Slurm's default, which is to wait for a prolog or epilog without limit.
-const defaultHookTimeout = time.Hour
 
 // daemons holds the settings that all controllers or all agents share. Zero values keep Rowel's defaults.
 type daemons struct {
@@ -23,12 +18,10 @@ type daemons struct {
 	mail                 string
 	rebootTimeout        time.Duration
 	commands             []command
-	user                 string // of those commands
 
 	killWait             *time.Duration
 	unkillable           time.Duration
-	hooks                map[string]string // programs by the key in config.hcl
-	hookTimeout          time.Duration
+	hooks                hooks
 	health               []string
 	reboot               []string
 	cgroups, isolateGPUs bool
@@ -37,8 +30,9 @@ type daemons struct {
 
 func (im *importer) convertDaemons() {
 	im.convertControllers()
+	im.reportScripts()
 	im.convertHooks()
-	im.reportPrologFlags()
+	im.convertResourceLimits()
 	im.convertCgroups()
 	d := &im.daemons
 	for key, to := range map[string]*time.Duration{
@@ -98,53 +92,6 @@ func (im *importer) program(s *setting) string {
 		return s.Value
 	}
 	return ""
-}
-
-func (im *importer) convertHooks() {
-	d := &im.daemons
-	d.hooks = map[string]string{}
-	timeout := im.take(im.global, "prologepilogtimeout")
-	d.hookTimeout = cmp.Or(im.seconds(timeout), defaultHookTimeout)
-	for _, key := range []string{"prolog", "epilog", "task_prolog", "task_epilog"} {
-		s := im.take(im.global, strings.ReplaceAll(key, "_", ""))
-		if program := im.program(s); program != "" {
-			if d.hooks[key] = program; im.seconds(timeout) == 0 {
-				im.note(Changed, s, "may run for %v (hooks.timeout), not without limit", core.Duration(defaultHookTimeout))
-			}
-			switch key {
-			case "prolog":
-				im.note(Changed, s, "after a failure the job is held only at its third start; see docs/nodes.md#prolog-and-epilog")
-			case "epilog":
-				im.note(Changed, s, "does not run on a node where a batch job started no task")
-			}
-		}
-	}
-}
-
-func (im *importer) reportPrologFlags() {
-	s := im.take(im.global, "prologflags")
-	for _, flag := range split(lower(s)) {
-		if inList("contain x11 runinjob", flag) { // the others imply Contain
-			im.note(Restriction, s, "Contain: pam_slurm_adopt does not know Rowel's jobs. To admit ssh sessions and adopt them "+
-				"into jobs, replace it with pam_exec as in docs/ssh.md")
-		}
-		if flag != "serial" {
-			im.note(Changed, s, "Alloc: only salloc runs the prolog on all nodes at once; otherwise it runs before a node's first task")
-		}
-		switch reason := map[string]string{
-			"x11":                "X11: Rowel forwards no displays; use ssh -X to a node of the job",
-			"serial":             "Serial: the hooks of different jobs run at the same time; use flock in them",
-			"nohold":             "NoHold: salloc waits for the prolog",
-			"deferbatch":         "DeferBatch: a batch script waits only for the prolog of its own node",
-			"forcerequeueonfail": "ForceRequeueOnFail: a prolog that fails on another node than the first does not requeue the job",
-			"runinjob":           "RunInJob: Rowel has no extern step to run the prolog and epilog in",
-		}[flag]; {
-		case reason != "":
-			im.note(Unsupported, s, "%s", reason)
-		case !inList("alloc contain", flag):
-			im.note(Unsupported, s, "unknown flag %s", flag)
-		}
-	}
 }
 
 // convertCgroups converts cgroup.conf. An agent confines CPUs and memory where it can; if Slurm did, that is required.

@@ -20,7 +20,6 @@ import (
 const (
 	specFile       = "spec.hcl"
 	controllerFile = "controller.hcl"
-	topologyFile   = "topology-feed.conf"
 
 	raftPort = 6821
 	tlsDir   = "/etc/rowel/tls/" // as in docs/deployment.md
@@ -58,9 +57,7 @@ func (im *importer) files() ([]File, error) {
 			return nil, fmt.Errorf("%s exceeds what Rowel accepts:\n%w", im.SlurmConf, err)
 		}
 	}
-	if im.topology != nil {
-		configs = append(configs, File{Name: topologyFile, Contents: im.topology})
-	}
+	configs = append(configs, im.feeds...)
 	return append([]File{{Name: specFile, Contents: spec}}, configs...), nil
 }
 
@@ -88,6 +85,14 @@ func (b body) size(name string, mib uint64) {
 	if mib > 0 {
 		b.text(name, (config.Size(mib) * config.MiB).String())
 	}
+}
+
+func (b body) list(name string, items []string) {
+	values := make([]cty.Value, len(items))
+	for i, item := range items {
+		values[i] = cty.StringVal(item)
+	}
+	b.SetAttributeValue(name, cty.TupleVal(values))
 }
 
 func (b body) addresses(name string, hosts []string, port int) {
@@ -151,13 +156,7 @@ func (im *importer) agentConfig(h *hardware) []byte {
 		agent.text("kill_wait", core.Duration(*d.killWait).String())
 	}
 	agent.duration("unkillable_timeout", d.unkillable)
-	if len(d.hooks) > 0 {
-		hooks := top.block("hooks")
-		for _, key := range slices.Sorted(maps.Keys(d.hooks)) {
-			hooks.text(key, d.hooks[key])
-		}
-		hooks.duration("timeout", d.hookTimeout)
-	}
+	d.hooks.write(top)
 	if d.containers != nil {
 		containers := top.block("containers")
 		for _, key := range slices.Sorted(maps.Keys(d.containers)) {

@@ -31,6 +31,7 @@ type Input struct {
 	Port int // of the controllers' API
 
 	FirstJobID uint32 // above the IDs of a running Slurm; 0: from SlurmConf
+	LoginNodes string // the host list for rights.login_nodes
 }
 
 // Result is a converted cluster.
@@ -68,7 +69,9 @@ type importer struct {
 	sharedUsage *setting // the first of a user's further associations in one account
 	firstBudget *setting
 	daemons     daemons
-	topology    []byte // a data feed, if the topology is too large for a plugin's configuration
+	feeds       []File // topologies that are too large for a plugin's configuration
+
+	partitionTopologies []partitionTopology
 
 	partitionPower []powerTimes
 	ctldParameters *setting // SlurmctldParameters, once a converter has taken it
@@ -153,19 +156,13 @@ func (im *importer) sort(record slurmconf.Record) {
 		case "nodename", "partitionname", "nodeset", "downnodes", "frontendname":
 			im.records[name] = append(im.records[name], record[i:])
 			return
-		case "slurmctldhost":
+		case "slurmctldhost", "prolog", "epilog":
 			im.records[name] = append(im.records[name], record[i:i+1])
 		case "poweraction":
 			im.noteAll(Unsupported, record[i:], "write the program's path in SuspendProgram, ResumeProgram or RebootProgram")
 			return
 		case "prologslurmctld", "epilogslurmctld": // each line adds a program
 			im.rest(settings{name: s}, globalRules(), Unsupported)
-		case "prolog", "epilog":
-			if im.global[name] != nil {
-				im.note(Unsupported, s, "an agent runs one such program: call this one from the first")
-				continue
-			}
-			fallthrough
 		default:
 			if inList(recordKeys, name) {
 				im.fail(s.Errorf("%s is outside a NodeName or PartitionName line: end the line before it with \\", s.Key))

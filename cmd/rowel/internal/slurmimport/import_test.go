@@ -300,7 +300,7 @@ func TestTopologyIsCheckedAndBecomesAFeedWhenLarge(t *testing.T) {
 	}
 	must(0, os.WriteFile(in.TopologyConf, []byte(large.String()), 0o644))(t)
 	files := must(Import(in))(t).Files
-	if last := files[len(files)-1]; last.Name != topologyFile || string(last.Contents) != large.String() {
+	if last := files[len(files)-1]; last.Name != "topology-feed.conf" || string(last.Contents) != large.String() {
 		t.Errorf("the last file is %s, want the topology", last.Name)
 	}
 }

@@ -40,7 +40,11 @@ func (im *importer) convertJobRules() {
 			im.note(Unsupported, parameters, "%s is left out: Rowel preempts as few jobs as it needs, lowest priority first", item)
 		}
 	}
-	if s := im.take(im.global, "maxbatchrequeue"); s != nil {
+	if s := im.take(im.global, "maxbatchrequeue"); im.holdsAfterFailedProlog() {
+		if rules.MaxFailedStarts = new(uint32(1)); s != nil {
+			im.note(Unneeded, s, "the first failed prolog holds a job, unless SchedulerParameters has %s", noHoldOption)
+		}
+	} else if s != nil {
 		asked := im.number(s)
 		rules.MaxFailedStarts = new(min(max(asked, 1), math.MaxUint8))
 		if *rules.MaxFailedStarts != asked {
@@ -138,7 +142,7 @@ func (im *importer) partitionJobRules(p *partition, line settings, defaults part
 	if im.yes(im.take(line, "exclusiveuser")) {
 		p.Jobs.ExclusiveUser = new(true)
 	}
-	im.convertOversubscribe(&p.Jobs, im.take(line, "oversubscribe"))
+	im.convertOversubscribe(&p.Jobs, im.take(line, "oversubscribe", "shared"))
 	perCPU, perNode := im.take(line, "defmempercpu"), im.take(line, "defmempernode")
 	if im.memory(perCPU) == 0 && im.memory(perNode) == 0 {
 		perCPU, perNode = defaults.memPerCPU, defaults.memPerNode

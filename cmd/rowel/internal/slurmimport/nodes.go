@@ -79,9 +79,11 @@ func (im *importer) convertNodes() {
 }
 
 func (im *importer) hardware(line settings) (h hardware) {
-	count := im.take(line, "cpus")
-	h.sockets = im.number(im.take(line, "sockets"))
-	h.sockets *= max(im.number(im.take(line, "boards")), 1)
+	count := im.take(line, "cpus", "procs")
+	sockets, boards := im.take(line, "socketsperboard", "sockets"), im.number(im.take(line, "boards"))
+	if h.sockets = im.number(sockets); sockets != nil && sockets.Name() == "socketsperboard" { // Sockets is the total
+		h.sockets *= max(boards, 1)
+	}
 	h.cores, h.threads = im.number(im.take(line, "corespersocket")), im.number(im.take(line, "threadspercore"))
 	cores := uint64(max(h.sockets, 1)) * uint64(max(h.cores, 1))
 	threads := min(cores, core.MaxCPUsPerTask+1) * uint64(max(h.threads, 1))

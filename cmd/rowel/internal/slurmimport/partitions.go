@@ -63,6 +63,9 @@ func (im *importer) convertPartitions() {
 		} else if grace > 0 {
 			im.note(Unneeded, s, "has no effect without PreemptType=%s", preemptByPartition)
 		}
+		if s := im.take(line, "topology"); s != nil {
+			im.partitionTopologies = append(im.partitionTopologies, partitionTopology{p.Name, s})
+		}
 		im.partitionPower = append(im.partitionPower, im.takePowerTimes(p.Name, line))
 		im.rest(line, partitionRules(), Restriction)
 		all = append(all, p)
@@ -144,12 +147,16 @@ func (im *importer) partitionLimits(p *partition, line settings) {
 
 // partitionPriority converts the tier and the job factor. Both default to 1; the old key Priority sets both.
 func (im *importer) partitionPriority(p *partition, line settings) {
-	both := im.take(line, "priority")
+	both := im.take(line, "priority") // Slurm lets it replace the other two
 	p.Tier, p.Priority = 1, 1
-	if s := cmp.Or(im.take(line, "prioritytier"), both); s != nil {
+	if both != nil {
+		delete(line, "prioritytier")
+		delete(line, "priorityjobfactor")
+	}
+	if s := cmp.Or(both, im.take(line, "prioritytier")); s != nil {
 		p.Tier = im.number(s)
 	}
-	if s := cmp.Or(im.take(line, "priorityjobfactor"), both); s != nil {
+	if s := cmp.Or(both, im.take(line, "priorityjobfactor")); s != nil {
 		p.Priority = im.number(s)
 	}
 }

@@ -2,13 +2,9 @@ package slurmimport
 
 import (
 	"encoding/json"
-	"fmt"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
-	sdkjson "github.com/rowelhq/rowel/sdk/json"
-	"github.com/rowelhq/rowel/sdk/parts/topology"
 )
 
 // The versions of the shipped plugins that an imported specification can name.
@@ -32,7 +28,21 @@ type policyConfig struct {
 	Placement string  `json:"placement,omitempty"`
 	Shards    string  `json:"shard_placement,omitempty"`
 	Conf      string  `json:"conf,omitempty"`
+	Feed      string  `json:"feed,omitempty"`
 	MaxWait   *uint32 `json:"max_switch_wait_seconds,omitempty"`
+}
+
+// on returns the policy with these settings for a topology.
+func (c policyConfig) on(n network) core.PluginUse {
+	plugin := core.PluginUse{Name: "topology", Version: topologyVersion}
+	if n == (network{}) {
+		plugin, c.MaxWait = core.PluginUse{Name: "backfill", Version: backfillVersion}, nil
+	}
+	if c.Conf = n.conf; n.feed != "topology" { // the default
+		c.Feed = n.feed
+	}
+	plugin.Config, _ = json.Marshal(c) // it always encodes
+	return plugin
 }
 
 func (im *importer) use(plugin core.PluginUse, config any) {
@@ -51,13 +61,12 @@ func (im *importer) convertPolicy() {
 		im.note(Changed, s, "imported as the policy backfill")
 	}
 	im.selectParameters(&policy, im.take(im.global, "selecttypeparameters"))
-	hasTopology := im.convertTopology(&policy)
-	im.schedulerParameters(&policy, hasTopology, im.take(im.global, "schedulerparameters"))
-	if hasTopology {
-		im.use(core.PluginUse{Name: "topology", Version: topologyVersion}, policy)
-	} else if policy != (policyConfig{}) {
-		im.use(core.PluginUse{Name: "backfill", Version: backfillVersion}, policy)
+	networks := im.convertTopology()
+	im.schedulerParameters(&policy, networks.any(), im.take(im.global, "schedulerparameters"))
+	if plugin := policy.on(networks.cluster); string(plugin.Config) != "{}" || networks.cluster != (network{}) {
+		im.spec.Plugins = append(im.spec.Plugins, plugin)
 	}
+	im.usePartitionTopologies(networks, policy)
 
 	if s := im.take(im.global, "maxarraysize"); s != nil {
 		if im.limits.Max.ArrayElements = im.number(s); im.limits.Max.ArrayElements == 0 {
@@ -100,6 +109,7 @@ func (im *importer) schedulerParameters(policy *policyConfig, hasTopology bool, 
 		case name == "max_switch_wait" && hasTopology:
 			wait := min(im.number(option), 1e9)
 			policy.MaxWait = &wait
+		case name == noHoldOption:
 		case name == "max_array_tasks":
 			im.note(Restriction, s, "%s is not enforced: set max.array_elements of the limits rule", item)
 		case name == "whole_hetjob":
@@ -114,59 +124,4 @@ func (im *importer) schedulerParameters(policy *policyConfig, hasTopology bool, 
 		im.note(Unsupported, s, "%s: options of Slurm's scheduler; see docs/plugins/policies.md for Rowel's",
 			strings.Join(others, ", "))
 	}
-}
-
-// convertTopology passes topology.conf, without comments and includes, to the topology policy.
-func (im *importer) convertTopology(policy *policyConfig) (found bool) {
-	plugin := im.take(im.global, "topologyplugin")
-	wanted := inList("topology/tree topology/block", lower(plugin))
-	if plugin != nil && !wanted && !inList("topology/none topology/default topology/flat", lower(plugin)) {
-		im.note(Unsupported, plugin, "Rowel has tree and block topologies")
-	}
-	var text strings.Builder
-	var kept []slurmconf.Record
-	for _, record := range im.readOptional(im.TopologyConf, "topology.conf") {
-		if !wanted && im.TopologyConf == "" {
-			im.noteAll(Unneeded, record, "has no effect without TopologyPlugin=topology/tree or topology/block")
-			continue
-		}
-		var words []string
-		line := settingsOf(record)
-		for _, key := range []string{"SwitchName", "BlockName", "Switches", "Nodes", "BlockSizes"} {
-			if s := im.take(line, strings.ToLower(key)); s != nil {
-				words = append(words, key+"="+strings.Join(split(s.Value), ","))
-			}
-		}
-		im.rest(line, []rule{{Unneeded, "linkspeed", "", "neither Slurm nor Rowel uses it"}}, Unsupported)
-		text.WriteString(strings.Join(words, " ") + "\n")
-		kept = append(kept, record)
-	}
-	if len(kept) == 0 {
-		if wanted {
-			im.note(Unsupported, plugin, "no topology.conf beside slurm.conf: give it with --topology")
-		}
-		return false
-	}
-	im.checkTopology(text.String(), kept)
-	if policy.Conf = text.String(); len(policy.Conf) > core.MaxPluginConfigBytes*3/4 {
-		policy.Conf, im.topology = "", []byte(policy.Conf)
-		im.note(Changed, kept[0][0], `too large for the specification: run "rowel plugin data put topology %s"`, topologyFile)
-	}
-	return true
-}
-
-// checkTopology runs the policy's own parser. Line n of the text is records[n-1].
-func (im *importer) checkTopology(text string, records []slurmconf.Record) {
-	config, err := sdkjson.Parse(append(sdkjson.AppendString([]byte(`{"conf":`), text), '}'))
-	if err == nil {
-		_, err = topology.Part().Configure(config)
-	}
-	if err == nil {
-		return
-	}
-	problem, line := strings.TrimPrefix(err.Error(), "invalid conf: "), 1
-	if _, err := fmt.Sscanf(problem, "line %d:", &line); err == nil {
-		_, problem, _ = strings.Cut(problem, ": ")
-	}
-	im.fail(records[min(max(line, 1), len(records))-1][0].Errorf("invalid topology: %s", problem))
 }

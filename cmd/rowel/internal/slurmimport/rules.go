@@ -29,14 +29,12 @@ func globalRules() []rule {
 		{Restriction, "jobcontainertype namespacetype", "job_container/none", "jobs share /tmp; each has its own TMPDIR"},
 		{Restriction, "prologslurmctld", "", "not run: move its checks to an admission rule or to the prolog"},
 		{Restriction, "selecttype", "select/cons_res select/cons_tres", "jobs share nodes unless they use --exclusive"},
-		{Restriction, "propagateresourcelimits*", "", "jobs get the core, CPU, file size and stack limits of the " +
-			"submitting shell, and the agent's other limits"},
 		{Changed, "enforcepartlimits", "any yes", "as with ANY, Rowel refuses a job that exceeds the limits of all its partitions"},
 		{Changed, "returntoservice", "2", "a node returns to service when its agent reconnects, unless it is drained"},
 		{Changed, "healthchecknodestate", "any", "the check runs whatever the node's state; see routine.when"},
 		{Unsupported, "epilogslurmctld srunprolog srunepilog resvprolog resvepilog unkillablestepprogram " +
-			"slurmctldprimary* prep* prologtimeout epilogtimeout", "", "Rowel's hooks are prolog, epilog, task_prolog " +
-			"and task_epilog, with one timeout"},
+			"slurmctldprimary* prep*", "", "Rowel's hooks are prolog, epilog, task_prolog " +
+			"and task_epilog"},
 		{Unsupported, "priority* fairsharedampeningfactor", "0 none fair_tree", "Rowel's priority has age, Fair Tree, job " +
 			"size, partition and QOS factors, and decays continuously"},
 		{Unsupported, "jobcomp*", "jobcomp/none 0", "the automation export hands each finished job to a command as JSON; see " +
@@ -76,7 +74,7 @@ func nodeRules() []rule {
 		{Restriction, "state reason", "unknown idle", nodeStateReason},
 		{Restriction, "restrictedcorespergpu", unset, "not enforced: jobs without GPUs can use every core"},
 		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},
-		{Unsupported, "topology", "", "Rowel reads the topology from topology.conf"},
+		{Unsupported, "topology", "", "Rowel reads the topology from topology.conf or topology.yaml: list the node there"},
 		{Unneeded, "nodeaddr bcastaddr port", "", "agents connect to the controllers, and tell them their addresses"},
 	}
 }
@@ -87,7 +85,7 @@ func partitionRules() []rule {
 		{Restriction, "maxcpuspersocket", "unlimited infinite -1", "not enforced: set max_cpus_per_node instead"},
 		{Restriction, "exclusivetopo", unset, "not enforced: jobs of different users share switches"},
 		{Unsupported, "alternate", "", "jobs for a closed partition are refused; submit to a list such as --partition=a,b"},
-		{Unsupported, "lln selecttypeparameters topology", unset, "give the partition its own policy; see " +
+		{Unsupported, "lln selecttypeparameters", unset, "give the partition its own policy; see " +
 			"docs/plugins/policies.md"},
 		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},
 	}...)

@@ -25,7 +25,7 @@ func siblingRules() []rule {
 			"specification"},
 		{Unsupported, "acct_gather.conf ext_sensors.conf", "", "Rowel records no energy, network or file system usage, and no profiles"},
 		{Unsupported, "burst_buffer*", "", "Rowel has no burst buffers: stage data in the prolog and epilog, or in dependent jobs"},
-		{Unsupported, "topology.yaml", "", "not read: write the topology as topology.conf, and give it with --topology"},
+		{Unsupported, "topology.yaml", "", "not read, because --topology names another file"},
 		{Unsupported, "jobcomp.lua", "", "not run: use the automation export (docs/plugins/automations.md)"},
 		{Unsupported, "nss_slurm.conf", "", "nodes need their own source of users and groups"},
 		{Unsupported, "slurmrestd.conf", "", "rowel web serves the REST API (docs/rest-api.md)"},

@@ -10,6 +10,7 @@ import (
 // convertSite converts the cluster-wide settings of the specification.
 func (im *importer) convertSite() {
 	im.convertFirstJobID()
+	im.spec.Rights.LoginNodes = im.LoginNodes
 	im.convertPriority()
 	im.convertLicenses(im.take(im.global, "licenses"))
 	im.convertPrivacy(im.take(im.global, "privatedata"))

@@ -33,22 +33,16 @@ func (r *report) withDefaults(records []slurmconf.Record) iter.Seq2[*setting, se
 	}
 }
 
-// settingsOf indexes a line. Alternative spellings of a key are stored under the usual one.
+// settingsOf indexes a line, whose last value of a key counts. Features is stored under one name, because a line's own
+// replaces that of DEFAULT in either spelling. Other aliases are ranked by the order in which a converter takes them.
 func settingsOf(record slurmconf.Record) settings {
 	all := settings{}
 	for _, s := range record {
-		switch key := s.Name(); key {
-		case "feature":
-			all["features"] = s
-		case "procs":
-			all["cpus"] = s
-		case "socketsperboard":
-			all["sockets"] = s
-		case "shared":
-			all["oversubscribe"] = s
-		default:
-			all[key] = s
-		}
+		all[s.Name()] = s
+	}
+	if s := all["feature"]; s != nil {
+		all["features"] = s
+		delete(all, "feature")
 	}
 	return all
 }
