@@ -74,7 +74,22 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 			environment = append(environment, fallback[0]+"="+fallback[1])
 		}
 	}
-	return append(environment, described...)
+	return append(withRowelsCommands(environment, at.hooks.Commands), described...)
+}
+
+// importedVariable marks a job that was submitted to Slurm, and whose PATH therefore leads to Slurm's srun.
+const importedVariable = "ROWEL_IMPORTED"
+
+// withRowelsCommands puts a directory first in the PATH of an imported job. Jobs that it submits are not marked.
+func withRowelsCommands(environment []string, directory string) []string {
+	if _, imported := lookupVariable(environment, importedVariable); !imported {
+		return environment
+	}
+	path, _ := lookupVariable(environment, "PATH")
+	environment = slices.DeleteFunc(environment, func(variable string) bool {
+		return isNamed(variable, importedVariable) || isNamed(variable, "PATH")
+	})
+	return append(environment, "PATH="+directory+":"+path)
 }
 
 // replaces reports whether described sets a variable, or sets the ROWEL_ twin of one that strict mode leaves unset.

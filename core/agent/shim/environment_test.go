@@ -125,3 +125,15 @@ func TestStrictJobDoesNotInheritGPUs(t *testing.T) {
 		}
 	}
 }
+
+func TestImportedJobFindsRowelsCommandsFirst(t *testing.T) {
+	var at place
+	at.hooks.Commands = "/spool/commands"
+	for submitted, want := range map[string]string{"ROWEL_IMPORTED=1": "/spool/commands:/usr/bin", "A=1": "/usr/bin"} {
+		got := jobEnvironment(&core.Job{Spec: &core.JobSpec{}}, []string{"PATH=/usr/bin", submitted}, at)
+		_, marked := lookupVariable(got, importedVariable)
+		if path, _ := lookupVariable(got, "PATH"); path != want || marked {
+			t.Errorf("with %s: PATH=%s, marked: %v", submitted, path, marked)
+		}
+	}
+}

@@ -15,6 +15,7 @@ cat >work/job.sh <<'END'
 #SBATCH --signal=B:USR1@30 --open-mode=append
 echo "${SLURM_ARRAY_JOB_ID:-$SLURM_JOB_ID}${SLURM_ARRAY_TASK_ID:+_$SLURM_ARRAY_TASK_ID}" >>"$SLURM_SUBMIT_DIR/ran"
 printf '%s|' "$1" "$2" "$ODD" "$(umask)" "$SLURM_JOB_NAME" "$PWD" "$SLURM_ARRAY_TASK_COUNT" "$(greet 2>/dev/null)"
+[[ $SLURM_JOB_NAME != steps ]] || srun echo from a step
 while [[ -e $SLURM_SUBMIT_DIR/block && $SLURM_JOB_NAME == slow ]]; do sleep 0.2; done
 END
 install -m 666 /dev/null work/ran
@@ -34,7 +35,7 @@ export -f greet
 odd=$(umask 027 && ODD=$'x=\'1\'\n two\\|' as ann /usr/bin/sbatch --parsable \
 	-J 'a -n 2|b=c' --comment 'x y' -D 'a dir' -o 'o %j.txt' job.sh one '"2"')
 chain=$(submit -d "afterok:$slow:$array" job.sh)
-last=$(submit -d "afterany:$chain" job.sh)
+last=$(submit -J steps -d "afterany:$chain" job.sh)
 never=$(submit -d "afternotok:$slow" job.sh)
 corresponding=$(submit -a 1-4 -d "aftercorr:$array" job.sh)
 single=$(submit -J slow -d singleton job.sh)
@@ -96,3 +97,4 @@ diff -u <(sort work/ran) <(
 ) >&2
 prints $'one|"2"|x=\'1\'\n two\\||0027|a -n 2|b=c|'"$site/work/a dir||a=1"$'\nb=2|' cat "work/a dir/o $odd.txt"
 grep -q '|4|' "work/slurm-${array}_4.out"
+grep -q "from a step" "work/slurm-$last.out"
