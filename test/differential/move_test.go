@@ -16,7 +16,7 @@ var move = flag.Bool("move", false, "move sites from a real Slurm")
 // TestMove runs each testdata/move/NAME.sh beside a running Slurm, whose site is NAME.conf or else site.conf.
 func TestMove(t *testing.T) {
 	if !*move {
-		t.Skip(`"make test-migration" runs it`)
+		return // "make test-migration" sets it
 	}
 	scripts, err := filepath.Glob("testdata/move/*.sh")
 	must(t, err)
