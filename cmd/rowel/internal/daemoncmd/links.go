@@ -9,14 +9,13 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 )
 
-// linkCommands fills the directory that comes first in the PATH of a daemon's hooks, commands and mail program.
+// linkCommands fills the directory that comes first in the PATH of a daemon's hooks, commands and mail program, and of
+// jobs that were imported from Slurm. A daemon without such programs also starts if that fails, as on a full disk.
 func linkCommands(c *config.Config, dir string) error {
+	err := slurmcmd.LinkAll(dir)
 	hooks := c.Hooks.Prolog + c.Hooks.Epilog + c.Hooks.TaskProlog + c.Hooks.TaskEpilog
-	if hooks == "" && c.Mail.Program == "" && len(c.Commands) == 0 {
+	if err == nil || hooks == "" && c.Mail.Program == "" && len(c.Commands) == 0 {
 		return nil
 	}
-	if err := slurmcmd.LinkAll(dir); err != nil {
-		return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("link Slurm's commands for hooks: %w", err)}
-	}
-	return nil
+	return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("link Slurm's commands for hooks: %w", err)}
 }
