@@ -46,6 +46,13 @@ func parseTopologies(file, text string) (all []*Topology, _ error) {
 		err = decoder.Decode(&second)
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
+		for i, line := range strings.Split(text, "\n") { // these would be the cause
+			if code, _, _ := strings.Cut(line, "#"); strings.HasPrefix(code, "```") {
+				return nil, Position{file, i + 1}.Errorf("Markdown code fence: remove the line")
+			} else if err := checkCharacters(Position{file, i + 1}, code); err != nil {
+				return nil, err
+			}
+		}
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	r := &topologyReader{file: file}

@@ -8,6 +8,7 @@ import (
 func TestInvalidTopologiesNameTheirLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                          "t: no topology",
+		"```yaml\n- topology: a":    "t:1: Markdown code fence",
 		"topology: a":               "t:1: expected a list",
 		"- flat: true":              "t:1: missing name",
 		"- topology: a":             "t:1: missing type",

@@ -39,7 +39,7 @@ func (n networks) any() bool {
 func (im *importer) convertTopology() networks {
 	plugin := im.take(im.global, "topologyplugin")
 	path := cmp.Or(im.TopologyConf, im.beside("topology.yaml"))
-	if _, err := os.Lstat(path); inList(".yaml .yml", filepath.Ext(path)) && (err == nil || im.TopologyConf != "") {
+	if _, err := os.Lstat(path); inList(".yaml .yml", strings.ToLower(filepath.Ext(path))) && (err == nil || im.TopologyConf != "") {
 		return im.convertTopologies(path)
 	}
 	wanted := inList("topology/tree topology/block", lower(plugin))
