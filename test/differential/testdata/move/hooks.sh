@@ -6,6 +6,7 @@
 mkdir -p /run/hooks/prolog.d
 install -d -m 1777 /run/seen
 hook() { # PATH, with its commands on standard input
+	# shellcheck disable=SC2016 # the hook expands it
 	cat <(printf '#!/bin/bash\n' && cat <<<'note() { env >"/run/seen/$1"; }') - | install /dev/stdin "/run/hooks/$1"
 }
 for name in 10-a 20-b; do
@@ -26,6 +27,7 @@ hook jobcomp <<<'note jobcomp; squeue --help >/run/help-jobcomp'
 hook mail <<<'note mail; squeue -h -t all -o %j >/run/jobs-mail'
 sed -i 's|^MailProg=.*|MailProg=/run/hooks/mail\nJobCompType=jobcomp/script\nJobCompLoc=/run/hooks/jobcomp|' slurm.conf
 slurm scontrol shutdown slurmctld
+# shellcheck disable=SC2317 # eventually calls it
 stopped() { [[ -z $(ss -Hltn 'sport = 6817') ]]; }
 eventually stopped
 slurmctld
@@ -68,7 +70,7 @@ for file in slurm.seen/*; do
 			echo "${file##*/}: Slurm gives $name=$value, Rowel ${got:-nothing}" >&2
 			status=1
 		fi
-	done < <(grep = "$file" | grep -Ev "^($private)=")
+	done < <(grep '=' "$file" | grep -Ev "^($private)=")
 done
 
 # The epilog of a user's job sees the other job on its node.
