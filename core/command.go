@@ -158,6 +158,10 @@ type DrainNode struct {
 	Reason string
 	By     string
 	Down   bool // with Drain: its jobs fail as after a node failure. Feature level 5
+
+	// Since, with Drain, is when another system drained the node. An unknown node is then drained once it registers.
+	// Feature level 6.
+	Since time.Time
 }
 
 // MarkNodes marks nodes as down or up, following their heartbeats. The jobs of a node that goes down end as

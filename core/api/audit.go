@@ -83,6 +83,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 	switch c := command.(type) {
 	case core.BeginUpload, core.UploadPiece:
 		return "", false
+	case core.ImportUsage:
+		return fmt.Sprintf("imported usage of %d associations and %d budgets", len(c.Bills), len(c.Budgets)), true
 	case core.ResetUsage:
 		if c.QOS != "" || c.Seconds != "" {
 			return fmt.Sprintf("%.255s to %.255q", c.Holder(), c.Seconds), true

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -118,8 +119,11 @@ func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.Dr
 			if q.GetReason() == "" {
 				return nil, core.Refuse(core.Invalid, "drain_reason_missing")
 			}
-			return &wire.DrainResponse{}, s.server.setDrain(ctx, q.GetNames(),
-				core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User})
+			drain := core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User}
+			if since := q.GetSinceUnixSeconds(); since > 0 {
+				drain.Since, drain.By = time.Unix(min(since, time.Now().Unix()), 0).UTC(), cmp.Or(q.GetBy(), id.User)
+			}
+			return &wire.DrainResponse{}, s.server.setDrain(ctx, q.GetNames(), drain)
 		})
 }
 
@@ -147,7 +151,7 @@ func (s *Server) setDrain(ctx context.Context, names []string, command core.Drai
 	}
 	view := s.config.View()
 	for _, name := range names {
-		if view.Node(name) == nil {
+		if view.Node(name) == nil && command.Since.IsZero() && (command.Drain || !view.HasPendingDrain(name)) {
 			return noSuchNode(name)
 		}
 	}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -99,13 +100,15 @@ func (s specService) Shares(ctx context.Context, request *connect.Request[wire.S
 	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Shares,
 		func(ctx context.Context, _ *wire.SharesRequest) (*wire.SharesResponse, error) {
 			view, sight, answer := s.server.config.View(), s.server.sightOf(ctx), &wire.SharesResponse{}
-			for _, f := range view.Rules().FairShares(view.Rules().Costs(time.Now(), view.Bills())) {
+			now, bills := time.Now(), maps.Collect(view.Bills())
+			for _, f := range view.Rules().FairShares(view.Rules().Costs(now, view.Bills())) {
 				if !sight.counted(f.User, f.Account) {
 					continue
 				}
+				bill := view.Rules().BillAtSecond(bills[f.Payer], now)
 				answer.Shares = append(answer.Shares, &wire.FairShare{
 					Account: f.Account, User: f.User, Depth: f.Depth, Shares: f.Shares, Part: f.Part,
-					Cost: f.Cost, PartUsed: f.PartUsed, Factor: f.Factor,
+					Cost: f.Cost, PartUsed: f.PartUsed, Factor: f.Factor, Imported: bill.Imported, Waived: bill.Waived,
 				})
 			}
 			return answer, nil

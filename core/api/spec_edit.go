@@ -50,6 +50,13 @@ func (s specEditService) ResetUsage(
 ) (*connect.Response[wire.ResetUsageResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.ResetUsage,
 		func(ctx context.Context, _ identity, q *wire.ResetUsageRequest) (*wire.ResetUsageResponse, error) {
+			if q.GetImported() != nil {
+				_, err := s.server.config.Replica.Propose(ctx, wire.ToImportUsage(q.GetImported()))
+				if err == nil {
+					s.server.awaitBudget(ctx)
+				}
+				return &wire.ResetUsageResponse{Imported: true}, err
+			}
 			reset := core.ResetUsage{Account: q.GetAccount(), User: q.GetUser(), Partition: q.GetPartition(), QOS: q.GetQos()}
 			if err := reset.Seconds.UnmarshalText([]byte(q.GetSeconds())); err != nil {
 				return nil, err

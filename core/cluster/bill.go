@@ -25,6 +25,21 @@ type Bill struct {
 	Cost uint64    // thousandths of billed seconds, as of At
 	At   time.Time // not before anything that it counts
 	Rate uint64    // what running jobs add each second
+
+	// Imported is the cost that another system last reported, and Waived the part of it that a reset has removed from
+	// Cost. Both decay like Cost.
+	Imported, Waived uint64
+}
+
+// Set replaces the cost, including its imported part.
+func (b *Bill) Set(cost uint64) { b.Cost, b.Waived = cost, b.Imported }
+
+// Import follows the cost that another system reports. A decrease first cancels what was waived, so it never removes
+// the cost of Rowel's own jobs.
+func (b *Bill) Import(cost uint64) {
+	own := b.Cost - min(b.Cost, b.Imported-b.Waived)
+	b.Waived -= min(b.Waived, b.Imported-min(b.Imported, cost))
+	b.Cost, b.Imported = plus(own, cost-b.Waived), cost
 }
 
 // Payer returns who pays for a job.
@@ -104,7 +119,10 @@ func (r *Rules) BillAt(b Bill, at time.Time) Bill {
 	halfLife := time.Duration(cmp.Or(r.spec.Priority.HalfLife, core.Duration(defaultPeriod)))
 	left, counted := fade(passed, halfLife)
 	kept, _ := bits.Mul64(b.Cost, left)
-	return Bill{Cost: plus(kept, perSecond(b.Rate, counted)), At: at, Rate: b.Rate}
+	b.Cost, b.At = plus(kept, perSecond(b.Rate, counted)), at
+	b.Imported, _ = bits.Mul64(b.Imported, left)
+	b.Waived, _ = bits.Mul64(b.Waived, left)
+	return b
 }
 
 // Fixed-point numbers: fractions of 2^64.

@@ -193,5 +193,6 @@ func (r *Rules) BillAtSecond(b Bill, at time.Time) Bill {
 	if r.halfLife() > 0 || !at.After(b.At) {
 		return r.BillAt(b, at)
 	}
-	return Bill{Cost: plus(b.Cost, perSecond(b.Rate, at.Sub(b.At))), At: at, Rate: b.Rate}
+	b.Cost, b.At = plus(b.Cost, perSecond(b.Rate, at.Sub(b.At))), at
+	return b
 }

@@ -25,6 +25,8 @@ type FairShare struct {
 	Cost     uint64  // thousandths of billed seconds
 	PartUsed float64 // of the cost of all below its parent
 	Factor   float64 // of a user: from 0 to 1
+
+	Imported, Waived uint64 // of the payer's own Bill; only a client's Shares sets them
 }
 
 // fairTree is everybody who has shares, ranked.
@@ -93,7 +95,9 @@ func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
 		if t.accounts[payer.Account] == nil {
 			continue // gone from the specification
 		}
-		t.user(payer).cost = cost
+		if payer.User != "" { // otherwise it is imported usage of the account itself
+			t.user(payer).cost = cost
+		}
 		for name := payer.Account; name != ""; name = r.accounts[name].Parent {
 			t.accounts[name].cost = plus(t.accounts[name].cost, cost)
 		}

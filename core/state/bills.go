@@ -124,7 +124,7 @@ func (e *entry) resetUsage(c core.ResetUsage) error {
 	}
 	payer := cluster.Payer{Account: c.Account, User: c.User}
 	if billed := c.Seconds.Of("billing"); billed >= 0 && c.User != "" && e.billing {
-		e.editBill(payer).Cost = 1000 * uint64(billed)
+		e.editBill(payer).Set(1000 * uint64(billed))
 	}
 	if c.QOS != "" || c.Seconds != "" {
 		return nil
@@ -132,7 +132,7 @@ func (e *entry) resetUsage(c core.ResetUsage) error {
 	for _, b := range slices.Collect(records(e.tables.bills)) {
 		below := c.Account == "" || slices.Contains(slices.Collect(e.rules.AccountPath(b.payer.Account)), c.Account)
 		if c.User == "" && below || b.payer == payer {
-			e.editBill(b.payer).Cost = 0
+			e.editBill(b.payer).Set(0)
 		}
 	}
 	return nil
@@ -144,7 +144,7 @@ const leastCost = 1000
 // forgetBills drops those of who has run nothing for so long that it no longer counts.
 func (e *entry) forgetBills() {
 	for _, b := range slices.Collect(records(e.tables.bills)) {
-		if b.Rate == 0 && e.billNow(b.Bill).Cost < leastCost {
+		if now := e.billNow(b.Bill); b.Rate == 0 && max(now.Cost, 2*now.Imported) < leastCost {
 			e.tables.bills.remove(b.payer)
 			e.wrote(b, nil)
 		}
@@ -152,13 +152,15 @@ func (e *entry) forgetBills() {
 }
 
 func fromBill(b *bill) *wire.StoredBill {
-	return &wire.StoredBill{Account: b.payer.Account, User: b.payer.User, Cost: b.Cost, TimeUnixNano: unixNano(b.At)}
+	return &wire.StoredBill{
+		Account: b.payer.Account, User: b.payer.User, Cost: b.Cost, TimeUnixNano: unixNano(b.At), Imported: b.Imported, Waived: b.Waived,
+	}
 }
 
 func (b *restoration) addBill(m *wire.StoredBill) error {
 	stored := &bill{
 		payer: cluster.Payer{Account: m.GetAccount(), User: m.GetUser()},
-		Bill:  cluster.Bill{Cost: m.GetCost(), At: fromUnixNano(m.GetTimeUnixNano())},
+		Bill:  cluster.Bill{Cost: m.GetCost(), At: fromUnixNano(m.GetTimeUnixNano()), Imported: m.GetImported(), Waived: m.GetWaived()},
 	}
 	b.tables.bills.set(stored.payer, stored)
 	return b.take(billRecord, stored.payer.Account+"\x00"+stored.payer.User, stored)

@@ -49,6 +49,7 @@ func (e *entry) registerNode(c core.RegisterNode) error {
 	if node.Down {
 		e.setDown(node, false, "")
 	}
+	e.applyPendingDrain(c.Name)
 	e.enforceScopes([]*core.Node{node})
 	return nil
 }
@@ -90,10 +91,12 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 // answers: to resume one that is down leaves it down.
 func (e *entry) drainNode(c core.DrainNode) error {
 	if e.node(c.Name) == nil {
-		return core.Refuse(core.NotFound, "node_not_found", c.Name)
+		return e.deferDrain(c)
 	}
 	node := e.editNode(c.Name)
-	if node.Drain != c.Drain || c.Down && !node.SetDown {
+	if c.Drain && !c.Since.IsZero() {
+		node.ChangedAt = c.Since
+	} else if node.Drain != c.Drain || c.Down && !node.SetDown {
 		node.ChangedAt = e.at
 	}
 	node.Drain, node.DrainReason, node.DrainedBy = c.Drain, "", ""

@@ -38,6 +38,11 @@ func (v *View) Outages() iter.Seq[core.Outage] {
 				return
 			}
 		}
+		for drain := range all[pendingDrain](v, tableDrains, indexID, nil) {
+			if !yield(core.Outage(*drain)) {
+				return
+			}
+		}
 		for node := range v.Nodes() {
 			if outage, lasts := node.Outage(); lasts && !yield(outage) {
 				return

@@ -196,6 +196,7 @@ func (e *entry) declareCloudNodes() {
 			}
 			if known == nil {
 				e.setPower(node, core.PoweredDown)
+				e.applyPendingDrain(name)
 			}
 		}
 	}

@@ -110,6 +110,7 @@ const (
 	receiptRecord
 	endedCallRecord
 	externalRecord
+	drainRecord
 	endRecord
 )
 
@@ -221,6 +222,12 @@ func (b *restoration) add(message *wire.SnapshotRecord, before uint64) error {
 	case *wire.SnapshotRecord_Revocation:
 		revocation := wire.ToRevocation(k.Revocation)
 		return b.insert(revocationRecord, tableRevocations, string(revocationKey(&revocation)), &revocation)
+	case *wire.SnapshotRecord_PendingDrain:
+		drain, err := wire.ToOutage(k.PendingDrain)
+		if err != nil {
+			return err
+		}
+		return b.insert(drainRecord, tableDrains, drain.Node, (*pendingDrain)(&drain))
 	case *wire.SnapshotRecord_Eviction:
 		evicted := &eviction{node: k.Eviction.GetNode(), agent: k.Eviction.GetAgent()}
 		return b.insert(evictionRecord, tableEvictions, evicted.node, evicted)

@@ -35,6 +35,7 @@ const (
 	tableCertificates = "certificates" // of agents
 	tableRevocations  = "revocations"
 	tableEvictions    = "evictions"
+	tableDrains       = "drains" // of nodes that have not registered
 
 	tableCursors    = "cursors" // of automations
 	tableBatches    = "batches" // of their events
@@ -79,6 +80,8 @@ func schema() *memdb.DBSchema {
 		tableRevocations: revocationTable(),
 		tableEvictions: table(tableEvictions,
 			unique(indexID, func(e *eviction) []byte { return []byte(e.node) })),
+		tableDrains: table(tableDrains,
+			unique(indexID, func(d *pendingDrain) []byte { return []byte(d.Node) })),
 		tableOutages: table(tableOutages,
 			unique(indexID, func(o *core.Outage) []byte { return numberKey(o.Number) })),
 		tableAudit: table(tableAudit,

@@ -48,6 +48,8 @@ func (s *scribe) message(record any) *wire.SnapshotRecord {
 		m.Kind = &wire.SnapshotRecord_Certificate{Certificate: fromAgentCertificate(r)}
 	case *core.Revocation:
 		m.Kind = &wire.SnapshotRecord_Revocation{Revocation: wire.FromRevocation(r)}
+	case *pendingDrain:
+		m.Kind = &wire.SnapshotRecord_PendingDrain{PendingDrain: wire.FromOutage((*core.Outage)(r))}
 	case *eviction:
 		m.Kind = &wire.SnapshotRecord_Eviction{Eviction: &wire.StoredEviction{Node: r.node, Agent: r.agent}}
 	case *core.Promise:

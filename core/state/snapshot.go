@@ -107,7 +107,8 @@ func (v *View) everything() iter.Seq[any] {
 			v.stored(yield, tableFeeds, tableStates, tableEntries) &&
 			passed(yield, records(v.tables.steps)) &&
 			v.stored(yield, tableCertificates, tableRevocations, tableEvictions) &&
-			v.stored(yield, tableCursors, tableBatches, tableCalls, tableAllowances, tableOutages, tableReceipts, tableEndedCalls, tableExternal)
+			v.stored(yield, tableCursors, tableBatches, tableCalls, tableAllowances, tableOutages, tableReceipts, tableEndedCalls) &&
+			v.stored(yield, tableExternal, tableDrains)
 	}
 }
 

@@ -138,6 +138,8 @@ func (e *entry) apply(command core.Command) core.Result {
 		return nothing(e.announceMember(c.Member))
 	case core.ReplaceSpec:
 		return result(e.replaceSpec(c))
+	case core.ImportUsage:
+		return nothing(e.importUsage(c))
 	case core.ResetUsage:
 		return nothing(e.resetUsage(c))
 	case core.EditSpec:

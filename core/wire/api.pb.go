@@ -3379,12 +3379,15 @@ func (x *GetNodeResponse) GetCertificate() *CertificateStatus {
 }
 
 type DrainRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	Down          bool                   `protobuf:"varint,3,opt,name=down,proto3" json:"down,omitempty"` // their jobs fail as after a node failure; from feature level 5
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Names  []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	Reason string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	Down   bool                   `protobuf:"varint,3,opt,name=down,proto3" json:"down,omitempty"` // their jobs fail as after a node failure; from feature level 5
+	// When and by whom another system drained the nodes, which need not have registered. From feature level 6.
+	SinceUnixSeconds int64  `protobuf:"varint,4,opt,name=since_unix_seconds,json=sinceUnixSeconds,proto3" json:"since_unix_seconds,omitempty"`
+	By               string `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *DrainRequest) Reset() {
@@ -3436,6 +3439,20 @@ func (x *DrainRequest) GetDown() bool {
 		return x.Down
 	}
 	return false
+}
+
+func (x *DrainRequest) GetSinceUnixSeconds() int64 {
+	if x != nil {
+		return x.SinceUnixSeconds
+	}
+	return 0
+}
+
+func (x *DrainRequest) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
 }
 
 type DrainResponse struct {
@@ -5380,11 +5397,13 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05lacks\x18\x06 \x03(\tR\x05lacks\x12-\n" +
 	"\x06checks\x18\n" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12=\n" +
-	"\vcertificate\x18\x14 \x01(\v2\x1b.rowel.v1.CertificateStatusR\vcertificate\"P\n" +
+	"\vcertificate\x18\x14 \x01(\v2\x1b.rowel.v1.CertificateStatusR\vcertificate\"\x8e\x01\n" +
 	"\fDrainRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04down\x18\x03 \x01(\bR\x04down\"\x0f\n" +
+	"\x04down\x18\x03 \x01(\bR\x04down\x12,\n" +
+	"\x12since_unix_seconds\x18\x04 \x01(\x03R\x10sinceUnixSeconds\x12\x0e\n" +
+	"\x02by\x18\x05 \x01(\tR\x02by\"\x0f\n" +
 	"\rDrainResponse\"\x82\x01\n" +
 	"\x12RebootNodesRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +

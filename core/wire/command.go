@@ -75,6 +75,8 @@ func fromCommand(command core.Command) (*Command, error) {
 		return &Command{Kind: &Command_AnnounceMember{&AnnounceMember{Member: FromMember(c.Member)}}}, nil
 	case core.MoveJobs:
 		return &Command{Kind: &Command_MoveJobs{FromMoveJobs(c)}}, nil
+	case core.ImportUsage:
+		return &Command{Kind: &Command_ImportUsage{FromImportUsage(c)}}, nil
 	case core.ResetUsage:
 		return &Command{Kind: &Command_ResetUsage{&ResetUsage{
 			Account: c.Account, User: c.User, Partition: c.Partition, Qos: c.QOS, Seconds: string(c.Seconds),
@@ -168,6 +170,8 @@ func toCommand(message *Command) (core.Command, error) {
 		return core.AnnounceMember{Member: ToMember(kind.AnnounceMember.GetMember())}, nil
 	case *Command_MoveJobs:
 		return ToMoveJobs(kind.MoveJobs)
+	case *Command_ImportUsage:
+		return ToImportUsage(kind.ImportUsage), nil
 	case *Command_ResetUsage:
 		m := kind.ResetUsage
 		return core.ResetUsage{

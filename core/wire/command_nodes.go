@@ -1,6 +1,10 @@
 package wire
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
 
 // FromRegisterNode returns the message of a registration; an agent sends it first.
 func FromRegisterNode(c core.RegisterNode) *RegisterNode {
@@ -37,11 +41,19 @@ func ToRegisterNode(m *RegisterNode) core.RegisterNode {
 }
 
 func fromDrainNode(c core.DrainNode) *DrainNode {
-	return &DrainNode{Name: c.Name, Drain: c.Drain, Reason: c.Reason, By: c.By, Down: c.Down}
+	m := &DrainNode{Name: c.Name, Drain: c.Drain, Reason: c.Reason, By: c.By, Down: c.Down}
+	if !c.Since.IsZero() {
+		m.SinceUnixNano = c.Since.UnixNano()
+	}
+	return m
 }
 
 func toDrainNode(m *DrainNode) core.DrainNode {
-	return core.DrainNode{Name: m.GetName(), Drain: m.GetDrain(), Reason: m.GetReason(), By: m.GetBy(), Down: m.GetDown()}
+	c := core.DrainNode{Name: m.GetName(), Drain: m.GetDrain(), Reason: m.GetReason(), By: m.GetBy(), Down: m.GetDown()}
+	if m.GetSinceUnixNano() != 0 {
+		c.Since = time.Unix(0, m.GetSinceUnixNano()).UTC()
+	}
+	return c
 }
 
 func fromMarkNodes(c core.MarkNodes) *MarkNodes {

@@ -135,7 +135,11 @@ func examples(t testing.TB) map[string]core.Command {
 		"rollback_plugin":   core.RollbackPlugin{Name: "strict", Partition: "main", By: "ann"},
 		"reset_plugin":      core.ResetPlugin{Name: "strict", Fallback: true, By: "ann"},
 		"seal_seeds":        core.SealSeeds{By: "ctl-1"},
-		"reset_usage":       core.ResetUsage{Account: "lab", User: "ann"},
+		"import_usage": core.ImportUsage{
+			Bills:   []core.ImportedBill{{Account: "lab", User: "ann", Seconds: 7}},
+			Budgets: []core.ImportedBudget{{Holder: "qos:fast", Seconds: "cpu=60"}},
+		},
+		"reset_usage": core.ResetUsage{Account: "lab", User: "ann"},
 		"edit_spec": core.EditSpec{Seen: 7, By: "ann", SpecEdit: core.SpecEdit{
 			Keys:   []core.BlockKey{{Kind: core.BlockQOS, Name: "new"}, {Kind: core.BlockQOS, Name: "old"}},
 			Blocks: core.ClusterSpec{QOS: []core.QOS{{Name: "new"}}},

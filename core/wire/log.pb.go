@@ -150,6 +150,7 @@ type Command struct {
 	//	*Command_PowerNodes
 	//	*Command_ControlRuns
 	//	*Command_MoveJobs
+	//	*Command_ImportUsage
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -645,6 +646,15 @@ func (x *Command) GetMoveJobs() *MoveJobs {
 	return nil
 }
 
+func (x *Command) GetImportUsage() *ImportUsage {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ImportUsage); ok {
+			return x.ImportUsage
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -870,6 +880,10 @@ type Command_MoveJobs struct {
 	MoveJobs *MoveJobs `protobuf:"bytes,140,opt,name=move_jobs,json=moveJobs,proto3,oneof"`
 }
 
+type Command_ImportUsage struct {
+	ImportUsage *ImportUsage `protobuf:"bytes,150,opt,name=import_usage,json=importUsage,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -969,6 +983,8 @@ func (*Command_PowerNodes) isCommand_Kind() {}
 func (*Command_ControlRuns) isCommand_Kind() {}
 
 func (*Command_MoveJobs) isCommand_Kind() {}
+
+func (*Command_ImportUsage) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -3667,6 +3683,7 @@ type DrainNode struct {
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
 	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`
+	SinceUnixNano int64                  `protobuf:"varint,6,opt,name=since_unix_nano,json=sinceUnixNano,proto3" json:"since_unix_nano,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3734,6 +3751,13 @@ func (x *DrainNode) GetDown() bool {
 		return x.Down
 	}
 	return false
+}
+
+func (x *DrainNode) GetSinceUnixNano() int64 {
+	if x != nil {
+		return x.SinceUnixNano
+	}
+	return 0
 }
 
 type MarkNodes struct {
@@ -4384,6 +4408,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Receipt
 	//	*SnapshotRecord_EndedCall
 	//	*SnapshotRecord_ExternalJob
+	//	*SnapshotRecord_PendingDrain
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -4724,6 +4749,15 @@ func (x *SnapshotRecord) GetExternalJob() *ExternalJob {
 	return nil
 }
 
+func (x *SnapshotRecord) GetPendingDrain() *Outage {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_PendingDrain); ok {
+			return x.PendingDrain
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -4869,6 +4903,10 @@ type SnapshotRecord_ExternalJob struct {
 	ExternalJob *ExternalJob `protobuf:"bytes,140,opt,name=external_job,json=externalJob,proto3,oneof"`
 }
 
+type SnapshotRecord_PendingDrain struct {
+	PendingDrain *Outage `protobuf:"bytes,150,opt,name=pending_drain,json=pendingDrain,proto3,oneof"` // of a node that has not registered
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -4938,6 +4976,8 @@ func (*SnapshotRecord_Receipt) isSnapshotRecord_Kind() {}
 func (*SnapshotRecord_EndedCall) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_ExternalJob) isSnapshotRecord_Kind() {}
+
+func (*SnapshotRecord_PendingDrain) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
@@ -5332,6 +5372,8 @@ type StoredBill struct {
 	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
 	Cost          uint64                 `protobuf:"varint,3,opt,name=cost,proto3" json:"cost,omitempty"` // thousandths of billed seconds, as of the time
 	TimeUnixNano  int64                  `protobuf:"varint,4,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
+	Imported      uint64                 `protobuf:"varint,5,opt,name=imported,proto3" json:"imported,omitempty"` // these two are those of cluster.Bill
+	Waived        uint64                 `protobuf:"varint,6,opt,name=waived,proto3" json:"waived,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5390,6 +5432,20 @@ func (x *StoredBill) GetCost() uint64 {
 func (x *StoredBill) GetTimeUnixNano() int64 {
 	if x != nil {
 		return x.TimeUnixNano
+	}
+	return 0
+}
+
+func (x *StoredBill) GetImported() uint64 {
+	if x != nil {
+		return x.Imported
+	}
+	return 0
+}
+
+func (x *StoredBill) GetWaived() uint64 {
+	if x != nil {
+		return x.Waived
 	}
 	return 0
 }
@@ -5852,7 +5908,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd9\x18\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x96\x19\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -5920,7 +5976,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\vpower_nodes\x18y \x01(\v2\x14.rowel.v1.PowerNodesH\x00R\n" +
 	"powerNodes\x12:\n" +
 	"\fcontrol_runs\x18z \x01(\v2\x15.rowel.v1.ControlRunsH\x00R\vcontrolRuns\x122\n" +
-	"\tmove_jobs\x18\x8c\x01 \x01(\v2\x12.rowel.v1.MoveJobsH\x00R\bmoveJobs\x12*\n" +
+	"\tmove_jobs\x18\x8c\x01 \x01(\v2\x12.rowel.v1.MoveJobsH\x00R\bmoveJobs\x12;\n" +
+	"\fimport_usage\x18\x96\x01 \x01(\v2\x15.rowel.v1.ImportUsageH\x00R\vimportUsage\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -6142,13 +6199,14 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"JobAttempt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"q\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\x99\x01\n" +
 	"\tDrainNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05drain\x18\x02 \x01(\bR\x05drain\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x0e\n" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12\x12\n" +
-	"\x04down\x18\x05 \x01(\bR\x04down\"5\n" +
+	"\x04down\x18\x05 \x01(\bR\x04down\x12&\n" +
+	"\x0fsince_unix_nano\x18\x06 \x01(\x03R\rsinceUnixNano\"5\n" +
 	"\tMarkNodes\x12(\n" +
 	"\x05marks\x18\x01 \x03(\v2\x12.rowel.v1.NodeMarkR\x05marks\"\x81\x01\n" +
 	"\bNodeMark\x12\x12\n" +
@@ -6194,7 +6252,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xb6\r\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xf0\r\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -6233,7 +6291,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\areceipt\x18x \x01(\v2\x17.rowel.v1.StoredReceiptH\x00R\areceipt\x126\n" +
 	"\n" +
 	"ended_call\x18y \x01(\v2\x15.rowel.v1.CommandCallH\x00R\tendedCall\x12;\n" +
-	"\fexternal_job\x18\x8c\x01 \x01(\v2\x15.rowel.v1.ExternalJobH\x00R\vexternalJob\x12)\n" +
+	"\fexternal_job\x18\x8c\x01 \x01(\v2\x15.rowel.v1.ExternalJobH\x00R\vexternalJob\x128\n" +
+	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\x98\x02\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -6266,13 +6325,15 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\vStoredSteps\x12)\n" +
 	"\x05batch\x18\x01 \x01(\v2\x13.rowel.v1.StepBatchR\x05batch\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12$\n" +
-	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\"t\n" +
+	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\"\xa8\x01\n" +
 	"\n" +
 	"StoredBill\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
 	"\x04cost\x18\x03 \x01(\x04R\x04cost\x12$\n" +
-	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\"\xc8\x01\n" +
+	"\x0etime_unix_nano\x18\x04 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
+	"\bimported\x18\x05 \x01(\x04R\bimported\x12\x16\n" +
+	"\x06waived\x18\x06 \x01(\x04R\x06waived\"\xc8\x01\n" +
 	"\rStoredPayload\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1e\n" +
@@ -6411,45 +6472,46 @@ var (
 		(*WantNodes)(nil),             // 83: rowel.v1.WantNodes
 		(*PowerNodes)(nil),            // 84: rowel.v1.PowerNodes
 		(*ControlRuns)(nil),           // 85: rowel.v1.ControlRuns
-		(*AuditEvent)(nil),            // 86: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 87: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 88: rowel.v1.Token
-		(*Certificate)(nil),           // 89: rowel.v1.Certificate
-		(*Revocation)(nil),            // 90: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 91: rowel.v1.JobSpec
-		(*Payload)(nil),               // 92: rowel.v1.Payload
-		(*StateChange)(nil),           // 93: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 94: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 95: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 96: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 97: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 98: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 99: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 100: rowel.v1.CodedMessage
-		JobState(0),                   // 101: rowel.v1.JobState
-		(*Usage)(nil),                 // 102: rowel.v1.Usage
-		(*StepRecord)(nil),            // 103: rowel.v1.StepRecord
-		(*Resources)(nil),             // 104: rowel.v1.Resources
-		(*Member)(nil),                // 105: rowel.v1.Member
-		(*Node)(nil),                  // 106: rowel.v1.Node
-		(*Job)(nil),                   // 107: rowel.v1.Job
-		(*Plugin)(nil),                // 108: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 109: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 110: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 111: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 112: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 113: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 114: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 115: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 116: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 117: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 118: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 119: rowel.v1.Allowance
-		(*Outage)(nil),                // 120: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 121: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 122: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 123: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 124: rowel.v1.EditedBlock
+		(*ImportUsage)(nil),           // 86: rowel.v1.ImportUsage
+		(*AuditEvent)(nil),            // 87: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 88: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 89: rowel.v1.Token
+		(*Certificate)(nil),           // 90: rowel.v1.Certificate
+		(*Revocation)(nil),            // 91: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 92: rowel.v1.JobSpec
+		(*Payload)(nil),               // 93: rowel.v1.Payload
+		(*StateChange)(nil),           // 94: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 95: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 96: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 97: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 98: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 99: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 100: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 101: rowel.v1.CodedMessage
+		JobState(0),                   // 102: rowel.v1.JobState
+		(*Usage)(nil),                 // 103: rowel.v1.Usage
+		(*StepRecord)(nil),            // 104: rowel.v1.StepRecord
+		(*Resources)(nil),             // 105: rowel.v1.Resources
+		(*Member)(nil),                // 106: rowel.v1.Member
+		(*Node)(nil),                  // 107: rowel.v1.Node
+		(*Job)(nil),                   // 108: rowel.v1.Job
+		(*Plugin)(nil),                // 109: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 110: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 111: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 112: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 113: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 114: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 115: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 116: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 117: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 118: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 119: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 120: rowel.v1.Allowance
+		(*Outage)(nil),                // 121: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 122: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 123: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 124: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 125: rowel.v1.EditedBlock
 	}
 )
 
@@ -6504,120 +6566,122 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	84,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
 	85,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
 	17,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	86,  // 50: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	87,  // 51: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 52: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	25,  // 53: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 54: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	88,  // 55: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	89,  // 56: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	89,  // 57: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	89,  // 58: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	90,  // 59: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	86,  // 60: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	91,  // 61: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	92,  // 62: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	11,  // 63: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	18,  // 64: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	93,  // 65: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	94,  // 66: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	94,  // 67: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	94,  // 68: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	94,  // 69: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	95,  // 70: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	94,  // 71: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	95,  // 72: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	14,  // 73: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 74: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	16,  // 75: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	95,  // 76: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	14,  // 77: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	15,  // 78: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	14,  // 79: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	96,  // 80: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	97,  // 81: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	98,  // 82: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 83: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 84: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 85: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 86: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	93,  // 87: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	98,  // 88: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	99,  // 89: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	26,  // 90: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	31,  // 91: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	34,  // 92: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	30,  // 93: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	29,  // 94: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	93,  // 95: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	28,  // 96: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	95,  // 97: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	33,  // 98: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	31,  // 99: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	33,  // 100: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	32,  // 101: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	100, // 102: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	36,  // 103: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	101, // 104: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	95,  // 105: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	102, // 106: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	103, // 107: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	39,  // 108: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	102, // 109: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	67,  // 110: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	104, // 111: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	41,  // 112: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	44,  // 113: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	95,  // 114: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	46,  // 115: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	95,  // 116: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	105, // 117: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	54,  // 118: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	105, // 119: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	55,  // 120: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	59,  // 121: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	106, // 122: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	107, // 123: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	107, // 124: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	60,  // 125: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	62,  // 126: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	108, // 127: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	109, // 128: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	110, // 129: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	111, // 130: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	112, // 131: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	88,  // 132: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	86,  // 133: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	29,  // 134: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	113, // 135: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	114, // 136: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	115, // 137: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	58,  // 138: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	56,  // 139: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	90,  // 140: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	57,  // 141: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	116, // 142: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	117, // 143: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	118, // 144: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	119, // 145: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	65,  // 146: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	120, // 147: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	121, // 148: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	118, // 149: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	14,  // 150: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	63,  // 151: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	13,  // 152: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	89,  // 153: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	122, // 154: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	92,  // 155: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	61,  // 156: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	123, // 157: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	124, // 158: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	159, // [159:159] is the sub-list for method output_type
-	159, // [159:159] is the sub-list for method input_type
-	159, // [159:159] is the sub-list for extension type_name
-	159, // [159:159] is the sub-list for extension extendee
-	0,   // [0:159] is the sub-list for field type_name
+	86,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	87,  // 51: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	88,  // 52: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 53: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	25,  // 54: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 55: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	89,  // 56: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	90,  // 57: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	90,  // 58: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	90,  // 59: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	91,  // 60: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	87,  // 61: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	92,  // 62: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	93,  // 63: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	11,  // 64: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	18,  // 65: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	94,  // 66: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	95,  // 67: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	95,  // 68: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	95,  // 69: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	95,  // 70: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	96,  // 71: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	95,  // 72: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	96,  // 73: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	14,  // 74: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 75: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	16,  // 76: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	96,  // 77: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	14,  // 78: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	15,  // 79: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	14,  // 80: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	97,  // 81: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	98,  // 82: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	99,  // 83: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 84: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 85: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 86: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 87: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	94,  // 88: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	99,  // 89: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	100, // 90: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	26,  // 91: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	31,  // 92: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	34,  // 93: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	30,  // 94: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	29,  // 95: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	94,  // 96: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	28,  // 97: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	96,  // 98: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	33,  // 99: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	31,  // 100: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	33,  // 101: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	32,  // 102: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	101, // 103: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	36,  // 104: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	102, // 105: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	96,  // 106: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	103, // 107: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	104, // 108: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	39,  // 109: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	103, // 110: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	67,  // 111: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	105, // 112: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	41,  // 113: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	44,  // 114: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	96,  // 115: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	46,  // 116: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	96,  // 117: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	106, // 118: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	54,  // 119: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	106, // 120: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	55,  // 121: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	59,  // 122: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	107, // 123: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	108, // 124: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	108, // 125: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	60,  // 126: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	62,  // 127: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	109, // 128: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	110, // 129: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	111, // 130: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	112, // 131: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	113, // 132: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	89,  // 133: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	87,  // 134: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	29,  // 135: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	114, // 136: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	115, // 137: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	116, // 138: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	58,  // 139: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	56,  // 140: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	91,  // 141: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	57,  // 142: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	117, // 143: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	118, // 144: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	119, // 145: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	120, // 146: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	65,  // 147: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	121, // 148: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	122, // 149: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	119, // 150: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	14,  // 151: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	121, // 152: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	63,  // 153: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	13,  // 154: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	90,  // 155: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	123, // 156: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	93,  // 157: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	61,  // 158: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	124, // 159: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	125, // 160: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	161, // [161:161] is the sub-list for method output_type
+	161, // [161:161] is the sub-list for method input_type
+	161, // [161:161] is the sub-list for extension type_name
+	161, // [161:161] is the sub-list for extension extendee
+	0,   // [0:161] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -6686,6 +6750,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_PowerNodes)(nil),
 		(*Command_ControlRuns)(nil),
 		(*Command_MoveJobs)(nil),
+		(*Command_ImportUsage)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[19].OneofWrappers = []any{}
 	file_core_wire_log_proto_msgTypes[53].OneofWrappers = []any{
@@ -6722,6 +6787,7 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_Receipt)(nil),
 		(*SnapshotRecord_EndedCall)(nil),
 		(*SnapshotRecord_ExternalJob)(nil),
+		(*SnapshotRecord_PendingDrain)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}

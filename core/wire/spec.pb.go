@@ -31,6 +31,7 @@ type ResetUsageRequest struct {
 	Partition     string                 `protobuf:"bytes,3,opt,name=partition,proto3" json:"partition,omitempty"` // of the user's membership
 	Qos           string                 `protobuf:"bytes,4,opt,name=qos,proto3" json:"qos,omitempty"`             // in place of an account
 	Seconds       string                 `protobuf:"bytes,5,opt,name=seconds,proto3" json:"seconds,omitempty"`     // starting values, such as cpu=3600,billing=7200; empty: clear all usage
+	Imported      *ImportUsage           `protobuf:"bytes,6,opt,name=imported,proto3" json:"imported,omitempty"`   // in place of the other fields
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -100,8 +101,16 @@ func (x *ResetUsageRequest) GetSeconds() string {
 	return ""
 }
 
+func (x *ResetUsageRequest) GetImported() *ImportUsage {
+	if x != nil {
+		return x.Imported
+	}
+	return nil
+}
+
 type ResetUsageResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Imported      bool                   `protobuf:"varint,1,opt,name=imported,proto3" json:"imported,omitempty"` // the controller knows the request's field of that name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -136,6 +145,178 @@ func (*ResetUsageResponse) Descriptor() ([]byte, []int) {
 	return file_core_wire_spec_proto_rawDescGZIP(), []int{1}
 }
 
+func (x *ResetUsageResponse) GetImported() bool {
+	if x != nil {
+		return x.Imported
+	}
+	return false
+}
+
+// Fields are those of core.ImportUsage.
+type ImportUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bills         []*ImportedBill        `protobuf:"bytes,1,rep,name=bills,proto3" json:"bills,omitempty"`
+	Budgets       []*ImportedBudget      `protobuf:"bytes,2,rep,name=budgets,proto3" json:"budgets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportUsage) Reset() {
+	*x = ImportUsage{}
+	mi := &file_core_wire_spec_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportUsage) ProtoMessage() {}
+
+func (x *ImportUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportUsage.ProtoReflect.Descriptor instead.
+func (*ImportUsage) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ImportUsage) GetBills() []*ImportedBill {
+	if x != nil {
+		return x.Bills
+	}
+	return nil
+}
+
+func (x *ImportUsage) GetBudgets() []*ImportedBudget {
+	if x != nil {
+		return x.Budgets
+	}
+	return nil
+}
+
+type ImportedBill struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Account       string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	Seconds       uint64                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportedBill) Reset() {
+	*x = ImportedBill{}
+	mi := &file_core_wire_spec_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportedBill) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportedBill) ProtoMessage() {}
+
+func (x *ImportedBill) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportedBill.ProtoReflect.Descriptor instead.
+func (*ImportedBill) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ImportedBill) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *ImportedBill) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ImportedBill) GetSeconds() uint64 {
+	if x != nil {
+		return x.Seconds
+	}
+	return 0
+}
+
+type ImportedBudget struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Holder        string                 `protobuf:"bytes,1,opt,name=holder,proto3" json:"holder,omitempty"`
+	Seconds       string                 `protobuf:"bytes,2,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportedBudget) Reset() {
+	*x = ImportedBudget{}
+	mi := &file_core_wire_spec_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportedBudget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportedBudget) ProtoMessage() {}
+
+func (x *ImportedBudget) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportedBudget.ProtoReflect.Descriptor instead.
+func (*ImportedBudget) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ImportedBudget) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
+}
+
+func (x *ImportedBudget) GetSeconds() string {
+	if x != nil {
+		return x.Seconds
+	}
+	return ""
+}
+
 type ReloadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -144,7 +325,7 @@ type ReloadRequest struct {
 
 func (x *ReloadRequest) Reset() {
 	*x = ReloadRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[2]
+	mi := &file_core_wire_spec_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -156,7 +337,7 @@ func (x *ReloadRequest) String() string {
 func (*ReloadRequest) ProtoMessage() {}
 
 func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[2]
+	mi := &file_core_wire_spec_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -169,7 +350,7 @@ func (x *ReloadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadRequest.ProtoReflect.Descriptor instead.
 func (*ReloadRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{5}
 }
 
 type ReloadResponse struct {
@@ -181,7 +362,7 @@ type ReloadResponse struct {
 
 func (x *ReloadResponse) Reset() {
 	*x = ReloadResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[3]
+	mi := &file_core_wire_spec_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -193,7 +374,7 @@ func (x *ReloadResponse) String() string {
 func (*ReloadResponse) ProtoMessage() {}
 
 func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[3]
+	mi := &file_core_wire_spec_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -206,7 +387,7 @@ func (x *ReloadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReloadResponse.ProtoReflect.Descriptor instead.
 func (*ReloadResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReloadResponse) GetNotes() []string {
@@ -226,7 +407,7 @@ type BlockKey struct {
 
 func (x *BlockKey) Reset() {
 	*x = BlockKey{}
-	mi := &file_core_wire_spec_proto_msgTypes[4]
+	mi := &file_core_wire_spec_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -238,7 +419,7 @@ func (x *BlockKey) String() string {
 func (*BlockKey) ProtoMessage() {}
 
 func (x *BlockKey) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[4]
+	mi := &file_core_wire_spec_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -251,7 +432,7 @@ func (x *BlockKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockKey.ProtoReflect.Descriptor instead.
 func (*BlockKey) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *BlockKey) GetKind() string {
@@ -278,7 +459,7 @@ type SpecEdit struct {
 
 func (x *SpecEdit) Reset() {
 	*x = SpecEdit{}
-	mi := &file_core_wire_spec_proto_msgTypes[5]
+	mi := &file_core_wire_spec_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -290,7 +471,7 @@ func (x *SpecEdit) String() string {
 func (*SpecEdit) ProtoMessage() {}
 
 func (x *SpecEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[5]
+	mi := &file_core_wire_spec_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -303,7 +484,7 @@ func (x *SpecEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpecEdit.ProtoReflect.Descriptor instead.
 func (*SpecEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SpecEdit) GetKeys() []*BlockKey {
@@ -331,7 +512,7 @@ type EditSpecRequest struct {
 
 func (x *EditSpecRequest) Reset() {
 	*x = EditSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[6]
+	mi := &file_core_wire_spec_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -343,7 +524,7 @@ func (x *EditSpecRequest) String() string {
 func (*EditSpecRequest) ProtoMessage() {}
 
 func (x *EditSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[6]
+	mi := &file_core_wire_spec_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -356,7 +537,7 @@ func (x *EditSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpecRequest.ProtoReflect.Descriptor instead.
 func (*EditSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EditSpecRequest) GetEdit() *SpecEdit {
@@ -390,7 +571,7 @@ type EditSpecResponse struct {
 
 func (x *EditSpecResponse) Reset() {
 	*x = EditSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[7]
+	mi := &file_core_wire_spec_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -402,7 +583,7 @@ func (x *EditSpecResponse) String() string {
 func (*EditSpecResponse) ProtoMessage() {}
 
 func (x *EditSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[7]
+	mi := &file_core_wire_spec_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -415,7 +596,7 @@ func (x *EditSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpecResponse.ProtoReflect.Descriptor instead.
 func (*EditSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *EditSpecResponse) GetOutdated() bool {
@@ -444,7 +625,7 @@ type EditedBlock struct {
 
 func (x *EditedBlock) Reset() {
 	*x = EditedBlock{}
-	mi := &file_core_wire_spec_proto_msgTypes[8]
+	mi := &file_core_wire_spec_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -456,7 +637,7 @@ func (x *EditedBlock) String() string {
 func (*EditedBlock) ProtoMessage() {}
 
 func (x *EditedBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[8]
+	mi := &file_core_wire_spec_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -469,7 +650,7 @@ func (x *EditedBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditedBlock.ProtoReflect.Descriptor instead.
 func (*EditedBlock) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *EditedBlock) GetKey() *BlockKey {
@@ -509,7 +690,7 @@ type GetSpecRequest struct {
 
 func (x *GetSpecRequest) Reset() {
 	*x = GetSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[9]
+	mi := &file_core_wire_spec_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -521,7 +702,7 @@ func (x *GetSpecRequest) String() string {
 func (*GetSpecRequest) ProtoMessage() {}
 
 func (x *GetSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[9]
+	mi := &file_core_wire_spec_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -534,7 +715,7 @@ func (x *GetSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpecRequest.ProtoReflect.Descriptor instead.
 func (*GetSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetSpecRequest) GetStale() bool {
@@ -605,7 +786,7 @@ type GetSpecResponse struct {
 
 func (x *GetSpecResponse) Reset() {
 	*x = GetSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[10]
+	mi := &file_core_wire_spec_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -617,7 +798,7 @@ func (x *GetSpecResponse) String() string {
 func (*GetSpecResponse) ProtoMessage() {}
 
 func (x *GetSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[10]
+	mi := &file_core_wire_spec_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -630,7 +811,7 @@ func (x *GetSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpecResponse.ProtoReflect.Descriptor instead.
 func (*GetSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetSpecResponse) GetSpec() []byte {
@@ -673,7 +854,7 @@ type ReplaceSpecRequest struct {
 
 func (x *ReplaceSpecRequest) Reset() {
 	*x = ReplaceSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[11]
+	mi := &file_core_wire_spec_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -685,7 +866,7 @@ func (x *ReplaceSpecRequest) String() string {
 func (*ReplaceSpecRequest) ProtoMessage() {}
 
 func (x *ReplaceSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[11]
+	mi := &file_core_wire_spec_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -698,7 +879,7 @@ func (x *ReplaceSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpecRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ReplaceSpecRequest) GetSpec() []byte {
@@ -739,7 +920,7 @@ type ReplaceSpecResponse struct {
 
 func (x *ReplaceSpecResponse) Reset() {
 	*x = ReplaceSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[12]
+	mi := &file_core_wire_spec_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -751,7 +932,7 @@ func (x *ReplaceSpecResponse) String() string {
 func (*ReplaceSpecResponse) ProtoMessage() {}
 
 func (x *ReplaceSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[12]
+	mi := &file_core_wire_spec_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -764,7 +945,7 @@ func (x *ReplaceSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpecResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReplaceSpecResponse) GetIndex() uint64 {
@@ -792,7 +973,7 @@ type LimitsRequest struct {
 
 func (x *LimitsRequest) Reset() {
 	*x = LimitsRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[13]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -804,7 +985,7 @@ func (x *LimitsRequest) String() string {
 func (*LimitsRequest) ProtoMessage() {}
 
 func (x *LimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[13]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -817,7 +998,7 @@ func (x *LimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsRequest.ProtoReflect.Descriptor instead.
 func (*LimitsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LimitsRequest) GetStale() bool {
@@ -852,7 +1033,7 @@ type LimitsResponse struct {
 
 func (x *LimitsResponse) Reset() {
 	*x = LimitsResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[14]
+	mi := &file_core_wire_spec_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -864,7 +1045,7 @@ func (x *LimitsResponse) String() string {
 func (*LimitsResponse) ProtoMessage() {}
 
 func (x *LimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[14]
+	mi := &file_core_wire_spec_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -877,7 +1058,7 @@ func (x *LimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsResponse.ProtoReflect.Descriptor instead.
 func (*LimitsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *LimitsResponse) GetLimits() []*LimitUsage {
@@ -912,7 +1093,7 @@ type SpentTime struct {
 
 func (x *SpentTime) Reset() {
 	*x = SpentTime{}
-	mi := &file_core_wire_spec_proto_msgTypes[15]
+	mi := &file_core_wire_spec_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -924,7 +1105,7 @@ func (x *SpentTime) String() string {
 func (*SpentTime) ProtoMessage() {}
 
 func (x *SpentTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[15]
+	mi := &file_core_wire_spec_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -937,7 +1118,7 @@ func (x *SpentTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpentTime.ProtoReflect.Descriptor instead.
 func (*SpentTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SpentTime) GetHolder() string {
@@ -969,7 +1150,7 @@ type LimitUsage struct {
 
 func (x *LimitUsage) Reset() {
 	*x = LimitUsage{}
-	mi := &file_core_wire_spec_proto_msgTypes[16]
+	mi := &file_core_wire_spec_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1162,7 @@ func (x *LimitUsage) String() string {
 func (*LimitUsage) ProtoMessage() {}
 
 func (x *LimitUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[16]
+	mi := &file_core_wire_spec_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1175,7 @@ func (x *LimitUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitUsage.ProtoReflect.Descriptor instead.
 func (*LimitUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LimitUsage) GetScope() string {
@@ -1055,7 +1236,7 @@ type SharesRequest struct {
 
 func (x *SharesRequest) Reset() {
 	*x = SharesRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[17]
+	mi := &file_core_wire_spec_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1067,7 +1248,7 @@ func (x *SharesRequest) String() string {
 func (*SharesRequest) ProtoMessage() {}
 
 func (x *SharesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[17]
+	mi := &file_core_wire_spec_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1080,7 +1261,7 @@ func (x *SharesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesRequest.ProtoReflect.Descriptor instead.
 func (*SharesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SharesRequest) GetStale() bool {
@@ -1099,7 +1280,7 @@ type SharesResponse struct {
 
 func (x *SharesResponse) Reset() {
 	*x = SharesResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[18]
+	mi := &file_core_wire_spec_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1292,7 @@ func (x *SharesResponse) String() string {
 func (*SharesResponse) ProtoMessage() {}
 
 func (x *SharesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[18]
+	mi := &file_core_wire_spec_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1305,7 @@ func (x *SharesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesResponse.ProtoReflect.Descriptor instead.
 func (*SharesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SharesResponse) GetShares() []*FairShare {
@@ -1145,13 +1326,15 @@ type FairShare struct {
 	Cost          uint64                 `protobuf:"varint,6,opt,name=cost,proto3" json:"cost,omitempty"`                          // usage in thousandths of billed seconds, decayed by the half-life
 	PartUsed      float64                `protobuf:"fixed64,7,opt,name=part_used,json=partUsed,proto3" json:"part_used,omitempty"` // fraction of the parent's usage
 	Factor        float64                `protobuf:"fixed64,8,opt,name=factor,proto3" json:"factor,omitempty"`                     // fair-share factor from 0 to 1; users only
+	Imported      uint64                 `protobuf:"varint,9,opt,name=imported,proto3" json:"imported,omitempty"`                  // the usage that another system last reported for this row alone, in the unit of cost
+	Waived        uint64                 `protobuf:"varint,10,opt,name=waived,proto3" json:"waived,omitempty"`                     // the part of it that a reset has removed from cost
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FairShare) Reset() {
 	*x = FairShare{}
-	mi := &file_core_wire_spec_proto_msgTypes[19]
+	mi := &file_core_wire_spec_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1163,7 +1346,7 @@ func (x *FairShare) String() string {
 func (*FairShare) ProtoMessage() {}
 
 func (x *FairShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[19]
+	mi := &file_core_wire_spec_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1176,7 +1359,7 @@ func (x *FairShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FairShare.ProtoReflect.Descriptor instead.
 func (*FairShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *FairShare) GetAccount() string {
@@ -1235,18 +1418,44 @@ func (x *FairShare) GetFactor() float64 {
 	return 0
 }
 
+func (x *FairShare) GetImported() uint64 {
+	if x != nil {
+		return x.Imported
+	}
+	return 0
+}
+
+func (x *FairShare) GetWaived() uint64 {
+	if x != nil {
+		return x.Waived
+	}
+	return 0
+}
+
 var File_core_wire_spec_proto protoreflect.FileDescriptor
 
 const file_core_wire_spec_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/spec.proto\x12\browel.v1\x1a\x1acore/wire/automation.proto\"\x8b\x01\n" +
+	"\x14core/wire/spec.proto\x12\browel.v1\x1a\x1acore/wire/automation.proto\"\xbe\x01\n" +
 	"\x11ResetUsageRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\tR\tpartition\x12\x10\n" +
 	"\x03qos\x18\x04 \x01(\tR\x03qos\x12\x18\n" +
-	"\aseconds\x18\x05 \x01(\tR\aseconds\"\x14\n" +
-	"\x12ResetUsageResponse\"\x0f\n" +
+	"\aseconds\x18\x05 \x01(\tR\aseconds\x121\n" +
+	"\bimported\x18\x06 \x01(\v2\x15.rowel.v1.ImportUsageR\bimported\"0\n" +
+	"\x12ResetUsageResponse\x12\x1a\n" +
+	"\bimported\x18\x01 \x01(\bR\bimported\"o\n" +
+	"\vImportUsage\x12,\n" +
+	"\x05bills\x18\x01 \x03(\v2\x16.rowel.v1.ImportedBillR\x05bills\x122\n" +
+	"\abudgets\x18\x02 \x03(\v2\x18.rowel.v1.ImportedBudgetR\abudgets\"V\n" +
+	"\fImportedBill\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\x12\x18\n" +
+	"\aseconds\x18\x03 \x01(\x04R\aseconds\"B\n" +
+	"\x0eImportedBudget\x12\x16\n" +
+	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x18\n" +
+	"\aseconds\x18\x02 \x01(\tR\aseconds\"\x0f\n" +
 	"\rReloadRequest\"&\n" +
 	"\x0eReloadResponse\x12\x14\n" +
 	"\x05notes\x18\x01 \x03(\tR\x05notes\"2\n" +
@@ -1322,7 +1531,7 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\rSharesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"=\n" +
 	"\x0eSharesResponse\x12+\n" +
-	"\x06shares\x18\x01 \x03(\v2\x13.rowel.v1.FairShareR\x06shares\"\xc4\x01\n" +
+	"\x06shares\x18\x01 \x03(\v2\x13.rowel.v1.FairShareR\x06shares\"\xf8\x01\n" +
 	"\tFairShare\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -1331,7 +1540,10 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\x04part\x18\x05 \x01(\x01R\x04part\x12\x12\n" +
 	"\x04cost\x18\x06 \x01(\x04R\x04cost\x12\x1b\n" +
 	"\tpart_used\x18\a \x01(\x01R\bpartUsed\x12\x16\n" +
-	"\x06factor\x18\b \x01(\x01R\x06factor2\x8b\x02\n" +
+	"\x06factor\x18\b \x01(\x01R\x06factor\x12\x1a\n" +
+	"\bimported\x18\t \x01(\x04R\bimported\x12\x16\n" +
+	"\x06waived\x18\n" +
+	" \x01(\x04R\x06waived2\x8b\x02\n" +
 	"\vSpecService\x12:\n" +
 	"\x03Get\x12\x18.rowel.v1.GetSpecRequest\x1a\x19.rowel.v1.GetSpecResponse\x12F\n" +
 	"\aReplace\x12\x1c.rowel.v1.ReplaceSpecRequest\x1a\x1d.rowel.v1.ReplaceSpecResponse\x12;\n" +
@@ -1356,62 +1568,68 @@ func file_core_wire_spec_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 	file_core_wire_spec_proto_goTypes  = []any{
 		(*ResetUsageRequest)(nil),   // 0: rowel.v1.ResetUsageRequest
 		(*ResetUsageResponse)(nil),  // 1: rowel.v1.ResetUsageResponse
-		(*ReloadRequest)(nil),       // 2: rowel.v1.ReloadRequest
-		(*ReloadResponse)(nil),      // 3: rowel.v1.ReloadResponse
-		(*BlockKey)(nil),            // 4: rowel.v1.BlockKey
-		(*SpecEdit)(nil),            // 5: rowel.v1.SpecEdit
-		(*EditSpecRequest)(nil),     // 6: rowel.v1.EditSpecRequest
-		(*EditSpecResponse)(nil),    // 7: rowel.v1.EditSpecResponse
-		(*EditedBlock)(nil),         // 8: rowel.v1.EditedBlock
-		(*GetSpecRequest)(nil),      // 9: rowel.v1.GetSpecRequest
-		(*GetSpecResponse)(nil),     // 10: rowel.v1.GetSpecResponse
-		(*ReplaceSpecRequest)(nil),  // 11: rowel.v1.ReplaceSpecRequest
-		(*ReplaceSpecResponse)(nil), // 12: rowel.v1.ReplaceSpecResponse
-		(*LimitsRequest)(nil),       // 13: rowel.v1.LimitsRequest
-		(*LimitsResponse)(nil),      // 14: rowel.v1.LimitsResponse
-		(*SpentTime)(nil),           // 15: rowel.v1.SpentTime
-		(*LimitUsage)(nil),          // 16: rowel.v1.LimitUsage
-		(*SharesRequest)(nil),       // 17: rowel.v1.SharesRequest
-		(*SharesResponse)(nil),      // 18: rowel.v1.SharesResponse
-		(*FairShare)(nil),           // 19: rowel.v1.FairShare
-		nil,                         // 20: rowel.v1.SpentTime.SecondsEntry
-		(*Allowance)(nil),           // 21: rowel.v1.Allowance
+		(*ImportUsage)(nil),         // 2: rowel.v1.ImportUsage
+		(*ImportedBill)(nil),        // 3: rowel.v1.ImportedBill
+		(*ImportedBudget)(nil),      // 4: rowel.v1.ImportedBudget
+		(*ReloadRequest)(nil),       // 5: rowel.v1.ReloadRequest
+		(*ReloadResponse)(nil),      // 6: rowel.v1.ReloadResponse
+		(*BlockKey)(nil),            // 7: rowel.v1.BlockKey
+		(*SpecEdit)(nil),            // 8: rowel.v1.SpecEdit
+		(*EditSpecRequest)(nil),     // 9: rowel.v1.EditSpecRequest
+		(*EditSpecResponse)(nil),    // 10: rowel.v1.EditSpecResponse
+		(*EditedBlock)(nil),         // 11: rowel.v1.EditedBlock
+		(*GetSpecRequest)(nil),      // 12: rowel.v1.GetSpecRequest
+		(*GetSpecResponse)(nil),     // 13: rowel.v1.GetSpecResponse
+		(*ReplaceSpecRequest)(nil),  // 14: rowel.v1.ReplaceSpecRequest
+		(*ReplaceSpecResponse)(nil), // 15: rowel.v1.ReplaceSpecResponse
+		(*LimitsRequest)(nil),       // 16: rowel.v1.LimitsRequest
+		(*LimitsResponse)(nil),      // 17: rowel.v1.LimitsResponse
+		(*SpentTime)(nil),           // 18: rowel.v1.SpentTime
+		(*LimitUsage)(nil),          // 19: rowel.v1.LimitUsage
+		(*SharesRequest)(nil),       // 20: rowel.v1.SharesRequest
+		(*SharesResponse)(nil),      // 21: rowel.v1.SharesResponse
+		(*FairShare)(nil),           // 22: rowel.v1.FairShare
+		nil,                         // 23: rowel.v1.SpentTime.SecondsEntry
+		(*Allowance)(nil),           // 24: rowel.v1.Allowance
 	}
 )
 
 var file_core_wire_spec_proto_depIdxs = []int32{
-	4,  // 0: rowel.v1.SpecEdit.keys:type_name -> rowel.v1.BlockKey
-	5,  // 1: rowel.v1.EditSpecRequest.edit:type_name -> rowel.v1.SpecEdit
-	4,  // 2: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
-	8,  // 3: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
-	16, // 4: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
-	21, // 5: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
-	15, // 6: rowel.v1.LimitsResponse.spent:type_name -> rowel.v1.SpentTime
-	20, // 7: rowel.v1.SpentTime.seconds:type_name -> rowel.v1.SpentTime.SecondsEntry
-	19, // 8: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
-	9,  // 9: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
-	11, // 10: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
-	13, // 11: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
-	17, // 12: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
-	6,  // 13: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
-	2,  // 14: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
-	0,  // 15: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
-	10, // 16: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
-	12, // 17: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
-	14, // 18: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
-	18, // 19: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
-	7,  // 20: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
-	3,  // 21: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
-	1,  // 22: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
-	16, // [16:23] is the sub-list for method output_type
-	9,  // [9:16] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	2,  // 0: rowel.v1.ResetUsageRequest.imported:type_name -> rowel.v1.ImportUsage
+	3,  // 1: rowel.v1.ImportUsage.bills:type_name -> rowel.v1.ImportedBill
+	4,  // 2: rowel.v1.ImportUsage.budgets:type_name -> rowel.v1.ImportedBudget
+	7,  // 3: rowel.v1.SpecEdit.keys:type_name -> rowel.v1.BlockKey
+	8,  // 4: rowel.v1.EditSpecRequest.edit:type_name -> rowel.v1.SpecEdit
+	7,  // 5: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
+	11, // 6: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
+	19, // 7: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
+	24, // 8: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
+	18, // 9: rowel.v1.LimitsResponse.spent:type_name -> rowel.v1.SpentTime
+	23, // 10: rowel.v1.SpentTime.seconds:type_name -> rowel.v1.SpentTime.SecondsEntry
+	22, // 11: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
+	12, // 12: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
+	14, // 13: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
+	16, // 14: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
+	20, // 15: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
+	9,  // 16: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
+	5,  // 17: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
+	0,  // 18: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
+	13, // 19: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
+	15, // 20: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
+	17, // 21: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
+	21, // 22: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
+	10, // 23: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
+	6,  // 24: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
+	1,  // 25: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
+	19, // [19:26] is the sub-list for method output_type
+	12, // [12:19] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_spec_proto_init() }
@@ -1426,7 +1644,7 @@ func file_core_wire_spec_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_spec_proto_rawDesc), len(file_core_wire_spec_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

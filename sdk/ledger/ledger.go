@@ -19,6 +19,12 @@ const (
 	NoDecayKey = "no_decay" // set if no usage decays
 )
 
+// A record has further amounts for a resource whose usage was imported. They decay like the usage.
+const (
+	ImportedPrefix = "in/"  // the usage that another system last reported
+	WaivedPrefix   = "out/" // the part of it that a reset has removed
+)
+
 // reserve is the part of the state that new records leave free, so that the others can grow.
 const reserve = 32 << 10
 
@@ -106,7 +112,8 @@ func (l *Ledger) Charge(charge *abi.Charge, seconds uint64, end int64) {
 	}
 }
 
-// Reset sets the usage of the first holder of a reset, and changes that of the others by as much.
+// Reset sets the usage of the first holder of a reset, and changes that of the others by as much. If the resources
+// have ImportedPrefix, it changes only the imported usage of the first.
 func (l *Ledger) Reset(reset *abi.UsageReset, at int64) {
 	at /= 1000
 	own := reset.Holders[0]
@@ -115,16 +122,59 @@ func (l *Ledger) Reset(reset *abi.UsageReset, at int64) {
 	if len(next) == 0 {
 		next, r.since = map[string]float64{}, at
 		for resource := range r.seconds {
-			next[resource] = 0
+			if isUsage(resource) {
+				next[resource] = 0
+			}
 		}
 		l.clearBelow(own.Name, at)
 	}
 	for resource, seconds := range next {
+		if resource, imported := strings.CutPrefix(resource, ImportedPrefix); imported {
+			r.follow(resource, seconds)
+			continue
+		}
 		for _, h := range reset.Holders[1:] {
 			above := l.edit(h, at)
 			above.seconds[resource] = max(above.seconds[resource]+seconds-r.seconds[resource], 0)
+			above.waive(resource, r.included(resource))
 		}
 		r.seconds[resource] = seconds
+		r.waive(resource, r.included(resource))
+	}
+}
+
+func isUsage(key string) bool {
+	return !strings.HasPrefix(key, ImportedPrefix) && !strings.HasPrefix(key, WaivedPrefix)
+}
+
+// included returns the part of a resource's usage that was imported.
+func (r *record) included(resource string) float64 {
+	return max(r.seconds[ImportedPrefix+resource]-r.seconds[WaivedPrefix+resource], 0)
+}
+
+func (r *record) waive(resource string, seconds float64) {
+	if seconds = min(seconds, r.included(resource)); seconds > 0 {
+		r.seconds[WaivedPrefix+resource] += seconds
+	}
+}
+
+// follow takes the usage that another system reports. A decrease first cancels what was waived, so it never removes
+// the usage of Rowel's own jobs.
+func (r *record) follow(resource string, seconds float64) {
+	own := max(r.seconds[resource]-r.included(resource), 0)
+	decrease := max(r.seconds[ImportedPrefix+resource]-seconds, 0)
+	r.seconds[WaivedPrefix+resource] = max(r.seconds[WaivedPrefix+resource]-decrease, 0)
+	r.seconds[ImportedPrefix+resource] = seconds
+	r.seconds[resource] = own + r.included(resource)
+}
+
+// clear forgets the usage, and remembers what was imported.
+func (r *record) clear() {
+	for _, resource := range slices.Collect(maps.Keys(r.seconds)) {
+		if isUsage(resource) {
+			r.waive(resource, r.included(resource))
+			delete(r.seconds, resource)
+		}
 	}
 }
 
@@ -137,7 +187,8 @@ func (l *Ledger) clearBelow(account string, at int64) {
 		r := l.find(name)
 		for above, depth := r, 0; above != nil && above.parent != "" && depth < len(names); depth++ { // moves can leave a cycle
 			if above.parent == account {
-				r.seconds, r.since, l.changed[name] = map[string]float64{}, at, true
+				r.clear()
+				r.since, l.changed[name] = at, true
 				break
 			}
 			above = l.find(above.parent)

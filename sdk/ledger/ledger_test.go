@@ -87,3 +87,38 @@ func FuzzRecord(f *testing.F) {
 		}
 	})
 }
+
+func TestImportedUsageFollowsItsSource(t *testing.T) {
+	l := Open(new(abi.Data))
+	report := func(seconds float64) {
+		for _, path := range [][]abi.Holder{{ann, lab, top}, {lab, top}} {
+			l.Reset(&abi.UsageReset{Holders: path, Seconds: map[string]float64{ImportedPrefix + "cpu": seconds}}, 100_000)
+		}
+	}
+	check := func(step string, want float64) {
+		t.Helper()
+		l.Save()
+		for _, h := range []abi.Holder{ann, lab} {
+			if got := l.Spent(h.Name, 0)["cpu"]; got != want {
+				t.Errorf("%s: %s has spent %v, want %v", step, h.Name, got, want)
+			}
+		}
+	}
+	l.Charge(twoCPUs(ann, lab, top), 5, 100_000)
+	report(100)
+	report(100)
+	check("a repeated import", 110)
+	report(130)
+	check("more usage there", 140)
+	report(20)
+	check("a reset there", 30)
+	for _, path := range [][]abi.Holder{{ann, lab, top}, {lab, top}} {
+		report(20)
+		l.Reset(&abi.UsageReset{Holders: path}, 100_000)
+		report(25)
+		check("a reset here", 5)
+		l.Charge(twoCPUs(ann, lab, top), 4, 200_000)
+		report(0)
+		check("a reset in both", 8)
+	}
+}

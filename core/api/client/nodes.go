@@ -130,6 +130,16 @@ func (c *Client) Drain(ctx context.Context, names []string, reason string) error
 	})
 }
 
+// ImportDrain drains a node with the reason, author and time of an outage in another system. A node that has not
+// registered is drained once it does; until then [Client.Outages] lists it. It requires feature level 6.
+func (c *Client) ImportDrain(ctx context.Context, o core.Outage) error {
+	request := &wire.DrainRequest{Names: []string{o.Node}, Reason: o.Reason, Down: o.Down, By: o.By, SinceUnixSeconds: max(o.Start.Unix(), 1)}
+	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		_, err := e.Nodes().Drain(ctx, connect.NewRequest(request))
+		return err
+	})
+}
+
 // Resume returns drained nodes to service. The notes are messages for the operator.
 func (c *Client) Resume(ctx context.Context, names []string) (notes []string, err error) {
 	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {

@@ -112,7 +112,7 @@ func (c *Client) Shares(ctx context.Context, stale bool) ([]cluster.FairShare, e
 			shares = append(shares, cluster.FairShare{
 				Payer: cluster.Payer{Account: m.GetAccount(), User: m.GetUser()}, Depth: m.GetDepth(),
 				Shares: m.GetShares(), Part: m.GetPart(),
-				Cost: m.GetCost(), PartUsed: m.GetPartUsed(), Factor: m.GetFactor(),
+				Cost: m.GetCost(), PartUsed: m.GetPartUsed(), Factor: m.GetFactor(), Imported: m.GetImported(), Waived: m.GetWaived(),
 			})
 		}
 		return nil

@@ -125,3 +125,16 @@ func (c *Client) ResetUsage(ctx context.Context, of core.ResetUsage) error {
 		return err
 	})
 }
+
+// ImportUsage states the usage that another system has counted. It requires the operator role and feature level 6.
+func (c *Client) ImportUsage(ctx context.Context, usage core.ImportUsage) error {
+	// An older controller sees a reset, which must name no real account or user.
+	request := &wire.ResetUsageRequest{Account: "imported usage", User: "imported usage", Imported: wire.FromImportUsage(usage)}
+	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.SpecEdit().ResetUsage(ctx, connect.NewRequest(request)))
+		if err == nil && !response.GetImported() {
+			return core.Errorf(core.Conflict, "the controller's release cannot import usage: upgrade it")
+		}
+		return err
+	})
+}
