@@ -36,10 +36,13 @@ Without --live, no cluster is contacted.
 With --live, it reads the running Slurm through Slurm's own commands, writes the same files, and updates the Rowel
 cluster in these parts: files (needs no Rowel cluster), config, usage, nodes, reservations, history, dependencies and,
 with --queue, queue. It prints the changes and asks for confirmation; without a terminal it requires --yes or --dry-run. It can be
-repeated, also after an interruption, and imports only what is new. Run it as root; see docs/migration.md.`,
+repeated, also after an interruption, and imports only what is new. Run it as root; see docs/migration.md.
+
+With --verify, it changes nothing, and prints the differences between both systems in the parts config, usage, nodes,
+reservations and queue.`,
 				`rowel import slurm /etc/slurm/slurm.conf
 				rowel import slurm /etc/slurm --accounts cluster.cfg --qos qos.txt --output imported --port 7817`,
-				"0 imported, possibly with settings left out", "1 Rowel refused a change", command.ExitUsage,
+				"0 imported, possibly with settings left out", "1 Rowel refused a change, or --verify found differences", command.ExitUsage,
 				"65 an input file is missing or invalid; each error is printed with its line",
 				"69 a command of Slurm failed, or no controller is reachable or ready",
 				"73 an output file exists, or cannot be written"),
@@ -64,8 +67,9 @@ repeated, also after an interruption, and imports only what is new. Run it as ro
 				&cli.StringFlag{Name: "login-nodes", Usage: "`NODES` on which users submit jobs, such as login[1-2] (default: none)"},
 				&cli.BoolFlag{Name: "force", Usage: "replace existing output files"},
 				&cli.BoolFlag{Name: "live", Usage: "read the running Slurm, and update the Rowel cluster"},
+				&cli.BoolFlag{Name: "verify", Usage: "compare the running Slurm with the Rowel cluster, and print the differences"},
 				&cli.StringFlag{Name: "slurm-bin", Usage: "`DIR` directory of Slurm's commands (default: the first in PATH that is not Rowel's)"},
-				&cli.StringFlag{Name: "only", Usage: "`PARTS` import only these, such as usage,nodes (default: all but queue)"},
+				&cli.StringFlag{Name: "only", Usage: "`PARTS` only these, such as usage,nodes (default: all, but --live moves the queue only with --queue)"},
 				&cli.StringFlag{Name: "except", Usage: "`PARTS` skip these, such as history (default: none)"},
 				&cli.BoolFlag{Name: "queue", Usage: "also move the pending jobs from Slurm to Rowel"},
 				&cli.StringFlag{
@@ -114,7 +118,8 @@ func checkFlags(c *cli.Context) error {
 		broken         bool
 		flags, problem string
 	}{
-		{!c.Bool("live"), "slurm-bin only except queue follow dry-run yes", "requires --live"},
+		{c.Bool("verify"), "queue queue-assume queue-back follow dry-run yes force accounts qos", "conflicts with --verify"},
+		{!c.Bool("live") && !c.Bool("verify"), "slurm-bin only except queue follow dry-run yes", "requires --live"},
 		{c.Bool("live"), "accounts qos", "conflicts with --live, which asks Slurm"},
 		{!c.Bool("live"), "queue-assume queue-back", "requires --live"},
 		{c.Bool("queue-back"), "only except queue queue-assume follow", "conflicts with --queue-back"},
@@ -149,6 +154,9 @@ func inputOf(c *cli.Context) slurmimport.Input {
 func importSlurm(c *cli.Context) error {
 	if err := checkFlags(c); err != nil {
 		return err
+	}
+	if c.Bool("verify") {
+		return verifyBoth(c)
 	}
 	if c.Bool("live") {
 		return importLive(c)

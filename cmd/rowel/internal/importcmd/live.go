@@ -1,6 +1,7 @@
 package importcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -90,8 +92,15 @@ func newRun(c *cli.Context) (move.Run, error) {
 	if c.Args().Present() {
 		slurm.Conf = confPath(c)
 	}
+	input := inputOf(c)
+	last, _ := readManifest(c.String("output"))
+	if !c.IsSet("port") {
+		input.Port = cmp.Or(last.Port, input.Port)
+	}
+	input.LoginNodes = cmp.Or(input.LoginNodes, last.LoginNodes)
 	return move.Run{
-		Slurm: slurm, Dir: c.String("output"), Input: inputOf(c),
+		Slurm: slurm, Dir: c.String("output"), Input: input, Force: c.Bool("force"),
+		Module:   func(name string) ([]byte, error) { return shipped.Module(c, name) },
 		Assume:   command.SplitList(c.String("queue-assume")),
 		Progress: func(text string) { command.Warn(c.App.ErrWriter, view.Printable(text)) },
 	}, nil

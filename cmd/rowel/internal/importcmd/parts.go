@@ -9,7 +9,12 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/config"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/nodes"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/queue"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/reservations"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/usage"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/verify"
 )
 
 // part is one step of a pass.
@@ -21,10 +26,21 @@ type part struct {
 // parts lists the steps in their order: files, config, usage, nodes, reservations, history, dependencies, queue.
 func parts() []part {
 	return []part{
-		// Each row is {"name", name.Import}.
+		{"files", importFiles},
+		{"config", config.Import},
+		{"usage", usage.Import},
+		{"nodes", nodes.Import},
+		{"reservations", reservations.Import},
 		{"dependencies", queue.ImportDependencies},
-		{"queue", queue.Import},
+		{"queue", importQueue},
 	}
+}
+
+func importQueue(ctx context.Context, run *move.Run) error {
+	if err := verify.RememberOrder(ctx, run); err != nil {
+		return err
+	}
+	return queue.Import(ctx, run)
 }
 
 // selectParts returns the parts that the command line asks for. The queue moves only on request.
@@ -48,7 +64,7 @@ func selectParts(c *cli.Context, all []part) ([]part, error) {
 		}
 	}
 	if !c.IsSet("only") {
-		only = slices.DeleteFunc(names, func(name string) bool { return name == "queue" })
+		only = slices.DeleteFunc(names, func(name string) bool { return name == "queue" && !c.Bool("verify") })
 	}
 	if c.Bool("queue") {
 		only = append(only, "queue")

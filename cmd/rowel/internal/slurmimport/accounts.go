@@ -55,6 +55,9 @@ func (im *importer) convertAccounting() {
 		}
 		records = append(records, more...)
 	}
+	if im.Live != nil {
+		im.restoreTexts(records)
+	}
 	im.register(records...)
 	im.readAssociations(records)
 	im.linkQOS()

@@ -46,13 +46,20 @@ func (im *importer) readBudget(line settings) (budget core.Budget) {
 	return budget
 }
 
-// convertBudgets activates "budget" if anything has one.
+// convertBudgets activates "budget" if anything has one, or if Slurm's usage can be imported.
 func (im *importer) convertBudgets() {
-	if im.firstBudget == nil {
+	if im.firstBudget == nil && (im.Live == nil || im.Dump == "") {
 		return
 	}
 	im.use(core.PluginUse{Name: core.BudgetPlugin, Version: budgetVersion, Grants: []string{"action:allow"}},
 		map[string]string{"period": im.budgetPeriod()})
+	if im.Live != nil {
+		if im.firstBudget != nil {
+			im.note(Changed, im.firstBudget, "under this and all other budgets, a job starts only if its whole time limit fits, "+
+				"as with AccountingStorageEnforce=safe")
+		}
+		return
+	}
 	im.note(Changed, im.firstBudget, "this and all other budgets count from zero, until \"sacctmgr modify ... set GrpTRESRaw=\" gives "+
 		"them their usage. A job starts only if its whole time limit fits, as with AccountingStorageEnforce=safe")
 }

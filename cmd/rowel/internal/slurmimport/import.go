@@ -32,6 +32,8 @@ type Input struct {
 
 	FirstJobID uint32 // above the IDs of a running Slurm; 0: from SlurmConf
 	LoginNodes string // the host list for rights.login_nodes
+
+	Live *Live // nil: only the files are read
 }
 
 // Result is a converted cluster.
@@ -88,14 +90,23 @@ func Import(in Input) (*Result, error) {
 	im.reportSPANK()
 	im.convertEnroot()
 	im.convertAccounting()
+	if in.Live != nil {
+		im.useLivePartitions()
+	}
 	im.convertPartitions()
 	im.convertSite()
+	if in.Live != nil {
+		im.addLiveLicenses()
+	}
 	im.convertPolicy()
 	im.reportSiblings()
 	if err := im.err(); err != nil {
 		return nil, err
 	}
-	im.spec.Normalize()
+	if im.spec.Normalize(); in.Live != nil && in.Live.Amend != nil {
+		in.Live.Amend(&im.spec)
+		im.spec.Normalize()
+	}
 	files, err := im.files()
 	if err != nil {
 		return nil, err
@@ -144,8 +155,14 @@ func readNodes(in Input) (*importer, error) {
 			im.invalid(s, "up to 63 letters, digits, '-', '_' and '.'")
 		}
 	}
+	if in.Live != nil {
+		im.addLiveNodes()
+	}
 	im.convertNodes()
 	im.convertGres()
+	if in.Live != nil {
+		im.updateLiveNodes()
+	}
 	return im, nil
 }
 

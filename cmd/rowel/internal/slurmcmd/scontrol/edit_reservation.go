@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -37,6 +38,7 @@ var flagRemedies = map[string]string{
 	"PURGE_COMP":             "end the reservation with scontrol delete, or give it a shorter Duration",
 	"NO_HOLD_JOBS_AFTER":     "take its pending jobs out with scontrol update JobId=ID ReservationName=",
 	"NO_HOLD_JOBS_AFTER_END": "take its pending jobs out with scontrol update JobId=ID ReservationName=",
+	"USER_DELETE":            "an operator must delete it",
 }
 
 // booking is a reservation while it is created or updated.
@@ -58,6 +60,8 @@ type booking struct {
 	replaces bool // the flag REPLACE or REPLACE_DOWN
 	shown    bool // the command has State, as a line of show does
 	released bool // add no key that the command does not ask for and that requires feature level 6
+
+	lost []error // settings that Rowel lacks: a line of show is accepted without them, with a warning
 }
 
 func (v *inventory) findReservation(name string) int {
@@ -105,7 +109,11 @@ func (s *session) setReservation(name string, list []assignment, creates bool) e
 	}
 	if err != nil {
 		return err
-	} else if creates {
+	}
+	for _, lost := range b.lost {
+		command.Warn(s.App.ErrWriter, "warning: "+lost.Error())
+	}
+	if creates {
 		return s.printf("Reservation created: %s\n", b.r.Name)
 	}
 	return s.printf("Reservation updated.\n")
@@ -123,6 +131,7 @@ func (b *booking) book(name string, list []assignment) error {
 	b.before = b.before.At(b.now)
 	b.r, b.length = b.before, b.before.End.Sub(b.before.Start)
 	r := &b.r
+	b.shown = slices.ContainsFunc(list, func(a assignment) bool { return a.key == "state" })
 	if err := assign(b.setters(), list); err != nil {
 		return err
 	}
@@ -163,7 +172,7 @@ func (b *booking) setters() []setter {
 		return at.Truncate(time.Second), err
 	}
 	asText := func(text string) (string, error) { return strings.TrimPrefix(text, null), nil }
-	return append([]setter{
+	return slices.Concat([]setter{
 		{"StartTime", parsed(&r.Start, point)},
 		{"EndTime", parsed(&b.end, point)},
 		{"Duration", b.setDuration},
@@ -178,7 +187,7 @@ func (b *booking) setters() []setter {
 		{"Accounts", accessList(&r.Accounts, &r.DenyAccounts, b.foldAccount)},
 		{"Groups", nameList(&r.Groups, nil)},
 		{"Licenses", parsed(&r.Licenses, func(text string) (core.Gres, error) { return core.ParseGres(strings.TrimPrefix(text, null)) })},
-	}, append(fixed("BurstBuffer=(null) Watts=n/a Comment=(null)"), []setter{
+	}, fixed("BurstBuffer=(null) Watts=n/a Comment=(null)"), []setter{
 		{"CoreCnt", b.setCores},
 		{"CoreCount", b.setCores},
 		{"CoreIDs", b.setCoreIDs},
@@ -194,12 +203,21 @@ func (b *booking) setters() []setter {
 		})},
 		{"MaxStartDelay", func(a assignment) error {
 			if strings.Trim(strings.TrimPrefix(a.value, null), "0:-") != "" {
-				return errors.New("not supported: no job starts that would run into a reservation; " +
-					"to fill the time before one, submit jobs with --time-min")
+				return b.lacks("MaxStartDelay: ", errors.New("not supported: no job starts that would run into a reservation; "+
+					"to fill the time before one, submit jobs with --time-min"))
 			}
 			return nil
 		}},
-	}...)...)
+	}, fixed("AllowedPartitions=(null) QOS=(null)"))
+}
+
+// lacks refuses a setting, unless the command is a line of show.
+func (b *booking) lacks(prefix string, err error) error {
+	if !b.shown {
+		return err
+	}
+	b.lost = append(b.lost, fmt.Errorf("%s%w", prefix, err))
+	return nil
 }
 
 // accessList returns a setter's function for the names that a reservation allows, or else denies. A minus sign removes
@@ -304,7 +322,10 @@ func (b *booking) setFlags(a assignment) error {
 			return fmt.Errorf("the flag %.40s cannot be removed: set one of REPLACE, REPLACE_DOWN and STATIC_ALLOC", item)
 		default:
 			name, _, _ := strings.Cut(flag, "=")
-			return fmt.Errorf("the flag %.40s is not supported: %s", item, cmp.Or(flagRemedies[name], "docs/reservations.md lists the flags"))
+			err := fmt.Errorf("the flag %.40s is not supported: %s", item, cmp.Or(flagRemedies[name], "docs/reservations.md lists the flags"))
+			if flagRemedies[name] == "" || name == "TIME_FLOAT" || b.lacks("", err) != nil { // a floating time is no fixed one
+				return err
+			}
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -32,7 +33,8 @@ func Command() *cli.Command {
 		Category: command.CategorySlurm,
 		Usage:    "list the priority factors of pending jobs, as Slurm does",
 		Description: command.Manual(`Lists pending jobs by ID, with each weighted factor's part of their priority.
-SITE is the base priority, or the one that an operator set.`,
+SITE is the base priority, or the one that an operator set. In strict mode, priorities are shown without the base,
+and jobs that are held or wait for a dependency or a begin time are omitted.`,
 			`rowel sprio -l -u alice
 			rowel sprio -h -j 7 -o "%i %Y %F"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
@@ -81,6 +83,13 @@ func run(c *cli.Context, from *client.Client, ids jobflag.IDs) error {
 		return err
 	}
 	jobs = ids.SelectPriorities(jobs)
+	settings, err := from.SlurmSettings(c.Context)
+	if err != nil {
+		return err
+	}
+	if settings.Strict {
+		jobs, weights.Base = asInSlurm(jobs, time.Now()), 1
+	}
 	fields := Fields(weights, name)
 	layout, err := columns.ParseLetters(fields,
 		cmp.Or(c.String("format"), os.Getenv("SPRIO_FORMAT"), defaultFormat(c, weights)))
@@ -99,6 +108,22 @@ func run(c *cli.Context, from *client.Client, ids jobflag.IDs) error {
 }
 
 type row = client.JobPriority
+
+// asInSlurm keeps the eligible jobs, and takes the base off their priorities. It leaves at least 1, because 0 means held.
+func asInSlurm(jobs []row, now time.Time) (eligible []row) {
+	for _, r := range jobs {
+		if from, known := r.Job.Earliest(); r.Job.Held != core.NotHeld || !known || from.After(now) {
+			continue
+		}
+		job := *r.Job
+		r.Job, job.Priority = &job, max(job.Priority, core.BasePriority+1)-core.BasePriority
+		if r.Factors.Base == core.BasePriority {
+			r.Factors.Base = 0
+		}
+		eligible = append(eligible, r)
+	}
+	return eligible
+}
 
 // factor is one part of the priority. Its small letter stands for the value without the weight.
 type factor struct {

@@ -3,6 +3,7 @@ package move
 
 import (
 	"context"
+	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
@@ -19,6 +20,11 @@ type Run struct {
 	Input  slurmimport.Input // from the command line
 
 	Assume []string // of --queue-assume
+	Force  bool     // replace output files that were edited
+
+	Module func(name string) ([]byte, error) // of a shipped plugin
+
+	Converted *slurmimport.Result // Slurm's configuration, once a part of this pass has read it
 
 	// Planned is the specification that the earlier parts of a dry run would have applied, or nil.
 	Planned *core.ClusterSpec
@@ -27,6 +33,9 @@ type Run struct {
 	Progress   func(text string)   // for standard error
 	Unfinished func(reason string) // asks --follow for another pass
 }
+
+// ForHandover reports whether the reason of a drain or the name of a reservation says that it only empties nodes for Rowel.
+func ForHandover(text string) bool { return strings.HasPrefix(strings.ToLower(text), "rowel") }
 
 // Spec returns Rowel's specification and its index. In a dry run it includes the changes of the earlier parts.
 func (r *Run) Spec(ctx context.Context) (*core.ClusterSpec, uint64, error) {

@@ -1,0 +1,26 @@
+package config
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+func TestTextsMayHaveAnyCharacter(t *testing.T) {
+	got := fmt.Sprintf("%q", splitTexts("a\nb\nc\n", "a|x|y\nb|two\nc|lines\nc|\n"))
+	if want := `map["a":"x|y" "b":"two\nc|lines" "c":""]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestMergeKeepsOneDefaultOnePolicyAndTheFirstJobID(t *testing.T) {
+	base := &core.ClusterSpec{}
+	base.Normalize()
+	ours := &core.ClusterSpec{Partitions: []core.Partition{{Name: "own", Default: true}}, Plugins: []core.PluginUse{{Name: "mine"}}, FirstJobID: 9}
+	theirs := &core.ClusterSpec{Partitions: []core.Partition{{Name: "p", Default: true}}, Plugins: []core.PluginUse{{Name: "backfill"}}, FirstJobID: 5}
+	next, err := merge(base, ours, theirs, false, []*core.Plugin{{Name: "mine", Kind: core.PluginPolicy}})
+	if err != nil || next.Partitions[0].Default || !next.Partitions[1].Default || len(next.Plugins) != 1 || next.FirstJobID != 9 {
+		t.Errorf("got %+v, %v", next, err)
+	}
+}

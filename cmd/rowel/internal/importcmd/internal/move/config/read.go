@@ -1,0 +1,220 @@
+// Package config imports the configuration of a running Slurm: as files, and into the cluster's specification.
+package config
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/reservations"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/core"
+)
+
+// The output of Slurm's commands is saved under these names, to which the notes refer.
+const (
+	DumpFile = "slurm-accounts.cfg"
+	QOSFile  = "slurm-qos.txt"
+)
+
+// Convert reads and converts Slurm's configuration, once in a pass.
+func Convert(ctx context.Context, run *move.Run) (*slurmimport.Result, error) {
+	if run.Converted != nil {
+		return run.Converted, nil
+	}
+	in, settings, err := readCluster(ctx, run)
+	if err != nil {
+		return nil, err
+	}
+	dir, err := os.MkdirTemp("", "rowel-import")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	var inputs []slurmimport.File
+	if settings.HasDatabase() {
+		if inputs, err = readAccounting(ctx, run.Slurm, settings["clustername"], dir, &in); err != nil {
+			return nil, err
+		}
+	}
+	rename := strings.NewReplacer(dir, run.Dir).Replace
+	result, err := slurmimport.Import(in)
+	if err != nil {
+		return nil, &command.ExitError{Code: core.ExitBadInput, Err: errors.New(rename(err.Error()))}
+	}
+	for i, note := range result.Notes {
+		result.Notes[i].File, result.Notes[i].Reason = rename(note.File), rename(note.Reason)
+	}
+	result.Files = append(result.Files, inputs...)
+	run.Converted = result
+	return result, nil
+}
+
+// readCluster asks slurmctld.
+func readCluster(ctx context.Context, run *move.Run) (in slurmimport.Input, settings slurmlive.Settings, err error) {
+	in, live := run.Input, &slurmimport.Live{Texts: map[string]string{}}
+	in.Live = live
+	if settings, err = run.Slurm.Settings(ctx); err != nil {
+		return in, nil, err
+	}
+	if in.SlurmConf, err = findConf(run.Slurm.Conf, settings); err != nil {
+		return in, nil, err
+	}
+	if in.FirstJobID, err = firstJobID(settings); err != nil {
+		return in, nil, err
+	}
+	if live.Nodes, err = run.Slurm.Nodes(ctx); err != nil {
+		return in, nil, err
+	}
+	if live.Partitions, err = run.Slurm.Partitions(ctx); err != nil {
+		return in, nil, err
+	}
+	if live.Licenses, err = run.Slurm.Licenses(ctx); err != nil {
+		return in, nil, err
+	}
+	booked, err := run.Slurm.Reservations(ctx)
+	live.Amend = func(spec *core.ClusterSpec) { // so that applying the file deletes no imported reservation
+		reservations.AddValid(spec, booked, live.Nodes)
+	}
+	return in, settings, err
+}
+
+// firstJobID leaves Slurm at least a million more IDs. It is a round number, so that it rarely changes.
+func firstJobID(settings slurmlive.Settings) (uint32, error) {
+	const million = 1_000_000
+	next, err := strconv.ParseUint(settings["next_job_id"], 10, 32)
+	if err != nil {
+		return 0, fmt.Errorf(`invalid NEXT_JOB_ID in "scontrol show config": %w`, err)
+	}
+	return uint32(min((next/million+2)*million, core.MaxFirstJobID)), nil
+}
+
+// findConf returns the given slurm.conf, or else slurmctld's. On another machine it looks for a copy, such as slurmd's
+// in a configless cluster.
+func findConf(given string, settings slurmlive.Settings) (string, error) {
+	if given != "" {
+		return given, nil
+	}
+	for _, path := range []string{
+		settings["slurm_conf"], os.Getenv("SLURM_CONF"), "/run/slurm/conf/slurm.conf",
+		filepath.Join("/", settings["slurmdspooldir"], "conf-cache/slurm.conf"), "/etc/slurm/slurm.conf",
+	} {
+		if info, err := os.Stat(path); err == nil && !info.IsDir() {
+			return path, nil
+		}
+	}
+	return "", &command.ExitError{Code: core.ExitBadInput, Err: fmt.Errorf(
+		"file not found: %s; run the import on Slurm's controller, or name a copy of its directory", settings["slurm_conf"])}
+}
+
+// readAccounting writes the dump and the QOS into dir, and returns copies.
+func readAccounting(ctx context.Context, slurm *slurmlive.Slurm, cluster, dir string, in *slurmimport.Input) ([]slurmimport.File, error) {
+	in.Dump = filepath.Join(dir, DumpFile)
+	if _, err := slurm.Output(ctx, "sacctmgr", "--quiet", "dump", cluster, "file="+in.Dump); err != nil {
+		return nil, err
+	}
+	text, err := os.ReadFile(in.Dump)
+	if err != nil {
+		return nil, fmt.Errorf("sacctmgr dump wrote no file; it requires an administrator of Slurm: %w", err)
+	}
+	dump, err := separateTexts(ctx, slurm, string(text), in.Live.Texts)
+	if err != nil {
+		return nil, err
+	}
+	files := []slurmimport.File{{Name: DumpFile, Contents: []byte(dump)}}
+	if !strings.Contains(dump, "\nQOS - ") {
+		table, err := readQOS(ctx, slurm)
+		if err != nil {
+			return nil, err
+		}
+		in.QOS = filepath.Join(dir, QOSFile)
+		files = append(files, slurmimport.File{Name: QOSFile, Contents: []byte(table)})
+	}
+	for _, file := range files {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, file.Name), file.Contents, 0o600))
+	}
+	return files, err
+}
+
+// separateTexts reads the descriptions one column at a time, and removes those from the dump that would break its syntax.
+func separateTexts(ctx context.Context, slurm *slurmlive.Slurm, dump string, texts map[string]string) (string, error) {
+	for _, column := range []struct{ kind, nameKey, key, short string }{
+		{"account", "Account", "Description", "descr"},
+		{"account", "Account", "Organization", "organization"},
+		{"qos", "Name", "Description", "descr"},
+	} {
+		names, err := slurm.Output(ctx, "sacctmgr", "-nP", "show", column.kind, "format="+column.nameKey)
+		if err != nil {
+			return "", err
+		}
+		rows, err := slurm.Output(ctx, "sacctmgr", "-nP", "show", column.kind, "format="+column.nameKey+","+column.key)
+		if err != nil {
+			return "", err
+		}
+		for name, text := range splitTexts(names, rows) {
+			texts[slurmimport.TextKey(column.kind, name, column.short)] = text
+			if strings.ContainsFunc(text, func(r rune) bool { return r == '\'' || r == '\\' || r < ' ' || r > '~' }) {
+				dump = strings.ReplaceAll(dump, ":"+column.key+"='"+text+"'", ":"+column.key+"=''")
+			}
+		}
+	}
+	return dump, nil
+}
+
+// splitTexts reads rows of NAME|TEXT, in the order of names. A text may have any characters.
+func splitTexts(names, rows string) map[string]string {
+	list, texts := strings.Split(strings.TrimSuffix(names, "\n"), "\n"), map[string]string{}
+	rows = "\n" + strings.TrimSuffix(rows, "\n")
+	for _, name := range slices.Backward(list) {
+		if at := strings.LastIndex(rows, "\n"+name+"|"); at >= 0 {
+			texts[name], rows = rows[at+len(name)+2:], rows[:at]
+		}
+	}
+	return texts
+}
+
+// extraColumns are the columns of a QOS that the default format of some version of Slurm lacks.
+const extraColumns = "GrpJobsAccrue MaxJobsAccruePU MaxJobsAccruePA MinPrioThres LimitFactor MaxTRESRunMinsPA MaxTRESRunMinsPU"
+
+// readQOS returns a table with the default columns, the further ones that this version knows, and a placeholder for the description.
+func readQOS(ctx context.Context, slurm *slurmlive.Slurm) (string, error) {
+	out, err := slurm.Output(ctx, "sacctmgr", "-P", "show", "qos")
+	if err != nil {
+		return "", err
+	}
+	rows := strings.Split(strings.TrimSpace(out), "\n")
+	header := strings.Split(rows[0], "|")
+	for column := range strings.FieldsSeq(extraColumns + " Descr") {
+		if slices.Contains(header, column) {
+			continue
+		}
+		var cells map[string]string
+		if column != "Descr" {
+			out, err := slurm.Output(ctx, "sacctmgr", "-nP", "show", "qos", "format=Name,"+column)
+			if err != nil && !strings.Contains(err.Error(), "Unknown field") { // a version without it has no such limit
+				return "", err
+			}
+			cells = map[string]string{}
+			for line := range strings.Lines(out) {
+				name, cell, _ := strings.Cut(strings.TrimSpace(line), "|")
+				cells[name] = cell
+			}
+		}
+		rows[0] += "|" + column
+		for i, row := range rows[1:] {
+			name, _, _ := strings.Cut(row, "|")
+			if rows[i+1] += "|" + cells[name]; column == "Descr" {
+				rows[i+1] += name // a placeholder: see slurmimport.Live.Texts
+			}
+		}
+	}
+	return strings.Join(rows, "\n") + "\n", nil
+}

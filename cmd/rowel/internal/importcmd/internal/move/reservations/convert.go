@@ -1,0 +1,245 @@
+package reservations
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+// Converted is one of Slurm's reservations.
+type Converted struct {
+	core.Reservation
+	Problem string   // why it cannot be imported, with the remedy
+	Lost    []string // the settings that it is imported without, with their remedies
+}
+
+// lostSettings says what to do about the flags and keys that Rowel lacks.
+var lostSettings = map[string]string{
+	"PART_NODES":             "it keeps the nodes that the partition has now; update it when the partition changes",
+	"PURGE_COMP":             "end it with scontrol delete, or give it a shorter Duration",
+	"NO_HOLD_JOBS_AFTER_END": "take its pending jobs out with scontrol update JobId=ID ReservationName=",
+	"USER_DELETE":            "an operator must delete it",
+	"ANY_NODES":              "its jobs run only on its nodes; set Flags=FLEX to let them use others",
+	"MaxStartDelay":          "to fill the time before it, submit jobs with --time-min",
+	"AllowedPartitions":      "give access by Users, Groups or Accounts",
+	"QOS":                    "give access by Users, Groups or Accounts",
+	"BurstBuffer":            "Rowel has no burst buffers",
+	"Watts":                  "Rowel has no power capping",
+}
+
+// Convert converts the records of "scontrol show reservation" for a specification. It needs no node to be registered.
+func Convert(spec *core.ClusterSpec, records, nodes []slurmlive.Record) (all []Converted) {
+	named := map[string]slurmlive.Record{}
+	for _, n := range nodes {
+		named[n.Name()] = n
+	}
+	for _, record := range records {
+		if move.ForHandover(record.Name()) {
+			continue
+		}
+		c := Converted{Reservation: core.Reservation{
+			Name: record.Name(), Start: record.Time("StartTime"), End: record.Time("EndTime"), Nodes: record.Get("Nodes"), ShortenJobs: true,
+		}}
+		c.readAccess(spec, record)
+		c.readResources(record, named)
+		c.readFlags(record)
+		for _, key := range []string{"MaxStartDelay", "AllowedPartitions", "QOS", "BurstBuffer", "Watts"} {
+			if value := record.Get(key); value != "" && value != "n/a" {
+				c.lose(key)
+			}
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// AddValid adds the reservations that a specification can hold.
+func AddValid(spec *core.ClusterSpec, records, nodes []slurmlive.Record) {
+	var all []core.Reservation
+	for _, c := range Convert(spec, records, nodes) {
+		if c.Problem == "" {
+			all = append(all, c.Reservation)
+		}
+	}
+	if spec.Reservations = all; len(all) == 0 || len(spec.Check()) == 0 {
+		return
+	}
+	spec.Reservations = nil
+	for _, r := range all {
+		if spec.Reservations = append(spec.Reservations, r); len(spec.Check()) > 0 {
+			spec.Reservations = spec.Reservations[:len(spec.Reservations)-1]
+		}
+	}
+}
+
+func (c *Converted) lose(setting string) {
+	c.Lost = append(c.Lost, setting+": "+cmp.Or(lostSettings[setting], "Rowel has no such flag; docs/reservations.md lists them"))
+}
+
+func (c *Converted) readAccess(spec *core.ClusterSpec, record slurmlive.Record) {
+	c.Users, c.DenyUsers = c.accessList("user", record.List("Users"), func(name string) bool {
+		return len(spec.Users) == 0 || slices.ContainsFunc(spec.Users, func(u core.User) bool { return u.Name == name })
+	})
+	accounts := strings.FieldsFunc(strings.ToLower(record.Get("Accounts")), func(r rune) bool { return r == ',' })
+	c.Accounts, c.DenyAccounts = c.accessList("account", accounts, func(name string) bool {
+		return slices.ContainsFunc(spec.Accounts, func(a core.Account) bool { return a.Name == name })
+	})
+	if groups := record.List("Groups"); len(groups) > 0 {
+		c.Groups = groups
+	}
+	c.RequireBoth = len(c.Users)+len(c.Groups) > 0 && len(c.Accounts) > 0
+}
+
+// accessList leaves out the names that have no association, and so can submit no job. If it would leave out all that are
+// allowed, it keeps them, because an empty list would admit more users.
+func (c *Converted) accessList(kind string, items []string, known func(string) bool) (allowed, denied []string) {
+	var unknown []string
+	for _, item := range items {
+		switch name, denies := strings.CutPrefix(item, "-"); {
+		case denies && known(name):
+			denied = append(denied, name)
+		case denies:
+		case known(name) || kind == "user" && name == "root":
+			allowed = append(allowed, name)
+		default:
+			unknown = append(unknown, name)
+		}
+	}
+	if len(allowed) == 0 {
+		return unknown, denied
+	}
+	for _, name := range unknown {
+		c.Lost = append(c.Lost, fmt.Sprintf("the %s %s: it has no association; add one, and import again", kind, name))
+	}
+	return allowed, denied
+}
+
+func (c *Converted) readFlags(record slurmlive.Record) {
+	const day = core.Duration(24 * time.Hour)
+	static := c.Nodes == ""
+	for _, item := range record.List("Flags") {
+		switch flag, _, _ := strings.Cut(item, "="); flag {
+		case "MAINT":
+			c.Maintenance, static = true, true
+		case "IGNORE_JOBS":
+			c.IgnoreJobs = true
+		case "OVERLAP":
+			c.Overlap = true
+		case "FLEX":
+			c.Flex = true
+		case "MAGNETIC":
+			c.Magnetic = true
+		case "HOURLY":
+			c.Repeat = day / 24
+		case "DAILY":
+			c.Repeat = day
+		case "WEEKDAY":
+			c.Repeat, c.Days = day, core.Weekdays
+		case "WEEKEND":
+			c.Repeat, c.Days = day, core.Weekends
+		case "WEEKLY":
+			c.Repeat = 7 * day
+		case "ALL_NODES":
+			c.Nodes, static = core.AllNodes, true
+		case "SPEC_NODES", "STATIC":
+			static = true
+		case "REPLACE":
+			c.Replace = core.ReplaceBusy
+		case "REPLACE_DOWN":
+			c.Replace = core.ReplaceDown
+		case "FORCE_START": // it concerns only the creation
+		case "TIME_FLOAT":
+			c.Problem = "TIME_FLOAT: to keep long jobs off its nodes, put them in a partition with a short MaxTime"
+		default:
+			if flag != "ANY_NODES" || c.Nodes != "" {
+				c.lose(flag)
+			}
+		}
+	}
+	if zone := core.ZoneRule(inputfile.LocalZoneRule()); c.Repeat >= day && zone.Valid() {
+		c.TimeZone = zone
+	}
+	if !static && len(c.Parts) == 0 {
+		c.Replace = cmp.Or(c.Replace, core.ReplaceDown)
+	}
+	if c.Replace != "" {
+		c.Partition, c.Select = record.Get("PartitionName"), record.Get("Features")
+	}
+}
+
+// readResources converts licenses, and the cores and generic resources of nodes that are not reserved whole.
+func (c *Converted) readResources(record slurmlive.Record, nodes map[string]slurmlive.Record) {
+	var err error
+	if c.Licenses, err = core.ParseGres(strings.NewReplacer("*", ":", "=", ":", ";", ",").Replace(record.Get("Licenses"))); err != nil {
+		c.Problem = fmt.Sprintf("Licenses: %v; create it without them", err)
+	}
+	parts, name := map[string]core.Resources{}, ""
+	for _, f := range record {
+		if f.Key == "NodeName" {
+			name = f.Value
+		} else if ids, err := core.ParseCPUList(f.Value); f.Key == "CoreIDs" && err == nil {
+			parts[name] = core.Resources{CPUs: uint32(len(ids)) * cpusPerCore(nodes[name])}
+		}
+	}
+	if len(parts) == 0 {
+		return
+	}
+	c.spreadGres(record.List("TRES"), parts, nodes)
+	byPart := map[core.Resources][]string{}
+	for name, part := range parts {
+		if part.Gres != "" || part.CPUs < number(nodes[name], "CPUTot") {
+			byPart[part] = append(byPart[part], name)
+		}
+	}
+	for part, names := range byPart {
+		c.Parts = append(c.Parts, core.ReservedPart{Nodes: core.FoldHosts(slices.SortedFunc(slices.Values(names), core.CompareHosts)), CPUs: part.CPUs, Gres: part.Gres})
+	}
+	slices.SortFunc(c.Parts, func(a, b core.ReservedPart) int { return cmp.Compare(a.Nodes, b.Nodes) })
+}
+
+// spreadGres divides generic resources evenly among the nodes that have them, because Slurm shows only their totals.
+func (c *Converted) spreadGres(tres []string, parts map[string]core.Resources, nodes map[string]slurmlive.Record) {
+	free := map[string]core.Gres{}
+	for name := range parts {
+		free[name], _ = core.ParseGres(nodes[name].Gres()) // then it has none that Rowel knows
+	}
+	for _, item := range tres {
+		resource, digits, _ := strings.Cut(item, "=")
+		kind, isGres := strings.CutPrefix(resource, "gres/")
+		one, err := core.ParseGres(kind + ":1")
+		left, _ := strconv.Atoi(digits)
+		if !isGres || err != nil || slices.ContainsFunc(tres, func(other string) bool { return strings.HasPrefix(other, resource+":") }) {
+			continue
+		}
+		for before := 0; left > 0 && left != before; {
+			before = left
+			for _, name := range slices.Sorted(maps.Keys(parts)) {
+				if taken, fits := one.From(free[name]); fits && left > 0 {
+					parts[name], free[name] = parts[name].Plus(core.Resources{Gres: one}), free[name].Minus(taken)
+					left--
+				}
+			}
+		}
+		if left > 0 {
+			c.Lost = append(c.Lost, item+": its nodes have fewer; update its TRES")
+		}
+	}
+}
+
+func cpusPerCore(node slurmlive.Record) uint32 {
+	return max(number(node, "CPUTot")/max(number(node, "Sockets")*number(node, "CoresPerSocket"), 1), 1)
+}
+
+func number(record slurmlive.Record, key string) uint32 {
+	n, _ := strconv.ParseUint(record.Get(key), 10, 32) // 0 if absent
+	return uint32(n)
+}

@@ -1,0 +1,114 @@
+// Package verify compares a running Slurm with the Rowel cluster. It changes neither.
+package verify
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/config"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/reservations"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/spectree"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/core"
+)
+
+// Difference is something in which the two systems differ.
+type Difference struct {
+	Subject      string // such as "node n1"
+	Key          string // such as "memory"; empty: the subject as a whole
+	Slurm, Rowel string
+}
+
+// Check compares one part of both systems.
+type Check func(context.Context, *move.Run) ([]Difference, error)
+
+const (
+	absent = "absent"
+	unset  = "unset"
+)
+
+// Config compares partitions, QOS, associations with their shares and limits, licenses and the rules for priorities and jobs.
+func Config(ctx context.Context, run *move.Run) ([]Difference, error) {
+	result, err := config.Convert(ctx, run)
+	if err != nil {
+		return nil, err
+	}
+	spec, _, err := run.Spec(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return append(compareSpecs(decisive(result.Spec), decisive(spec)), lostLimits(result.Notes)...), nil
+}
+
+// decisive returns the parts of a specification that decide about jobs in both systems. Nodes compares the members of partitions.
+func decisive(spec *core.ClusterSpec) *core.ClusterSpec {
+	part := &core.ClusterSpec{
+		Partitions: slices.Clone(spec.Partitions), QOS: spec.QOS, Accounts: spec.Accounts, Users: spec.Users,
+		Licenses: spec.Licenses, Priority: spec.Priority, Jobs: spec.Jobs, FallbackQOS: spec.FallbackQOS,
+	}
+	part.Slurm.Strict = spec.Slurm.Strict
+	for i := range part.Partitions {
+		p := &part.Partitions[i]
+		p.Nodes, p.Select, p.Plugins = "", "", nil
+	}
+	return part
+}
+
+func compareSpecs(slurm, rowel *core.ClusterSpec) (all []Difference) {
+	for _, d := range spectree.Compare(slurm, rowel) {
+		missing := unset
+		if d.A == spectree.Present || d.B == spectree.Present {
+			missing = absent
+		}
+		if d.Key != "description" && d.Key != "organization" {
+			all = append(all, Difference{d.Block, d.Key, cmp.Or(d.A, missing), cmp.Or(d.B, missing)})
+		}
+	}
+	return all
+}
+
+// lostLimits lists the limits of associations and QOS that no import carries over.
+func lostLimits(notes []slurmimport.Note) (all []Difference) {
+	for _, n := range notes {
+		if file := filepath.Base(n.File); n.Kind == slurmimport.Restriction && (file == config.DumpFile || file == config.QOSFile) {
+			all = append(all, Difference{fmt.Sprintf("%s:%d", file, n.Line), n.Key, n.Value, n.Reason})
+		}
+	}
+	return all
+}
+
+// Reservations compares the reservations that have not ended.
+func Reservations(ctx context.Context, run *move.Run) (all []Difference, _ error) {
+	spec, _, err := run.Spec(ctx)
+	if err != nil {
+		return nil, err
+	}
+	converted, err := reservations.Read(ctx, run, spec)
+	if err != nil {
+		return nil, err
+	}
+	var slurm, rowel core.ClusterSpec
+	now := time.Now()
+	add := func(to *core.ClusterSpec, r core.Reservation) {
+		if r = reservations.Comparable(r, now); r.End.After(now) {
+			to.Reservations = append(to.Reservations, r)
+		}
+	}
+	for _, c := range converted {
+		add(&slurm, c.Reservation)
+		for _, lost := range c.Lost {
+			setting, remedy, _ := strings.Cut(lost, ": ")
+			all = append(all, Difference{"reservation " + c.Name, setting, "set", "not imported: " + remedy})
+		}
+	}
+	for _, r := range spec.Reservations {
+		add(&rowel, r)
+	}
+	return append(compareSpecs(&slurm, &rowel), all...), nil
+}
