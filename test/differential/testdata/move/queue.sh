@@ -3,11 +3,9 @@
 # shellcheck source=test/differential/testdata/move.sh
 # shellcheck disable=SC2016,SC2317 # the jobs expand their variables, and eventually calls the functions
 . "$TESTDATA/move.sh"
-slurm sacctmgr -P show qos >qos.txt
-rowel import slurm slurm.conf --accounts accounts.cfg --qos qos.txt --port 7817 >import.log
-echo 'first_job_id = 1000000' >>rowel-import/spec.hcl
+import() { rowel import slurm --live --yes --port 7817 "$@"; }
 start_controller
-rowel apply --yes rowel-import/spec.hcl >apply.log
+import --only files,config >config.log
 
 mkdir -m 777 "work/a dir"
 cat >work/job.sh <<'END'
@@ -21,7 +19,6 @@ END
 install -m 666 /dev/null work/ran
 touch work/block
 submit() { as ann slurm sbatch --parsable "$@"; }
-import() { rowel import slurm --live --yes "$@"; }
 slurm_runs() { [[ $(slurm squeue -h -t R | wc -l) == "$1" ]]; }
 queue() { "$@" -h -r -t PD -S i -O JobArrayID:0,Name:0,UserName:0,SubmitTime:0,TimeLimit:0,Nice:0,Comment:0 | sort; }
 
@@ -79,7 +76,7 @@ done 2>>killed.log
 wait $stream
 import --only queue >second.log
 new=$(as ann sbatch --parsable -d "afterany:$slow" job.sh)
-((new >= 1000000))
+((new >= 69000000))
 if as ann sbatch -d afterany:999 job.sh 2>/dev/null; then false; fi
 eventually grep -qx "$components" work/ran
 prints "" sed -n "/^\(${array}_2\|$chain\|$single\|$new\)$/p" work/ran

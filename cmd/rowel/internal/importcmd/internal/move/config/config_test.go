@@ -24,3 +24,13 @@ func TestMergeKeepsOneDefaultOnePolicyAndTheFirstJobID(t *testing.T) {
 		t.Errorf("got %+v, %v", next, err)
 	}
 }
+
+func TestFirstJobIDIsAboveAllThatSlurmCanHaveUsed(t *testing.T) {
+	for want, in := range map[uint64][3]uint64{
+		69_000_000: {0, 7, 67_043_328}, 2_000_000: {500, 500, 999_999}, 5_000_000: {5_000_000, 7, 67_043_328}, 9_000_000: {0, 7_000_000, 99},
+	} {
+		if got := firstJobID(in[0], in[1], in[2]); got != want {
+			t.Errorf("%v: got %d, want %d", in, got, want)
+		}
+	}
+}

@@ -68,7 +68,7 @@ func readCluster(ctx context.Context, run *move.Run) (in slurmimport.Input, sett
 	if in.SlurmConf, err = findConf(run.Slurm.Conf, settings); err != nil {
 		return in, nil, err
 	}
-	if in.FirstJobID, err = firstJobID(settings); err != nil {
+	if in.FirstJobID, err = readFirstJobID(ctx, run, settings); err != nil {
 		return in, nil, err
 	}
 	if live.Nodes, err = run.Slurm.Nodes(ctx); err != nil {
@@ -87,14 +87,38 @@ func readCluster(ctx context.Context, run *move.Run) (in slurmimport.Input, sett
 	return in, settings, err
 }
 
-// firstJobID leaves Slurm at least a million more IDs. It is a round number, so that it rarely changes.
-func firstJobID(settings slurmlive.Settings) (uint32, error) {
-	const million = 1_000_000
+// readFirstJobID returns firstJobID for both systems, and warns if Slurm is about to reach it.
+func readFirstJobID(ctx context.Context, run *move.Run, settings slurmlive.Settings) (uint32, error) {
+	const margin = 100_000
 	next, err := strconv.ParseUint(settings["next_job_id"], 10, 32)
 	if err != nil {
 		return 0, fmt.Errorf(`invalid NEXT_JOB_ID in "scontrol show config": %w`, err)
 	}
-	return uint32(min((next/million+2)*million, core.MaxFirstJobID)), nil
+	present := &core.ClusterSpec{}
+	if run.Rowel != nil {
+		if present, _, err = run.Rowel.Spec(ctx); err != nil {
+			return 0, err
+		}
+	}
+	most, _ := strconv.ParseUint(settings["maxjobid"], 10, 32) // absent: only the next ID counts
+	first := firstJobID(uint64(present.FirstJobID), next, most)
+	if first < next+margin {
+		run.Report(move.Item{
+			Part: part, Subject: fmt.Sprint("first_job_id = ", first), Left: true,
+			Text: "Slurm's IDs are about to reach Rowel's, and jobs would then overwrite each other's output: raise it, or stop submissions to Slurm",
+		})
+	}
+	return uint32(first), nil
+}
+
+// firstJobID returns the present value while Slurm has not reached it. Otherwise it is a round number at least a million
+// above MaxJobId: Slurm's IDs wrap there, so its history and old output files can have any ID below.
+func firstJobID(present, next, most uint64) uint64 {
+	const million = 1_000_000
+	if present > next {
+		return present
+	}
+	return min((max(next, most)/million+2)*million, core.MaxFirstJobID)
 }
 
 // findConf returns the given slurm.conf, or else slurmctld's. On another machine it looks for a copy, such as slurmd's
