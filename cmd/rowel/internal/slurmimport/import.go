@@ -156,6 +156,7 @@ func readNodes(in Input) (*importer, error) {
 		}
 	}
 	if in.Live != nil {
+		im.useLiveSettings()
 		im.addLiveNodes()
 	}
 	im.convertNodes()

@@ -14,6 +14,7 @@ import (
 
 // Live is what a running Slurm reports. It takes precedence over slurm.conf, because scontrol changes it at run time.
 type Live struct {
+	Settings                    slurmlive.Settings
 	Nodes, Partitions, Licenses []slurmlive.Record
 
 	// Texts has the descriptions that the dump and the table of QOS cannot hold, by TextKey.
@@ -43,6 +44,23 @@ func (im *importer) liveSetting(command string, index int, key, value string) *s
 	s := &setting{Position: slurmconf.Position{File: "scontrol show " + command, Line: index + 1}, Key: key, Value: value}
 	im.register(slurmconf.Record{s})
 	return s
+}
+
+// useLiveSettings takes the settings that scontrol can change, and the priority weights, which differ from an edited file
+// until Slurm reads it.
+func (im *importer) useLiveSettings() {
+	for key := range strings.FieldsSeq("SuspendExcNodes SuspendExcParts SuspendExcStates PriorityWeightAge PriorityWeightFairshare " +
+		"PriorityWeightJobSize PriorityWeightPartition PriorityWeightQOS") {
+		name := strings.ToLower(key)
+		value, written := im.Live.Settings[name], im.global[name]
+		if value == "" || strings.EqualFold(value, cmp.Or(lower(written), "0")) {
+			continue
+		}
+		if written != nil {
+			im.note(Changed, written, "the running Slurm has %s, which is used", value)
+		}
+		im.global[name] = im.liveSetting("config", 0, key, value)
+	}
 }
 
 // addLiveNodes adds a line for the nodes that slurm.conf lacks, which have registered themselves or were created by scontrol.

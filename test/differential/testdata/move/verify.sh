@@ -66,7 +66,8 @@ prints 3 grep -c . <(sprio -h)
 rowel import slurm --verify
 
 scontrol update NodeName=n1 State=resume
+account modify user bob set MinPrioThresh=6
 sacctmgr -iQ modify user cy where Account=guests set RawUsage=99999999 >/dev/null
 sacctmgr -iQ modify user ann where Account=optics set RawUsage=0 >/dev/null
-finds 'node n1: state: Slurm: drained for "bad DIMM' 'user ann in optics: RawUsage' 'account optics: minutes spent of cpu' \
+finds 'MinPrioThresh: Slurm: 6' 'node n1: state: Slurm: drained for "bad DIMM' 'user ann in optics: RawUsage' 'account optics: minutes spent of cpu' \
 	"queue: job $busy: order"

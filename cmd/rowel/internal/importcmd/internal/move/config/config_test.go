@@ -34,3 +34,9 @@ func TestFirstJobIDIsAboveAllThatSlurmCanHaveUsed(t *testing.T) {
 		}
 	}
 }
+
+func TestALimitThatTheDumpLacksIsReportedOnce(t *testing.T) {
+	if notes := undumpedLimits("|root|\n6|lab|\n6|lab|bob\n"); len(notes) != 1 || notes[0].Value != "6" || notes[0].Line != 2 {
+		t.Errorf("got %v", notes)
+	}
+}

@@ -2,6 +2,7 @@
 package config
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/reservations"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
@@ -24,6 +26,9 @@ const (
 	DumpFile = "slurm-accounts.cfg"
 	QOSFile  = "slurm-qos.txt"
 )
+
+// Associations stands for a file in the notes about what the dump lacks.
+const Associations = "sacctmgr show association"
 
 // Convert reads and converts Slurm's configuration, once in a pass.
 func Convert(ctx context.Context, run *move.Run) (*slurmimport.Result, error) {
@@ -53,9 +58,31 @@ func Convert(ctx context.Context, run *move.Run) (*slurmimport.Result, error) {
 	for i, note := range result.Notes {
 		result.Notes[i].File, result.Notes[i].Reason = rename(note.File), rename(note.Reason)
 	}
+	if len(inputs) > 0 && !bytes.Contains(inputs[0].Contents, []byte(":MinPrio")) {
+		rows, err := run.Slurm.Output(ctx, "sacctmgr", "-nP", "show", "association", "cluster="+settings["clustername"],
+			"format=MinPrioThres,Account,User")
+		if err != nil {
+			return nil, err
+		}
+		result.Notes = append(undumpedLimits(rows), result.Notes...)
+	}
 	result.Files = append(result.Files, inputs...)
 	run.Converted = result
 	return result, nil
+}
+
+// undumpedLimits reports the one limit of associations that a dump can lack. Those below inherit it, so each value is listed once.
+func undumpedLimits(rows string) (notes []slurmimport.Note) {
+	for i, row := range strings.Split(rows, "\n") {
+		value, holder, _ := strings.Cut(row, "|")
+		if value != "" && !slices.ContainsFunc(notes, func(n slurmimport.Note) bool { return n.Value == value }) {
+			notes = append(notes, slurmimport.Note{
+				Kind: slurmimport.Restriction, File: Associations, Line: i + 1, Key: "MinPrioThresh", Value: value,
+				Reason: "not enforced for " + strings.TrimSuffix(holder, "|") + " or any other: " + acctedit.Remedy("MinPrioThres"),
+			})
+		}
+	}
+	return notes
 }
 
 // readCluster asks slurmctld.
@@ -65,6 +92,7 @@ func readCluster(ctx context.Context, run *move.Run) (in slurmimport.Input, sett
 	if settings, err = run.Slurm.Settings(ctx); err != nil {
 		return in, nil, err
 	}
+	live.Settings = settings
 	if in.SlurmConf, err = findConf(run.Slurm.Conf, settings); err != nil {
 		return in, nil, err
 	}

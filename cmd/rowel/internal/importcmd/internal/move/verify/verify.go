@@ -76,7 +76,8 @@ func compareSpecs(slurm, rowel *core.ClusterSpec) (all []Difference) {
 // lostLimits lists the limits of associations and QOS that no import carries over.
 func lostLimits(notes []slurmimport.Note) (all []Difference) {
 	for _, n := range notes {
-		if file := filepath.Base(n.File); n.Kind == slurmimport.Restriction && (file == config.DumpFile || file == config.QOSFile) {
+		file := filepath.Base(n.File)
+		if n.Kind == slurmimport.Restriction && slices.Contains([]string{config.DumpFile, config.QOSFile, config.Associations}, file) {
 			all = append(all, Difference{fmt.Sprintf("%s:%d", file, n.Line), n.Key, n.Value, n.Reason})
 		}
 	}
