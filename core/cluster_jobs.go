@@ -52,6 +52,10 @@ type JobRules struct {
 	GraceTime       *Duration `json:"grace_time,omitempty"`        // a job runs on after it is preempted
 	OverTimeLimit   *Duration `json:"over_time_limit,omitempty"`   // a job runs on after its time limit
 	ExclusiveUser   *bool     `json:"exclusive_user,omitempty"`    // every job shares its nodes only with its user's
+
+	// These require feature level 6. Only the cluster's block has them.
+	StoreScripts      bool `json:"store_scripts,omitempty"`      // the history keeps the scripts of finished jobs
+	StoreEnvironments bool `json:"store_environments,omitempty"` // the history keeps their environments
 }
 
 // Oversubscribe lets the jobs of a partition share CPUs. Memory and generic resources are never shared.
@@ -115,6 +119,8 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		GraceTime:               cmp.Or(own.GraceTime, all.GraceTime, new(Duration)),
 		OverTimeLimit:           cmp.Or(own.OverTimeLimit, all.OverTimeLimit, new(Duration)),
 		ExclusiveUser:           cmp.Or(own.ExclusiveUser, all.ExclusiveUser, new(false)),
+		StoreScripts:            all.StoreScripts,
+		StoreEnvironments:       all.StoreEnvironments,
 	}
 }
 
@@ -178,6 +184,12 @@ func (c *specChecker) checkJobRulesOf(p *Partition, at string) {
 	}
 	if p.Jobs.RecountLicenses != nil {
 		c.add(at+".jobs.recount_licenses", "spec_cluster_only")
+	}
+	if p.Jobs.StoreScripts {
+		c.add(at+".jobs.store_scripts", "spec_cluster_only")
+	}
+	if p.Jobs.StoreEnvironments {
+		c.add(at+".jobs.store_environments", "spec_cluster_only")
 	}
 	if p.QOSOverrides && p.QOS == "" {
 		c.add(at+".qos_overrides", "spec_qos_missing")

@@ -207,6 +207,8 @@ type Placer struct {
 	Weighted bool // billing weights applied when the job started
 
 	JobsPerCPU uint32 // how many jobs of its partition may share its CPUs; 0: it shares none. From feature level 5
+
+	Imported Columns // see Job.Imported
 }
 
 // PlacedBy returns the policy and the cycle that placed the job.

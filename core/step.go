@@ -12,10 +12,21 @@ type StepID uint32
 // BatchStep is the ID under which a job's batch script is listed among its steps.
 const BatchStep StepID = 0xfffffffb
 
-// String returns the number in decimal, or "batch".
+// Only imported jobs have these steps.
+const (
+	InteractiveStep = BatchStep - 1
+	ExternStep      = BatchStep + 1
+)
+
+// String returns the number in decimal, or a name such as "batch".
 func (id StepID) String() string {
-	if id == BatchStep {
+	switch id {
+	case BatchStep:
 		return "batch"
+	case InteractiveStep:
+		return "interactive"
+	case ExternStep:
+		return "extern"
 	}
 	return strconv.FormatUint(uint64(id), 10)
 }
@@ -55,6 +66,8 @@ type Step struct {
 	ExitCode  int32     // the highest of its tasks; 0 if a signal ended that task
 	Signal    int32
 	Usage     StepUsage
+
+	Imported Columns // of a step that ran under Slurm; empty for any other
 }
 
 // StepUsage is what the tasks of a step used, each with its child processes. The zero value means not measured.
@@ -83,7 +96,7 @@ func (s *Step) Elapsed(now time.Time) time.Duration {
 func (s *Step) Size() int {
 	const fixed = 256
 	return fixed + len(s.Name) + len(s.Message) + len(s.Nodes) + len(s.Usage.MaxRSSNode) +
-		len(s.Usage.GPUMemory.MaxNode) + len(s.Usage.GPUUtilization.MaxNode)
+		len(s.Usage.GPUMemory.MaxNode) + len(s.Usage.GPUUtilization.MaxNode) + len(s.Imported)
 }
 
 // RecordSteps passes finished steps to the history of every controller. It is refused as Exhausted while too

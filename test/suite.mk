@@ -68,7 +68,7 @@ SEEDS      ?= 1-300
 RULE_SEEDS ?= 1-147,149-179,181-237,239-300
 
 # None of these packages starts a service that listens on the network.
-INSTALL_SLURM = bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core ip=iproute2'
+INSTALL_SLURM = bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core mariadb=mariadb-client-core ip=iproute2'
 
 # Most of a seed's time is spent waiting.
 test-differential: plugins ## install Debian's Slurm and compare its decisions with Rowel's for SEEDS and RULE_SEEDS; requires root

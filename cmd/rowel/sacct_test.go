@@ -88,7 +88,7 @@ func TestSacctPrintsFields(t *testing.T) {
 		"-P -j 7 -o stdout,stdin --expand-patterns":           "/home/alice/slurm-7.out|/dev/null\n",
 		"-P -j 7 -T -S now-30minutes -E now-60 -o elapsed":    "00:29:00\n",
 		"-B -j 7,20":      "#!/bin/sh\n\nNONE\n",
-		"--env-vars -j 7": "A=1\nB=2\n",
+		"--env-vars -j 7": "A=1\nB=2\n\n",
 	} {
 		f.wantOutput(t, "sacct -n "+options, want)
 	}

@@ -117,6 +117,8 @@ func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *c
 	switch {
 	case err != nil:
 		return err
+	case job.Imported() != "":
+		return core.Refuse(core.NotFound, "output_of_imported_job", job.DisplayID(), job.Spec.WorkDir)
 	case len(job.Placements) == 0 && job.State.Terminal() && q.GetFollow():
 		return nil // cancelled before it ran: there is nothing to follow
 	case len(job.Placements) == 0:

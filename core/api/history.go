@@ -21,6 +21,7 @@ import (
 const (
 	defaultHistoryLimit = 1000
 	maxHistoryLimit     = 100_000
+	historyPage         = 25_000 // finished jobs
 )
 
 // History returns jobs of now and before.
@@ -36,6 +37,8 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 	filter := history.Filter{
 		Users: q.GetUsers(), Accounts: q.GetAccounts(), Partitions: q.GetPartitions(), Names: q.GetNames(), QOS: q.GetQos(), Nodes: q.GetNodes(),
 		Since: moment(q.GetSince()), Until: moment(q.GetUntil()), Limit: min(limit, maxHistoryLimit), Attempts: q.GetAttempts(),
+		SubmittedBefore: moment(q.GetSubmittedBefore()),
+		From:            history.Position{EndedAt: moment(q.GetFrom().GetEndedAt()), ID: core.JobID(q.GetFrom().GetId())},
 	}
 	for _, id := range q.GetIds() {
 		filter.IDs = append(filter.IDs, core.JobID(id))
@@ -47,22 +50,39 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 	if err != nil {
 		return nil, err
 	}
+	limit = filter.Limit
+	if q.GetPaged() {
+		filter.Limit = min(max(limit, defaultHistoryLimit), historyPage)
+	}
+	live := s.server.live(filter) // first, because a job passes from the state to the history
 	past, truncated, err := from.Query(ctx, filter)
 	if err != nil {
 		return nil, err
 	}
-	jobs := history.Merge(past, s.server.live(filter))
+	var next *wire.HistoryPosition
+	if q.GetPaged() {
+		if truncated {
+			last := past[len(past)-1]
+			next = &wire.HistoryPosition{EndedAt: wire.FromTime(last.EndedAt), Id: uint64(last.ID)}
+		}
+		slices.SortFunc(live, newestSubmission)
+		truncated, live = len(live) > limit, live[:min(len(live), limit)]
+		limit = len(live) + len(past)
+	}
+	jobs := history.Merge(past, live)
 	sight := s.server.sightOf(ctx)
 	if len(filter.Users)+len(filter.Accounts)+len(filter.Names) > 0 { // to list jobs by user would tell whose they are
 		jobs = slices.DeleteFunc(jobs, func(job *core.Job) bool { return !sight.whole(job) })
 	}
-	slices.SortStableFunc(jobs, func(a, b *core.Job) int {
-		return cmp.Or(b.SubmittedAt.Compare(a.SubmittedAt), cmp.Compare(b.ID, a.ID))
-	})
-	if len(jobs) > filter.Limit {
-		jobs, truncated = jobs[:filter.Limit], true
+	slices.SortStableFunc(jobs, newestSubmission)
+	if len(jobs) > limit {
+		jobs, truncated = jobs[:limit], true
 	}
-	return &wire.HistoryResponse{Jobs: sight.show(jobs), Truncated: truncated}, nil
+	return &wire.HistoryResponse{Jobs: sight.show(jobs), Truncated: truncated, Next: next}, nil
+}
+
+func newestSubmission(a, b *core.Job) int {
+	return cmp.Or(b.SubmittedAt.Compare(a.SubmittedAt), cmp.Compare(b.ID, a.ID))
 }
 
 // maxEnded bounds the jobs of one answer to a controller that copies the history.
@@ -133,6 +153,7 @@ func (s *Server) past(archive bool) (Past, error) {
 // inHistory finds a job that the state has forgotten.
 func (s *Server) inHistory(ctx context.Context, ref core.JobRef) ([]*core.Job, error) {
 	jobs, _, err := s.config.History.Query(ctx, history.Filter{IDs: []core.JobID{ref.ID}, Limit: core.MaxArrayElements})
+	jobs = core.WithoutSuperseded(jobs)
 	if err == nil && len(jobs) > 0 && (jobs[0].HetLeader() != 0 || ref.Offset != nil) {
 		slices.SortFunc(jobs, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) })
 		return slices.DeleteFunc(jobs, func(job *core.Job) bool {

@@ -142,7 +142,7 @@ func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJo
 		return nil, err
 	}
 	answer := &wire.GetJobResponse{Jobs: sight.show(weighed(view.Priorities(time.Now()), jobs))}
-	if payload := view.Payload(jobs[0].PayloadID()); payload != nil && sight.owns(jobs[0]) {
+	if payload := view.Payload(jobs[0].PayloadID()); payload != nil && sight.owns(jobs[0]) && jobs[0].Imported() == "" {
 		answer.Payload = wire.FromPayload(payload)
 	}
 	return answer, nil

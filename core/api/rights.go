@@ -61,6 +61,14 @@ var rights = map[string]right{
 	wireconnect.StepServiceEndedProcedure:  {does: "copy the history of job steps", takes: core.RoleViewer, scope: shown},
 	wireconnect.StepServiceSignalProcedure: {does: "signal or cancel job steps", takes: core.RoleUser, scope: owned},
 
+	wireconnect.HistoryServiceScriptProcedure:      {does: "read the scripts of jobs", takes: core.RoleUser, scope: owned},
+	wireconnect.HistoryServicePlanImportProcedure:  {does: "import job history", takes: core.RoleAdmin},
+	wireconnect.HistoryServiceImportProcedure:      {does: "import job history", takes: core.RoleAdmin, aside: true},
+	wireconnect.HistoryServicePutBatchProcedure:    {does: "copy imported job history", controllers: true},
+	wireconnect.HistoryServiceListBatchesProcedure: {does: "copy imported job history", controllers: true},
+	wireconnect.HistoryServiceGetBatchProcedure:    {does: "copy imported job history", controllers: true},
+	wireconnect.HistoryServiceGetScriptsProcedure:  {does: "copy stored scripts", controllers: true},
+
 	wireconnect.LiveJobServiceNotifyProcedure:           {does: "send messages to jobs", takes: core.RoleUser, scope: owned},
 	wireconnect.LiveJobServiceSetStepTimeLimitProcedure: {does: "change the time limit of job steps", takes: core.RoleUser, scope: owned},
 	wireconnect.StatisticsServiceResetProcedure:         {does: "reset the statistics of sdiag", takes: core.RoleOperator, aside: true},

@@ -125,6 +125,8 @@ type Config struct {
 	// Ended is history.History's, for other controllers.
 	Ended func(after history.Mark, limit int) ([]*core.Job, history.Mark, error)
 	Steps *StepConfig // nil: no job steps
+	// Imports serves HistoryService; nil: there are no imported jobs and no stored scripts.
+	Imports *ImportConfig
 	// Heard returns a node's last heartbeat; false where none came to this leader.
 	Heard func(node string) (at time.Time, vitals core.Vitals, ok bool)
 	// Status describes this controller, without what the view holds.
@@ -236,6 +238,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
 	mux.Handle(wireconnect.NewCertificateServiceHandler(certificateService{s}, options...))
 	mux.Handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
+	mux.Handle(wireconnect.NewHistoryServiceHandler(&historyService{server: s}, options...))
 	agents, handler := wireconnect.NewAgentServiceHandler(agentService{s}, options...)
 	mux.Handle(agents, agentService{s}.upgradable(abortable(handler)))
 	return s.gate(mux)

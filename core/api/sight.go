@@ -82,7 +82,7 @@ func (v sight) show(jobs []*core.Job) []*wire.Job {
 func redacted(job *core.Job) *wire.Job {
 	m := wire.FromJob(job)
 	m.Message, m.Coded, m.CancelledBy, m.RequeuedBy, m.Awaits = "", nil, "", "", nil
-	m.NextHeldBy, m.NextSpec = "", nil
+	m.NextHeldBy, m.NextSpec, m.Imported = "", nil, string(job.Imported().Resources())
 	spec := m.Spec
 	spec.Name, spec.User, spec.Account, spec.Comment = "", "", "", ""
 	spec.Uid, spec.Gid, spec.Command, spec.SubmitHost = noID, noID, "", ""

@@ -145,7 +145,7 @@ func (s stepService) finishedSteps(
 }
 
 // stepPage sorts steps and returns those in [from, until) that fit in a response, with the key at which the next
-// page starts. Of duplicates it keeps the first of the newest job.
+// page starts. Of duplicates it keeps the first of the newest job, and the imported ones.
 func stepPage(steps []core.Step, from core.StepKey, until *core.StepKey) (page []core.Step, next *core.StepKey) {
 	page = slices.DeleteFunc(steps, func(s core.Step) bool {
 		return s.Compare(from) < 0 || until != nil && s.Compare(*until) >= 0
@@ -156,7 +156,7 @@ func stepPage(steps []core.Step, from core.StepKey, until *core.StepKey) (page [
 		}
 		return b.JobSubmittedAt.Compare(a.JobSubmittedAt)
 	})
-	page = slices.CompactFunc(page, func(a, b core.Step) bool { return a.StepKey == b.StepKey })
+	page = slices.CompactFunc(page, func(a, b core.Step) bool { return a.StepKey == b.StepKey && a.Imported == b.Imported })
 	size := 0
 	for i := range page {
 		if size += page[i].Size(); size > maxStepBytes {
@@ -183,7 +183,7 @@ func (s stepService) visibleSteps(ctx context.Context, v sight, steps []core.Ste
 			previous, owned = step, job != nil && v.owns(job)
 		}
 		if !owned {
-			step.Name, step.Message = "", ""
+			step.Name, step.Message, step.Imported = "", "", step.Imported.Resources()
 		}
 		if owned || privacy == core.OthersRedacted {
 			visible = append(visible, step)

@@ -278,6 +278,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Archive:          c.archived(),
 		Ended:            c.history.Ended,
 		Steps:            c.stepConfig(),
+		Imports:          c.importConfig(),
 		Heard:            c.health.LastHeard,
 		Status:           c.status,
 		Statistics:       c.statistics,
@@ -348,6 +349,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("standby", c.scheduler.Standby)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
 	parts.AddTask("mending", func(ctx context.Context) error { return c.history.Mend(ctx, c.otherHistories) })
+	parts.AddTask("imports", func(ctx context.Context) error { return c.history.CopyImports(ctx, c.importSources) })
 	parts.AddTask("retention", func(ctx context.Context) error { return c.history.Prune(ctx, c.retention()) })
 	parts.AddTask("api", func(ctx context.Context) error {
 		return c.api.Serve(ctx, c.listeners.API, c.listeners.Socket)

@@ -41,6 +41,29 @@ func (c *Controller) stepConfig() *api.StepConfig {
 	return steps
 }
 
+func (c *Controller) importConfig() *api.ImportConfig {
+	return &api.ImportConfig{
+		History: c.history, MaxAge: c.config.Accounting.MaxAge, MaxSize: int64(c.config.Accounting.MaxSize),
+		LowSpace: c.space.low,
+		OtherVoters: func() (addresses []string) {
+			for _, m := range c.portray(c.member.Status().Servers) {
+				if m.GetVoter() && m.GetServerId() != c.member.ServerID() {
+					addresses = append(addresses, m.GetApiAddress())
+				}
+			}
+			return addresses
+		},
+	}
+}
+
+// importSources returns the controllers to copy imported jobs from: none while the disk is nearly full.
+func (c *Controller) importSources() []history.Other {
+	if c.space.low() {
+		return nil
+	}
+	return c.otherHistories()
+}
+
 // retention is what the configuration bounds the embedded history by. What the database is
 // to have is not dropped before.
 func (c *Controller) retention() history.Retention {
@@ -49,6 +72,9 @@ func (c *Controller) retention() history.Retention {
 	if c.archive != nil {
 		keep.Kept = func(ctx context.Context) (history.Mark, error) {
 			return c.archive.Mark(ctx, c.member.Status().ClusterID)
+		}
+		keep.KeptBatch = func(ctx context.Context, id []byte) (bool, error) {
+			return c.archive.HasBatch(ctx, c.member.Status().ClusterID, id)
 		}
 	}
 	return keep
@@ -61,6 +87,8 @@ func (c *Controller) keepInDatabase(ctx context.Context) error {
 
 // otherHistory is that of another controller, asked at its API.
 type otherHistory struct {
+	history.Peer
+
 	address string
 	options []api.Option
 }
@@ -94,7 +122,7 @@ func (c *Controller) otherHistories() []history.Other {
 		if m.GetServerId() == c.member.ServerID() {
 			continue
 		}
-		other := otherHistory{address: m.GetApiAddress()}
+		other := otherHistory{Peer: c.api.HistoryPeer(m.GetApiAddress()), address: m.GetApiAddress()}
 		if c.credentials != nil {
 			other.options = append(other.options, api.WithTLS(c.credentials.Client()))
 		}

@@ -155,7 +155,7 @@ func (s *session) toSteps(job *core.Job, records []*wire.StepRecord) []core.Step
 		if job.HetLeader() != job.ID || step.Job < job.ID || step.Job >= job.ID+core.JobID(job.Spec.On().HetSize) {
 			step.Job = job.ID // only the leader of a heterogeneous job reports for others
 		}
-		step.Attempt, step.JobSubmittedAt = job.Attempt, job.SubmittedAt
+		step.Attempt, step.JobSubmittedAt, step.Imported = job.Attempt, job.SubmittedAt, ""
 		step.Name, step.Message = cut(step.Name, core.MaxNameBytes), cut(step.Message, core.MaxCommentBytes)
 		step.Nodes, step.Usage.MaxRSSNode = cut(step.Nodes, maxStepNodeList), cut(step.Usage.MaxRSSNode, core.MaxNameBytes)
 

@@ -60,6 +60,8 @@ type follower struct {
 	seen      uint64    // everything that ended up to this index is on disk; 0: look at all
 	committed time.Time // when the last commit was done
 	whole     followed  // the newest view of all that is on disk
+
+	previous *state.View // the view that was written last, or nil
 }
 
 // catchUp writes what ended between the index seen and the view's. It fails only when
@@ -92,7 +94,7 @@ func (f *follower) write(view *state.View, atOnce int) error {
 	}
 	jobs, steps := f.ended(view), slices.Collect(view.StepsSince(f.seen)) // the state bounds the steps
 	for len(jobs) > atOnce {
-		if err := f.commit(jobs[:atOnce], steps, min(f.seen, f.history.Index())); err != nil {
+		if err := f.commit(view, jobs[:atOnce], steps, min(f.seen, f.history.Index())); err != nil {
 			return err
 		}
 		jobs, steps = jobs[atOnce:], nil
@@ -101,11 +103,11 @@ func (f *follower) write(view *state.View, atOnce int) error {
 		f.whole = followed{view.Index(), view.Time()}
 	}
 	if len(jobs)+len(steps) > 0 {
-		if err := f.commit(jobs, steps, view.Index()); err != nil {
+		if err := f.commit(view, jobs, steps, view.Index()); err != nil {
 			return err
 		}
 	}
-	f.seen = view.Index()
+	f.seen, f.previous = view.Index(), view
 	f.history.index.Store(f.seen)
 	return nil
 }
@@ -126,10 +128,14 @@ func (f *follower) ended(view *state.View) []*core.Job {
 }
 
 // commit writes records and, in the same transaction, the index that they complete.
-func (f *follower) commit(jobs []*core.Job, steps []core.StepBatch, index uint64) error {
+func (f *follower) commit(view *state.View, jobs []*core.Job, steps []core.StepBatch, index uint64) error {
 	var added []core.JobState
-	err := f.history.db.Update(func(tx *bolt.Tx) error {
+	var missed uint64
+	err := f.history.db.Update(func(tx *bolt.Tx) (err error) {
 		added = newStates(tx, jobs)
+		if missed, err = putPayloads(tx, jobs, view, f.previous); err != nil {
+			return err
+		}
 		if err := putSteps(tx, steps); err != nil {
 			return err
 		}
@@ -150,5 +156,8 @@ func (f *follower) commit(jobs []*core.Job, steps []core.StepBatch, index uint64
 	}
 	f.committed = time.Now()
 	f.history.ended.add(added)
+	if missed > 0 { // another controller may have seen the scripts in time
+		return f.history.tear(missed - 1)
+	}
 	return nil
 }

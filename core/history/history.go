@@ -5,13 +5,16 @@
 // any replica can answer queries. core/controller runs the follower. Index holds back the leader's Forget
 // command, and core/api merges the result of Query with the jobs still in the state.
 //
-// A record is one finished attempt, keyed by job ID and attempt, so writing it again is idempotent. Scripts
-// and environments are not stored. Finished steps have their own records, which are deleted with their job.
+// A record is one finished attempt, keyed by job ID and attempt, so writing it again is idempotent. Finished steps
+// have their own records, as have scripts and environments if the specification stores them. They are deleted with
+// their job. Jobs that were imported from Slurm are kept apart, in compressed batches that controllers copy from
+// each other.
 //
 // The package does not depend on scheduling, Raft or the network.
 package history
 
 import (
+	"crypto/rand"
 	"encoding/binary"
 	"fmt"
 	"sync/atomic"
@@ -54,6 +57,7 @@ type History struct {
 	failed atomic.Pointer[error] // see WriteErr
 	hole   hole
 	ended  *endCounts // a pointer keeps History comparable
+	epoch  string     // random; tells the cursors of Batches from those of another file
 
 	patience time.Duration // a longer time between two views may have hidden a job's end
 	whole    followed      // as it was when the file was opened
@@ -76,6 +80,7 @@ func Open(path string, logger hclog.Logger) (*History, error) {
 	}
 	h := &History{
 		db: db, logger: logger, patience: keptAtLeast, hole: hole{found: make(chan struct{}, 1)}, ended: &endCounts{},
+		epoch: rand.Text(),
 	}
 	if err := db.Update(h.prepare); err != nil {
 		_ = db.Close()
@@ -110,7 +115,11 @@ func (h *History) Index() uint64 { return h.index.Load() }
 
 // prepare makes what a new file lacks and reads the index of an old one.
 func (h *History) prepare(tx *bolt.Tx) error {
-	for _, name := range [][]byte{bucketMeta, bucketJobs, bucketEnded, bucketArrays, bucketOrder, bucketSteps, bucketStepOrder} {
+	for _, name := range [][]byte{
+		bucketMeta, bucketJobs, bucketEnded, bucketArrays, bucketOrder, bucketSteps, bucketStepOrder,
+		bucketScripts, bucketTexts, bucketTextUses,
+		bucketBatches, bucketBatchIDs, bucketBatchEnds, bucketImported, bucketImportedArrays,
+	} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return h.db.fail(err)
 		}

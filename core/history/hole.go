@@ -169,6 +169,11 @@ func (h *History) fill(ctx context.Context, other Other, after uint64) (records 
 		if err != nil {
 			return records, fmt.Errorf("write %d finished jobs from another controller's history: %w", len(jobs), err)
 		}
+		if peer, ok := other.(Peer); ok {
+			if err := h.fillScripts(ctx, peer, jobs); err != nil {
+				return records, err
+			}
+		}
 		records, mark = records+len(jobs), next
 	}
 }

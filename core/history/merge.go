@@ -31,5 +31,5 @@ func Known(jobs []*core.Job) func(*core.Job) bool {
 	for _, job := range jobs {
 		known[attempt{job.ID, AttemptOf(job)}] = true
 	}
-	return func(job *core.Job) bool { return known[attempt{job.ID, AttemptOf(job)}] }
+	return func(job *core.Job) bool { return known[attempt{job.ID, AttemptOf(job)}] && job.Imported() == "" }
 }

@@ -18,6 +18,9 @@ type Retention struct {
 	// error says that nobody knows, and nothing is dropped. nil: nobody else keeps them.
 	Kept func(ctx context.Context) (Mark, error)
 
+	// KeptBatch is Kept for a batch of imported jobs.
+	KeptBatch func(ctx context.Context, id []byte) (bool, error)
+
 	// Now is the clock of Prune; nil: the system's.
 	Now func() time.Time
 }
@@ -62,8 +65,14 @@ func (h *History) PruneOnce(ctx context.Context, keep Retention, now time.Time) 
 		}
 	}
 	for ctx.Err() == nil {
-		n := 0
-		err := h.db.Update(func(tx *bolt.Tx) (err error) {
+		n, err := h.pruneBatch(ctx, keep, now)
+		if err != nil {
+			return dropped, fmt.Errorf("prune imported job history: %w", err)
+		}
+		if dropped += n; n > 0 {
+			continue
+		}
+		err = h.db.Update(func(tx *bolt.Tx) (err error) {
 			excess := int64(0)
 			if keep.MaxSize > 0 {
 				excess = h.used(tx) - keep.MaxSize
@@ -101,7 +110,8 @@ func dropOldest(tx *bolt.Tx, keep Retention, kept Mark, now time.Time, excess in
 		}
 		by, record := bytes.Clone(key), bytes.Clone(key[len(oldest):])
 		value := jobs.Get(record)
-		if job, err := decodeRecord(record, value); err == nil && keep.Kept != nil && bytes.Compare(orderKey(job.ModifyIndex, record), kept) > 0 {
+		job, err := decodeRecord(record, value)
+		if err == nil && keep.Kept != nil && bytes.Compare(orderKey(job.ModifyIndex, record), kept) > 0 {
 			return dropped, nil
 		}
 		steps, size, err := dropSteps(tx, record, maxPrune-dropped)
@@ -109,6 +119,12 @@ func dropOldest(tx *bolt.Tx, keep Retention, kept Mark, now time.Time, excess in
 			return dropped, err // the job stays until its last step is gone
 		}
 		excess -= int64(len(value) + 4*len(key)) // with what finds it
+		if job != nil && !job.QueuedAgain() {
+			if size, err = dropScript(tx, keyOf(job)); err != nil {
+				return dropped, err
+			}
+			excess -= size
+		}
 		if err := unlink(tx, record, value); err != nil {
 			return dropped, err
 		}

@@ -29,6 +29,19 @@ type Filter struct {
 	Since time.Time // ended at or after
 	Until time.Time // started before; what never started: ended, else submitted before
 	Limit int       // at most so many, the newest; 0: no limit
+
+	SubmittedBefore time.Time
+	From            Position // where a page begins: only this record, and those that Query returns after it
+}
+
+// Position is a place in the order of Query. The zero value is its beginning.
+type Position struct {
+	EndedAt time.Time
+	ID      core.JobID
+}
+
+func (p Position) precedes(job *core.Job) bool {
+	return p.EndedAt.IsZero() || !job.EndedAt.IsZero() && cmp.Or(job.EndedAt.Compare(p.EndedAt), cmp.Compare(job.ID, p.ID)) <= 0
 }
 
 // Takes reports whether the filter, its Limit aside, wants job. A job that has not
@@ -37,7 +50,10 @@ func (f *Filter) Takes(job *core.Job) bool {
 	if len(f.IDs) > 0 && !slices.Contains(f.IDs, job.ID) && !slices.Contains(f.IDs, job.WholeID()) {
 		return false
 	}
-	if !f.Attempts && job.QueuedAgain() {
+	if !f.Attempts && job.QueuedAgain() || !f.From.precedes(job) {
+		return false
+	}
+	if !f.SubmittedBefore.IsZero() && !job.SubmittedAt.Before(f.SubmittedBefore) {
 		return false
 	}
 	for _, list := range []struct {
@@ -118,6 +134,9 @@ func (h *History) Query(filter Filter) (jobs []*core.Job, truncated bool, err er
 		q.byEnd(tx.Bucket(bucketEnded).Cursor())
 		return nil
 	})
+	if err == nil {
+		err = h.queryImported(&q)
+	}
 	if err != nil {
 		return nil, false, fmt.Errorf("query job history: %w", err)
 	}
@@ -127,8 +146,8 @@ func (h *History) Query(filter Filter) (jobs []*core.Job, truncated bool, err er
 	return q.found, q.truncated, nil
 }
 
-// Each gives every record that the filter wants to each, the newest end first. It reads the
-// disk as of one moment, which is kept until it returns. Its Limit and IDs do not count.
+// Each gives every record that the filter wants to each, the newest end first, and then the imported ones. It reads
+// the former as of one moment, which is kept until they are done. Its Limit and IDs do not count.
 func (h *History) Each(filter Filter, each func(*core.Job)) error {
 	q := query{filter: filter, each: func(job *core.Job) {
 		defer markCallerPanic()
@@ -140,6 +159,10 @@ func (h *History) Each(filter Filter, each func(*core.Job)) error {
 		q.byEnd(tx.Bucket(bucketEnded).Cursor())
 		return nil
 	})
+	if err == nil {
+		q.filter.IDs = nil
+		err = h.scanImported(&q, func(time.Time) bool { return true }, each)
+	}
 	if err != nil {
 		return fmt.Errorf("read job history: %w", err)
 	}
@@ -162,7 +185,15 @@ type query struct {
 // byEnd looks from the newest end down to Since.
 func (q *query) byEnd(ended *bolt.Cursor) {
 	oldest := endedPrefix(q.filter.Since)
-	for key, _ := ended.Last(); key != nil && bytes.Compare(key, oldest) >= 0; key, _ = ended.Prev() {
+	key, _ := ended.Last()
+	if from := q.filter.From; !from.EndedAt.IsZero() {
+		if after, _ := ended.Seek(endedKey(from.EndedAt, idPrefix(from.ID+1))); after != nil {
+			key, _ = ended.Prev()
+		} else {
+			key, _ = ended.Last()
+		}
+	}
+	for ; key != nil && bytes.Compare(key, oldest) >= 0; key, _ = ended.Prev() {
 		record := key[len(oldest):]
 		job := q.read(record, q.jobs.Get(record))
 		if job == nil || !bytes.Equal(endedKey(job.EndedAt, record), key) || !q.filter.Takes(job) {
@@ -202,6 +233,11 @@ func (q *query) byID(arrays *bolt.Bucket) {
 			q.found = append(q.found, job)
 		}
 	}
+	q.trim()
+}
+
+// trim sorts what was found, and applies the limit.
+func (q *query) trim() {
 	slices.SortFunc(q.found, newestFirst)
 	if q.filter.Limit > 0 && len(q.found) > q.filter.Limit {
 		q.found, q.truncated = q.found[:q.filter.Limit], true

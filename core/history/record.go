@@ -135,6 +135,11 @@ func put(tx *bolt.Tx, job *core.Job) error {
 		if err := unlink(tx, key, old); err != nil {
 			return err
 		}
+		if before, err := decodeRecord(key, old); err == nil && !before.SubmittedAt.Equal(job.SubmittedAt) {
+			if _, err := dropScript(tx, keyOf(before)); err != nil {
+				return err
+			}
+		}
 	}
 	for _, finder := range finders {
 		if by := finder.key(job, key); by != nil {

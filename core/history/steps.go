@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
@@ -106,6 +107,29 @@ func dropSteps(tx *bolt.Tx, record []byte, limit int) (dropped int, size int64, 
 func (h *History) Steps(
 	_ context.Context, jobs []core.JobID, from core.StepKey, limit int,
 ) (steps []core.Step, more bool, err error) {
+	steps, more, err = h.ownSteps(jobs, from, limit)
+	if err != nil {
+		return steps, more, err
+	}
+	imported, moreImported, err := h.importedSteps(jobs, from, limit)
+	if err != nil || len(imported) == 0 {
+		return steps, more, err
+	}
+	all := slices.Concat(steps, imported)
+	cut := func(list []core.Step) { // what lies behind the end of an incomplete list belongs on a later page
+		all = slices.DeleteFunc(all, func(s core.Step) bool { return s.Compare(list[len(list)-1].StepKey) > 0 })
+	}
+	if more {
+		cut(steps)
+	}
+	if moreImported {
+		cut(imported)
+	}
+	slices.SortStableFunc(all, func(a, b core.Step) int { return a.Compare(b.StepKey) })
+	return all[:min(len(all), limit)], more || moreImported || len(all) > limit, nil
+}
+
+func (h *History) ownSteps(jobs []core.JobID, from core.StepKey, limit int) (steps []core.Step, more bool, err error) {
 	size := 0
 	err = h.db.View(func(tx *bolt.Tx) error {
 		cursor := tx.Bucket(bucketSteps).Cursor()

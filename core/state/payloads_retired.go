@@ -2,8 +2,8 @@ package state
 
 import "github.com/rowelhq/rowel/core"
 
-// A payload is retired when its last job ends. It stays, so that the job can be requeued, until the job's record is
-// forgotten or newer payloads need the space.
+// A payload is retired when its last job ends. It stays, so that the job can be requeued and the history can store it,
+// until the job's record is forgotten or newer payloads need the space.
 const (
 	levelOfRetiredPayloads = 4
 
@@ -39,7 +39,9 @@ func (e *entry) finish(job *core.Job) {
 		return
 	}
 	stored.unfinished -= elements(job)
-	if stored.unfinished == 0 && e.level >= levelOfRetiredPayloads && !job.Interactive && !job.Spec.NoRequeue {
+	rules := &e.rules.Spec().Jobs
+	needed := !job.Spec.NoRequeue || rules.StoreScripts || rules.StoreEnvironments
+	if stored.unfinished == 0 && e.level >= levelOfRetiredPayloads && !job.Interactive && needed {
 		stored.retired = unixNano(e.at)
 	}
 }

@@ -1658,23 +1658,26 @@ func (x *FollowStepsRequest) GetCaller() string {
 }
 
 type HistoryRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"`
-	Users         []string               `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
-	States        []JobState             `protobuf:"varint,3,rep,packed,name=states,proto3,enum=rowel.v1.JobState" json:"states,omitempty"`
-	Since         *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`  // only jobs that had not ended before this time
-	Until         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`  // only jobs that started before this time
-	Limit         uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of jobs, newest first; 0: 1000
-	Stale         bool                   `protobuf:"varint,7,opt,name=stale,proto3" json:"stale,omitempty"`
-	Accounts      []string               `protobuf:"bytes,8,rep,name=accounts,proto3" json:"accounts,omitempty"`
-	Partitions    []string               `protobuf:"bytes,9,rep,name=partitions,proto3" json:"partitions,omitempty"`
-	Names         []string               `protobuf:"bytes,10,rep,name=names,proto3" json:"names,omitempty"`
-	Qos           []string               `protobuf:"bytes,11,rep,name=qos,proto3" json:"qos,omitempty"`
-	Nodes         []string               `protobuf:"bytes,12,rep,name=nodes,proto3" json:"nodes,omitempty"`        // only jobs that ran on any of these nodes
-	Attempts      bool                   `protobuf:"varint,13,opt,name=attempts,proto3" json:"attempts,omitempty"` // include the earlier attempts of requeued jobs
-	Archive       bool                   `protobuf:"varint,14,opt,name=archive,proto3" json:"archive,omitempty"`   // from the PostgreSQL database instead of the controllers
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Ids             []uint64               `protobuf:"varint,1,rep,packed,name=ids,proto3" json:"ids,omitempty"`
+	Users           []string               `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
+	States          []JobState             `protobuf:"varint,3,rep,packed,name=states,proto3,enum=rowel.v1.JobState" json:"states,omitempty"`
+	Since           *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=since,proto3" json:"since,omitempty"`  // only jobs that had not ended before this time
+	Until           *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`  // only jobs that started before this time
+	Limit           uint32                 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"` // maximum number of jobs, newest first; 0: 1000
+	Stale           bool                   `protobuf:"varint,7,opt,name=stale,proto3" json:"stale,omitempty"`
+	Accounts        []string               `protobuf:"bytes,8,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	Partitions      []string               `protobuf:"bytes,9,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	Names           []string               `protobuf:"bytes,10,rep,name=names,proto3" json:"names,omitempty"`
+	Qos             []string               `protobuf:"bytes,11,rep,name=qos,proto3" json:"qos,omitempty"`
+	Nodes           []string               `protobuf:"bytes,12,rep,name=nodes,proto3" json:"nodes,omitempty"`        // only jobs that ran on any of these nodes
+	Attempts        bool                   `protobuf:"varint,13,opt,name=attempts,proto3" json:"attempts,omitempty"` // include the earlier attempts of requeued jobs
+	Archive         bool                   `protobuf:"varint,14,opt,name=archive,proto3" json:"archive,omitempty"`   // from the PostgreSQL database instead of the controllers
+	SubmittedBefore *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=submitted_before,json=submittedBefore,proto3" json:"submitted_before,omitempty"`
+	Paged           bool                   `protobuf:"varint,16,opt,name=paged,proto3" json:"paged,omitempty"` // return finished jobs in pages, without a limit; pages may repeat jobs
+	From            *HistoryPosition       `protobuf:"bytes,17,opt,name=from,proto3" json:"from,omitempty"`    // the next of the previous page
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
@@ -1805,17 +1808,92 @@ func (x *HistoryRequest) GetArchive() bool {
 	return false
 }
 
+func (x *HistoryRequest) GetSubmittedBefore() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SubmittedBefore
+	}
+	return nil
+}
+
+func (x *HistoryRequest) GetPaged() bool {
+	if x != nil {
+		return x.Paged
+	}
+	return false
+}
+
+func (x *HistoryRequest) GetFrom() *HistoryPosition {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+// A position among finished jobs, which are paged from the newest end to the oldest.
+type HistoryPosition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EndedAt       *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`
+	Id            uint64                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryPosition) Reset() {
+	*x = HistoryPosition{}
+	mi := &file_core_wire_api_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryPosition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryPosition) ProtoMessage() {}
+
+func (x *HistoryPosition) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryPosition.ProtoReflect.Descriptor instead.
+func (*HistoryPosition) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *HistoryPosition) GetEndedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndedAt
+	}
+	return nil
+}
+
+func (x *HistoryPosition) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
 type HistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	Truncated     bool                   `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"` // more jobs match than limit
+	Next          *HistoryPosition       `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`            // not set: this is the last page
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[30]
+	mi := &file_core_wire_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1827,7 +1905,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[30]
+	mi := &file_core_wire_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +1918,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HistoryResponse) GetJobs() []*Job {
@@ -1857,6 +1935,13 @@ func (x *HistoryResponse) GetTruncated() bool {
 	return false
 }
 
+func (x *HistoryResponse) GetNext() *HistoryPosition {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
 type EndedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         []byte                 `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`  // the "last" of the previous response; empty: from the beginning
@@ -1867,7 +1952,7 @@ type EndedRequest struct {
 
 func (x *EndedRequest) Reset() {
 	*x = EndedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[31]
+	mi := &file_core_wire_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1964,7 @@ func (x *EndedRequest) String() string {
 func (*EndedRequest) ProtoMessage() {}
 
 func (x *EndedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[31]
+	mi := &file_core_wire_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1977,7 @@ func (x *EndedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedRequest.ProtoReflect.Descriptor instead.
 func (*EndedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EndedRequest) GetAfter() []byte {
@@ -1919,7 +2004,7 @@ type EndedResponse struct {
 
 func (x *EndedResponse) Reset() {
 	*x = EndedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[32]
+	mi := &file_core_wire_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1931,7 +2016,7 @@ func (x *EndedResponse) String() string {
 func (*EndedResponse) ProtoMessage() {}
 
 func (x *EndedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[32]
+	mi := &file_core_wire_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1944,7 +2029,7 @@ func (x *EndedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedResponse.ProtoReflect.Descriptor instead.
 func (*EndedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EndedResponse) GetJobs() []*Job {
@@ -1977,7 +2062,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[33]
+	mi := &file_core_wire_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2074,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[33]
+	mi := &file_core_wire_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2087,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReportRequest) GetSince() *timestamppb.Timestamp {
@@ -2081,7 +2166,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[34]
+	mi := &file_core_wire_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +2178,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[34]
+	mi := &file_core_wire_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +2191,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReportResponse) GetSince() *timestamppb.Timestamp {
@@ -2207,7 +2292,7 @@ type AssociationUsage struct {
 
 func (x *AssociationUsage) Reset() {
 	*x = AssociationUsage{}
-	mi := &file_core_wire_api_proto_msgTypes[35]
+	mi := &file_core_wire_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2219,7 +2304,7 @@ func (x *AssociationUsage) String() string {
 func (*AssociationUsage) ProtoMessage() {}
 
 func (x *AssociationUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[35]
+	mi := &file_core_wire_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2232,7 +2317,7 @@ func (x *AssociationUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssociationUsage.ProtoReflect.Descriptor instead.
 func (*AssociationUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AssociationUsage) GetAccount() string {
@@ -2287,7 +2372,7 @@ type ReportSum struct {
 
 func (x *ReportSum) Reset() {
 	*x = ReportSum{}
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2299,7 +2384,7 @@ func (x *ReportSum) String() string {
 func (*ReportSum) ProtoMessage() {}
 
 func (x *ReportSum) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2312,7 +2397,7 @@ func (x *ReportSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSum.ProtoReflect.Descriptor instead.
 func (*ReportSum) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReportSum) GetName() string {
@@ -2380,7 +2465,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2392,7 +2477,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2405,7 +2490,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ExplainRequest) GetRef() *JobRef {
@@ -2435,7 +2520,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2447,7 +2532,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2460,7 +2545,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExplainResponse) GetJob() *Job {
@@ -2551,7 +2636,7 @@ type RuleCount struct {
 
 func (x *RuleCount) Reset() {
 	*x = RuleCount{}
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2563,7 +2648,7 @@ func (x *RuleCount) String() string {
 func (*RuleCount) ProtoMessage() {}
 
 func (x *RuleCount) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2576,7 +2661,7 @@ func (x *RuleCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleCount.ProtoReflect.Descriptor instead.
 func (*RuleCount) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RuleCount) GetRule() string {
@@ -2608,7 +2693,7 @@ type ExpectedRequest struct {
 
 func (x *ExpectedRequest) Reset() {
 	*x = ExpectedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2620,7 +2705,7 @@ func (x *ExpectedRequest) String() string {
 func (*ExpectedRequest) ProtoMessage() {}
 
 func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2633,7 +2718,7 @@ func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedRequest.ProtoReflect.Descriptor instead.
 func (*ExpectedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
 }
 
 type ExpectedResponse struct {
@@ -2645,7 +2730,7 @@ type ExpectedResponse struct {
 
 func (x *ExpectedResponse) Reset() {
 	*x = ExpectedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2657,7 +2742,7 @@ func (x *ExpectedResponse) String() string {
 func (*ExpectedResponse) ProtoMessage() {}
 
 func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2670,7 +2755,7 @@ func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedResponse.ProtoReflect.Descriptor instead.
 func (*ExpectedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ExpectedResponse) GetStarts() []*ExpectedStart {
@@ -2692,7 +2777,7 @@ type ExpectedStart struct {
 
 func (x *ExpectedStart) Reset() {
 	*x = ExpectedStart{}
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2704,7 +2789,7 @@ func (x *ExpectedStart) String() string {
 func (*ExpectedStart) ProtoMessage() {}
 
 func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2717,7 +2802,7 @@ func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedStart.ProtoReflect.Descriptor instead.
 func (*ExpectedStart) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ExpectedStart) GetJob() uint64 {
@@ -2760,7 +2845,7 @@ type PrioritiesRequest struct {
 
 func (x *PrioritiesRequest) Reset() {
 	*x = PrioritiesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2857,7 @@ func (x *PrioritiesRequest) String() string {
 func (*PrioritiesRequest) ProtoMessage() {}
 
 func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2870,7 @@ func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesRequest.ProtoReflect.Descriptor instead.
 func (*PrioritiesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PrioritiesRequest) GetIds() []uint64 {
@@ -2826,7 +2911,7 @@ type PrioritiesResponse struct {
 
 func (x *PrioritiesResponse) Reset() {
 	*x = PrioritiesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +2923,7 @@ func (x *PrioritiesResponse) String() string {
 func (*PrioritiesResponse) ProtoMessage() {}
 
 func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +2936,7 @@ func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesResponse.ProtoReflect.Descriptor instead.
 func (*PrioritiesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PrioritiesResponse) GetJobs() []*JobPriority {
@@ -2878,7 +2963,7 @@ type JobPriority struct {
 
 func (x *JobPriority) Reset() {
 	*x = JobPriority{}
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +2975,7 @@ func (x *JobPriority) String() string {
 func (*JobPriority) ProtoMessage() {}
 
 func (x *JobPriority) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +2988,7 @@ func (x *JobPriority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobPriority.ProtoReflect.Descriptor instead.
 func (*JobPriority) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *JobPriority) GetJob() *Job {
@@ -2936,7 +3021,7 @@ type Factors struct {
 
 func (x *Factors) Reset() {
 	*x = Factors{}
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3033,7 @@ func (x *Factors) String() string {
 func (*Factors) ProtoMessage() {}
 
 func (x *Factors) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3046,7 @@ func (x *Factors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Factors.ProtoReflect.Descriptor instead.
 func (*Factors) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Factors) GetBase() uint32 {
@@ -3027,7 +3112,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +3124,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3137,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListNodesRequest) GetStale() bool {
@@ -3110,7 +3195,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3122,7 +3207,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3135,7 +3220,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -3184,7 +3269,7 @@ type NodeLoad struct {
 
 func (x *NodeLoad) Reset() {
 	*x = NodeLoad{}
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3196,7 +3281,7 @@ func (x *NodeLoad) String() string {
 func (*NodeLoad) ProtoMessage() {}
 
 func (x *NodeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3209,7 +3294,7 @@ func (x *NodeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
 func (*NodeLoad) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *NodeLoad) GetLoadAverage() float64 {
@@ -3236,7 +3321,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3248,7 +3333,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3261,7 +3346,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -3294,7 +3379,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3306,7 +3391,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3319,7 +3404,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -3392,7 +3477,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3404,7 +3489,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3417,7 +3502,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DrainRequest) GetNames() []string {
@@ -3463,7 +3548,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3475,7 +3560,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3488,7 +3573,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
 }
 
 type RebootNodesRequest struct {
@@ -3504,7 +3589,7 @@ type RebootNodesRequest struct {
 
 func (x *RebootNodesRequest) Reset() {
 	*x = RebootNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3516,7 +3601,7 @@ func (x *RebootNodesRequest) String() string {
 func (*RebootNodesRequest) ProtoMessage() {}
 
 func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3529,7 +3614,7 @@ func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesRequest.ProtoReflect.Descriptor instead.
 func (*RebootNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RebootNodesRequest) GetNames() []string {
@@ -3575,7 +3660,7 @@ type RebootNodesResponse struct {
 
 func (x *RebootNodesResponse) Reset() {
 	*x = RebootNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3587,7 +3672,7 @@ func (x *RebootNodesResponse) String() string {
 func (*RebootNodesResponse) ProtoMessage() {}
 
 func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3600,7 +3685,7 @@ func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesResponse.ProtoReflect.Descriptor instead.
 func (*RebootNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 type PowerNodesRequest struct {
@@ -3616,7 +3701,7 @@ type PowerNodesRequest struct {
 
 func (x *PowerNodesRequest) Reset() {
 	*x = PowerNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3628,7 +3713,7 @@ func (x *PowerNodesRequest) String() string {
 func (*PowerNodesRequest) ProtoMessage() {}
 
 func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3641,7 +3726,7 @@ func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodesRequest.ProtoReflect.Descriptor instead.
 func (*PowerNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *PowerNodesRequest) GetNames() []string {
@@ -3687,7 +3772,7 @@ type PowerNodesResponse struct {
 
 func (x *PowerNodesResponse) Reset() {
 	*x = PowerNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3699,7 +3784,7 @@ func (x *PowerNodesResponse) String() string {
 func (*PowerNodesResponse) ProtoMessage() {}
 
 func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3712,7 +3797,7 @@ func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodesResponse.ProtoReflect.Descriptor instead.
 func (*PowerNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 type ListRunsRequest struct {
@@ -3726,7 +3811,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3738,7 +3823,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3751,7 +3836,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListRunsRequest) GetAutomation() string {
@@ -3784,7 +3869,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3796,7 +3881,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3809,7 +3894,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ListRunsResponse) GetRuns() []*CommandRun {
@@ -3830,7 +3915,7 @@ type CommandRun struct {
 
 func (x *CommandRun) Reset() {
 	*x = CommandRun{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3842,7 +3927,7 @@ func (x *CommandRun) String() string {
 func (*CommandRun) ProtoMessage() {}
 
 func (x *CommandRun) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3855,7 +3940,7 @@ func (x *CommandRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandRun.ProtoReflect.Descriptor instead.
 func (*CommandRun) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CommandRun) GetCall() *CommandCall {
@@ -3889,7 +3974,7 @@ type ControlRunsRequest struct {
 
 func (x *ControlRunsRequest) Reset() {
 	*x = ControlRunsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3901,7 +3986,7 @@ func (x *ControlRunsRequest) String() string {
 func (*ControlRunsRequest) ProtoMessage() {}
 
 func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3914,7 +3999,7 @@ func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRunsRequest.ProtoReflect.Descriptor instead.
 func (*ControlRunsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ControlRunsRequest) GetVerb() string {
@@ -3939,7 +4024,7 @@ type ControlRunsResponse struct {
 
 func (x *ControlRunsResponse) Reset() {
 	*x = ControlRunsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3951,7 +4036,7 @@ func (x *ControlRunsResponse) String() string {
 func (*ControlRunsResponse) ProtoMessage() {}
 
 func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3964,7 +4049,7 @@ func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRunsResponse.ProtoReflect.Descriptor instead.
 func (*ControlRunsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 type ResumeRequest struct {
@@ -3976,7 +4061,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4073,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4001,7 +4086,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -4020,7 +4105,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4032,7 +4117,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4045,7 +4130,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -4065,7 +4150,7 @@ type RemoveNodesRequest struct {
 
 func (x *RemoveNodesRequest) Reset() {
 	*x = RemoveNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4077,7 +4162,7 @@ func (x *RemoveNodesRequest) String() string {
 func (*RemoveNodesRequest) ProtoMessage() {}
 
 func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4090,7 +4175,7 @@ func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RemoveNodesRequest) GetNames() []string {
@@ -4116,7 +4201,7 @@ type RemoveNodesResponse struct {
 
 func (x *RemoveNodesResponse) Reset() {
 	*x = RemoveNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4128,7 +4213,7 @@ func (x *RemoveNodesResponse) String() string {
 func (*RemoveNodesResponse) ProtoMessage() {}
 
 func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4141,7 +4226,7 @@ func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RemoveNodesResponse) GetNotes() []string {
@@ -4161,7 +4246,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4173,7 +4258,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4186,7 +4271,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -4216,7 +4301,7 @@ type CallerStatus struct {
 
 func (x *CallerStatus) Reset() {
 	*x = CallerStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4228,7 +4313,7 @@ func (x *CallerStatus) String() string {
 func (*CallerStatus) ProtoMessage() {}
 
 func (x *CallerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4241,7 +4326,7 @@ func (x *CallerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallerStatus.ProtoReflect.Descriptor instead.
 func (*CallerStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CallerStatus) GetUid() uint32 {
@@ -4315,7 +4400,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4327,7 +4412,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4340,7 +4425,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -4547,7 +4632,7 @@ type ResetStatisticsRequest struct {
 
 func (x *ResetStatisticsRequest) Reset() {
 	*x = ResetStatisticsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4559,7 +4644,7 @@ func (x *ResetStatisticsRequest) String() string {
 func (*ResetStatisticsRequest) ProtoMessage() {}
 
 func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4572,7 +4657,7 @@ func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsRequest.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
 }
 
 type ResetStatisticsResponse struct {
@@ -4583,7 +4668,7 @@ type ResetStatisticsResponse struct {
 
 func (x *ResetStatisticsResponse) Reset() {
 	*x = ResetStatisticsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[71]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4595,7 +4680,7 @@ func (x *ResetStatisticsResponse) String() string {
 func (*ResetStatisticsResponse) ProtoMessage() {}
 
 func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[71]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4608,7 +4693,7 @@ func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsResponse.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
 }
 
 // ControllerStatistics holds one controller's counters since its process started, or since they were reset.
@@ -4633,7 +4718,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[72]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4645,7 +4730,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[72]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4658,7 +4743,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -4763,7 +4848,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[73]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4775,7 +4860,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[73]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4788,7 +4873,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -4822,7 +4907,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[74]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4834,7 +4919,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[74]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4847,7 +4932,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -4873,7 +4958,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[75]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4885,7 +4970,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[75]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4898,7 +4983,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -4923,7 +5008,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[76]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4935,7 +5020,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[76]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4948,7 +5033,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -5019,7 +5104,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[77]
+	mi := &file_core_wire_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5031,7 +5116,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[77]
+	mi := &file_core_wire_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5044,7 +5129,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -5237,7 +5322,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bmessages\x18\x01 \x03(\v2\x15.rowel.v1.StepMessageR\bmessages\"\x13\n" +
 	"\x11PostStepsResponse\",\n" +
 	"\x12FollowStepsRequest\x12\x16\n" +
-	"\x06caller\x18\x01 \x01(\tR\x06caller\"\xa4\x03\n" +
+	"\x06caller\x18\x01 \x01(\tR\x06caller\"\xb0\x04\n" +
 	"\x0eHistoryRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x04R\x03ids\x12\x14\n" +
 	"\x05users\x18\x02 \x03(\tR\x05users\x12*\n" +
@@ -5255,10 +5340,17 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x03qos\x18\v \x03(\tR\x03qos\x12\x14\n" +
 	"\x05nodes\x18\f \x03(\tR\x05nodes\x12\x1a\n" +
 	"\battempts\x18\r \x01(\bR\battempts\x12\x18\n" +
-	"\aarchive\x18\x0e \x01(\bR\aarchive\"R\n" +
+	"\aarchive\x18\x0e \x01(\bR\aarchive\x12E\n" +
+	"\x10submitted_before\x18\x0f \x01(\v2\x1a.google.protobuf.TimestampR\x0fsubmittedBefore\x12\x14\n" +
+	"\x05paged\x18\x10 \x01(\bR\x05paged\x12-\n" +
+	"\x04from\x18\x11 \x01(\v2\x19.rowel.v1.HistoryPositionR\x04from\"X\n" +
+	"\x0fHistoryPosition\x125\n" +
+	"\bended_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aendedAt\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\"\x81\x01\n" +
 	"\x0fHistoryResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12\x1c\n" +
-	"\ttruncated\x18\x02 \x01(\bR\ttruncated\":\n" +
+	"\ttruncated\x18\x02 \x01(\bR\ttruncated\x12-\n" +
+	"\x04next\x18\x03 \x01(\v2\x19.rowel.v1.HistoryPositionR\x04next\":\n" +
 	"\fEndedRequest\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\fR\x05after\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"F\n" +
@@ -5611,7 +5703,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),           // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),            // 1: rowel.v1.GivenOptions
@@ -5643,251 +5735,256 @@ var (
 		(*PostStepsResponse)(nil),       // 27: rowel.v1.PostStepsResponse
 		(*FollowStepsRequest)(nil),      // 28: rowel.v1.FollowStepsRequest
 		(*HistoryRequest)(nil),          // 29: rowel.v1.HistoryRequest
-		(*HistoryResponse)(nil),         // 30: rowel.v1.HistoryResponse
-		(*EndedRequest)(nil),            // 31: rowel.v1.EndedRequest
-		(*EndedResponse)(nil),           // 32: rowel.v1.EndedResponse
-		(*ReportRequest)(nil),           // 33: rowel.v1.ReportRequest
-		(*ReportResponse)(nil),          // 34: rowel.v1.ReportResponse
-		(*AssociationUsage)(nil),        // 35: rowel.v1.AssociationUsage
-		(*ReportSum)(nil),               // 36: rowel.v1.ReportSum
-		(*ExplainRequest)(nil),          // 37: rowel.v1.ExplainRequest
-		(*ExplainResponse)(nil),         // 38: rowel.v1.ExplainResponse
-		(*RuleCount)(nil),               // 39: rowel.v1.RuleCount
-		(*ExpectedRequest)(nil),         // 40: rowel.v1.ExpectedRequest
-		(*ExpectedResponse)(nil),        // 41: rowel.v1.ExpectedResponse
-		(*ExpectedStart)(nil),           // 42: rowel.v1.ExpectedStart
-		(*PrioritiesRequest)(nil),       // 43: rowel.v1.PrioritiesRequest
-		(*PrioritiesResponse)(nil),      // 44: rowel.v1.PrioritiesResponse
-		(*JobPriority)(nil),             // 45: rowel.v1.JobPriority
-		(*Factors)(nil),                 // 46: rowel.v1.Factors
-		(*ListNodesRequest)(nil),        // 47: rowel.v1.ListNodesRequest
-		(*ListNodesResponse)(nil),       // 48: rowel.v1.ListNodesResponse
-		(*NodeLoad)(nil),                // 49: rowel.v1.NodeLoad
-		(*GetNodeRequest)(nil),          // 50: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),         // 51: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),            // 52: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),           // 53: rowel.v1.DrainResponse
-		(*RebootNodesRequest)(nil),      // 54: rowel.v1.RebootNodesRequest
-		(*RebootNodesResponse)(nil),     // 55: rowel.v1.RebootNodesResponse
-		(*PowerNodesRequest)(nil),       // 56: rowel.v1.PowerNodesRequest
-		(*PowerNodesResponse)(nil),      // 57: rowel.v1.PowerNodesResponse
-		(*ListRunsRequest)(nil),         // 58: rowel.v1.ListRunsRequest
-		(*ListRunsResponse)(nil),        // 59: rowel.v1.ListRunsResponse
-		(*CommandRun)(nil),              // 60: rowel.v1.CommandRun
-		(*ControlRunsRequest)(nil),      // 61: rowel.v1.ControlRunsRequest
-		(*ControlRunsResponse)(nil),     // 62: rowel.v1.ControlRunsResponse
-		(*ResumeRequest)(nil),           // 63: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),          // 64: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),      // 65: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),     // 66: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),           // 67: rowel.v1.StatusRequest
-		(*CallerStatus)(nil),            // 68: rowel.v1.CallerStatus
-		(*StatusResponse)(nil),          // 69: rowel.v1.StatusResponse
-		(*ResetStatisticsRequest)(nil),  // 70: rowel.v1.ResetStatisticsRequest
-		(*ResetStatisticsResponse)(nil), // 71: rowel.v1.ResetStatisticsResponse
-		(*ControllerStatistics)(nil),    // 72: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),          // 73: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),           // 74: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),          // 75: rowel.v1.EventsResponse
-		(*Event)(nil),                   // 76: rowel.v1.Event
-		(*PolicyStatus)(nil),            // 77: rowel.v1.PolicyStatus
-		nil,                             // 78: rowel.v1.AssociationUsage.SecondsEntry
-		nil,                             // 79: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                             // 80: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                             // 81: rowel.v1.StatusResponse.JobsEntry
-		nil,                             // 82: rowel.v1.StatusResponse.NodesEntry
-		nil,                             // 83: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),              // 84: rowel.v1.Submission
-		(*CodedMessage)(nil),            // 85: rowel.v1.CodedMessage
-		JobState(0),                     // 86: rowel.v1.JobState
-		(*Job)(nil),                     // 87: rowel.v1.Job
-		(*JobRef)(nil),                  // 88: rowel.v1.JobRef
-		(*Payload)(nil),                 // 89: rowel.v1.Payload
-		(*JobFilter)(nil),               // 90: rowel.v1.JobFilter
-		(*JobSelection)(nil),            // 91: rowel.v1.JobSelection
-		(*JobChanges)(nil),              // 92: rowel.v1.JobChanges
-		SignalScope(0),                  // 93: rowel.v1.SignalScope
-		OutputStream(0),                 // 94: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 95: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 96: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 97: google.protobuf.Duration
-		(*Resources)(nil),               // 98: rowel.v1.Resources
-		(*Node)(nil),                    // 99: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 100: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 101: rowel.v1.Outage
-		(*CheckReport)(nil),             // 102: rowel.v1.CheckReport
-		(*CommandCall)(nil),             // 103: rowel.v1.CommandCall
-		(*MemberStatus)(nil),            // 104: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 105: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 106: rowel.v1.CertificateSummary
+		(*HistoryPosition)(nil),         // 30: rowel.v1.HistoryPosition
+		(*HistoryResponse)(nil),         // 31: rowel.v1.HistoryResponse
+		(*EndedRequest)(nil),            // 32: rowel.v1.EndedRequest
+		(*EndedResponse)(nil),           // 33: rowel.v1.EndedResponse
+		(*ReportRequest)(nil),           // 34: rowel.v1.ReportRequest
+		(*ReportResponse)(nil),          // 35: rowel.v1.ReportResponse
+		(*AssociationUsage)(nil),        // 36: rowel.v1.AssociationUsage
+		(*ReportSum)(nil),               // 37: rowel.v1.ReportSum
+		(*ExplainRequest)(nil),          // 38: rowel.v1.ExplainRequest
+		(*ExplainResponse)(nil),         // 39: rowel.v1.ExplainResponse
+		(*RuleCount)(nil),               // 40: rowel.v1.RuleCount
+		(*ExpectedRequest)(nil),         // 41: rowel.v1.ExpectedRequest
+		(*ExpectedResponse)(nil),        // 42: rowel.v1.ExpectedResponse
+		(*ExpectedStart)(nil),           // 43: rowel.v1.ExpectedStart
+		(*PrioritiesRequest)(nil),       // 44: rowel.v1.PrioritiesRequest
+		(*PrioritiesResponse)(nil),      // 45: rowel.v1.PrioritiesResponse
+		(*JobPriority)(nil),             // 46: rowel.v1.JobPriority
+		(*Factors)(nil),                 // 47: rowel.v1.Factors
+		(*ListNodesRequest)(nil),        // 48: rowel.v1.ListNodesRequest
+		(*ListNodesResponse)(nil),       // 49: rowel.v1.ListNodesResponse
+		(*NodeLoad)(nil),                // 50: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),          // 51: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),         // 52: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),            // 53: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),           // 54: rowel.v1.DrainResponse
+		(*RebootNodesRequest)(nil),      // 55: rowel.v1.RebootNodesRequest
+		(*RebootNodesResponse)(nil),     // 56: rowel.v1.RebootNodesResponse
+		(*PowerNodesRequest)(nil),       // 57: rowel.v1.PowerNodesRequest
+		(*PowerNodesResponse)(nil),      // 58: rowel.v1.PowerNodesResponse
+		(*ListRunsRequest)(nil),         // 59: rowel.v1.ListRunsRequest
+		(*ListRunsResponse)(nil),        // 60: rowel.v1.ListRunsResponse
+		(*CommandRun)(nil),              // 61: rowel.v1.CommandRun
+		(*ControlRunsRequest)(nil),      // 62: rowel.v1.ControlRunsRequest
+		(*ControlRunsResponse)(nil),     // 63: rowel.v1.ControlRunsResponse
+		(*ResumeRequest)(nil),           // 64: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),          // 65: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),      // 66: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),     // 67: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),           // 68: rowel.v1.StatusRequest
+		(*CallerStatus)(nil),            // 69: rowel.v1.CallerStatus
+		(*StatusResponse)(nil),          // 70: rowel.v1.StatusResponse
+		(*ResetStatisticsRequest)(nil),  // 71: rowel.v1.ResetStatisticsRequest
+		(*ResetStatisticsResponse)(nil), // 72: rowel.v1.ResetStatisticsResponse
+		(*ControllerStatistics)(nil),    // 73: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),          // 74: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),           // 75: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),          // 76: rowel.v1.EventsResponse
+		(*Event)(nil),                   // 77: rowel.v1.Event
+		(*PolicyStatus)(nil),            // 78: rowel.v1.PolicyStatus
+		nil,                             // 79: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                             // 80: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                             // 81: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                             // 82: rowel.v1.StatusResponse.JobsEntry
+		nil,                             // 83: rowel.v1.StatusResponse.NodesEntry
+		nil,                             // 84: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),              // 85: rowel.v1.Submission
+		(*CodedMessage)(nil),            // 86: rowel.v1.CodedMessage
+		JobState(0),                     // 87: rowel.v1.JobState
+		(*Job)(nil),                     // 88: rowel.v1.Job
+		(*JobRef)(nil),                  // 89: rowel.v1.JobRef
+		(*Payload)(nil),                 // 90: rowel.v1.Payload
+		(*JobFilter)(nil),               // 91: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 92: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 93: rowel.v1.JobChanges
+		SignalScope(0),                  // 94: rowel.v1.SignalScope
+		OutputStream(0),                 // 95: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 96: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 97: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 98: google.protobuf.Duration
+		(*Resources)(nil),               // 99: rowel.v1.Resources
+		(*Node)(nil),                    // 100: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 101: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 102: rowel.v1.Outage
+		(*CheckReport)(nil),             // 103: rowel.v1.CheckReport
+		(*CommandCall)(nil),             // 104: rowel.v1.CommandCall
+		(*MemberStatus)(nil),            // 105: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 106: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 107: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	84,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	85,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
-	38,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
+	39,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	85,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
-	86,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	87,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	86,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
+	87,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	88,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 9: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	88,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	87,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	89,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	88,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	90,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	89,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	88,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	90,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	89,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	91,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 15: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	91,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	92,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	91,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	91,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	93,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	92,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	92,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	92,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	92,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	93,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	92,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	92,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	92,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	94,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 25: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	85,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
-	88,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	87,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	88,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	94,  // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	94,  // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	95,  // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	86,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	96,  // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	96,  // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	87,  // 36: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	87,  // 37: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	96,  // 38: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	96,  // 39: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	96,  // 40: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	96,  // 41: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
-	36,  // 42: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
-	36,  // 43: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
-	36,  // 44: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
-	36,  // 45: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	87,  // 46: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	97,  // 47: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	35,  // 48: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
-	78,  // 49: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	88,  // 50: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	87,  // 51: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	98,  // 52: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	39,  // 53: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	42,  // 54: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	85,  // 55: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
-	42,  // 56: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	96,  // 57: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	45,  // 58: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	46,  // 59: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	87,  // 60: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	46,  // 61: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	99,  // 62: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	79,  // 63: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	100, // 64: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	80,  // 65: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	101, // 66: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	99,  // 67: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	87,  // 68: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	96,  // 69: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	97,  // 70: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	102, // 71: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	100, // 72: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	60,  // 73: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
-	103, // 74: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
-	104, // 75: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	81,  // 76: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	82,  // 77: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	77,  // 78: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	96,  // 79: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	68,  // 80: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
-	72,  // 81: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	105, // 82: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	106, // 83: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	83,  // 84: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	73,  // 85: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	96,  // 86: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	96,  // 87: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	76,  // 88: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	96,  // 89: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	49,  // 90: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 91: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 92: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 93: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 94: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 95: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 96: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 97: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 98: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 99: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 100: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 101: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 102: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 103: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 104: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 105: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 106: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 107: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	31,  // 108: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	33,  // 109: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	37,  // 110: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	40,  // 111: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	43,  // 112: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	47,  // 113: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	50,  // 114: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	52,  // 115: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	63,  // 116: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	65,  // 117: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	54,  // 118: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	56,  // 119: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
-	58,  // 120: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
-	61,  // 121: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
-	67,  // 122: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	74,  // 123: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	70,  // 124: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 125: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 126: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 127: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 128: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 129: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 130: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 131: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 132: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 133: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 134: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 135: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 136: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 137: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 138: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 139: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	95,  // 140: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	30,  // 141: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	32,  // 142: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	34,  // 143: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	38,  // 144: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	41,  // 145: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	44,  // 146: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	48,  // 147: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	51,  // 148: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	53,  // 149: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	64,  // 150: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	66,  // 151: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	55,  // 152: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	57,  // 153: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
-	59,  // 154: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
-	62,  // 155: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
-	69,  // 156: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	75,  // 157: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	71,  // 158: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	125, // [125:159] is the sub-list for method output_type
-	91,  // [91:125] is the sub-list for method input_type
-	91,  // [91:91] is the sub-list for extension type_name
-	91,  // [91:91] is the sub-list for extension extendee
-	0,   // [0:91] is the sub-list for field type_name
+	86,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
+	89,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	88,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	89,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	95,  // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	95,  // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	96,  // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	87,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	97,  // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	97,  // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	97,  // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
+	30,  // 37: rowel.v1.HistoryRequest.from:type_name -> rowel.v1.HistoryPosition
+	97,  // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
+	88,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	30,  // 40: rowel.v1.HistoryResponse.next:type_name -> rowel.v1.HistoryPosition
+	88,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	97,  // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	97,  // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	97,  // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	97,  // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	37,  // 46: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
+	37,  // 47: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
+	37,  // 48: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
+	37,  // 49: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
+	88,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	98,  // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	36,  // 52: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
+	79,  // 53: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	89,  // 54: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	88,  // 55: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	99,  // 56: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	40,  // 57: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	43,  // 58: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	86,  // 59: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
+	43,  // 60: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	97,  // 61: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	46,  // 62: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	47,  // 63: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	88,  // 64: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	47,  // 65: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	100, // 66: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	80,  // 67: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	101, // 68: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	81,  // 69: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	102, // 70: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	100, // 71: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	88,  // 72: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	97,  // 73: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	98,  // 74: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	103, // 75: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	101, // 76: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	61,  // 77: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
+	104, // 78: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
+	105, // 79: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	82,  // 80: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	83,  // 81: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	78,  // 82: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	97,  // 83: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	69,  // 84: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	73,  // 85: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	106, // 86: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	107, // 87: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	84,  // 88: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	74,  // 89: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	97,  // 90: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	97,  // 91: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	77,  // 92: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	97,  // 93: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	50,  // 94: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 95: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 96: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 97: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 98: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 99: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 100: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 101: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 102: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 103: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 104: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 105: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 106: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 107: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 108: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 109: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 110: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 111: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	32,  // 112: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	34,  // 113: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	38,  // 114: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	41,  // 115: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	44,  // 116: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	48,  // 117: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	51,  // 118: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	53,  // 119: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	64,  // 120: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	66,  // 121: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	55,  // 122: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	57,  // 123: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
+	59,  // 124: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
+	62,  // 125: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
+	68,  // 126: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	75,  // 127: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	71,  // 128: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 129: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 130: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 131: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 132: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 133: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 134: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 135: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 136: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 137: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 138: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 139: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 140: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 141: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 142: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 143: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	96,  // 144: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	31,  // 145: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	33,  // 146: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	35,  // 147: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	39,  // 148: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	42,  // 149: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	45,  // 150: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	49,  // 151: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	52,  // 152: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	54,  // 153: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	65,  // 154: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	67,  // 155: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	56,  // 156: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	58,  // 157: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
+	60,  // 158: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
+	63,  // 159: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
+	70,  // 160: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	76,  // 161: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	72,  // 162: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	129, // [129:163] is the sub-list for method output_type
+	95,  // [95:129] is the sub-list for method input_type
+	95,  // [95:95] is the sub-list for extension type_name
+	95,  // [95:95] is the sub-list for extension extendee
+	0,   // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -5909,7 +6006,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   84,
+			NumMessages:   85,
 			NumExtensions: 0,
 			NumServices:   7,
 		},

@@ -80,6 +80,7 @@ func setJob(m *Job, j *core.Job, spec *JobSpec) *Job {
 	if j.Placed != nil {
 		m.Policy, m.Cycle = j.Placed.Policy, j.Placed.Cycle
 		m.Billing, m.Weighted, m.JobsPerCpu = j.Placed.Billing, j.Placed.Weighted, j.Placed.JobsPerCPU
+		m.Imported = string(j.Placed.Imported)
 	}
 	return m
 }
@@ -160,7 +161,7 @@ func ToJobSharing(m *Job, spec *core.JobSpec) (*core.Job, error) {
 	job.Message, job.Coded = toSentence(m.GetMessage(), m.GetCoded())
 	placer := core.Placer{
 		Policy: m.GetPolicy(), Cycle: m.GetCycle(), Billing: m.GetBilling(), Weighted: m.GetWeighted(),
-		JobsPerCPU: m.GetJobsPerCpu(),
+		JobsPerCPU: m.GetJobsPerCpu(), Imported: core.Columns(m.GetImported()),
 	}
 	if placer != (core.Placer{}) {
 		job.Placed = new(placer)

@@ -13,7 +13,7 @@ func FromStep(s *core.Step) *StepRecord {
 		Job: uint64(s.Job), Attempt: s.Attempt, Step: uint32(s.ID), JobSubmittedAt: FromTime(s.JobSubmittedAt),
 		Name: s.Name, State: FromState(s.State), Message: s.Message,
 		Nodes: s.Nodes, NodeCount: s.NodeCount, Tasks: s.Tasks, Cpus: s.CPUs, MemoryMib: s.MemoryMiB, Gpus: s.GPUs,
-		TimeLimitSeconds: uint32(s.TimeLimit / time.Second), Shards: s.Shards,
+		TimeLimitSeconds: uint32(s.TimeLimit / time.Second), Shards: s.Shards, Imported: string(s.Imported),
 		StartedAt: FromTime(s.StartedAt), EndedAt: FromTime(s.EndedAt), ExitCode: s.ExitCode, Signal: s.Signal,
 	}
 	if u := s.Usage; u != (core.StepUsage{}) {
@@ -35,7 +35,7 @@ func ToStep(m *StepRecord) (s core.Step, err error) {
 		Nodes: m.GetNodes(), NodeCount: m.GetNodeCount(), Tasks: m.GetTasks(),
 		CPUs: m.GetCpus(), MemoryMiB: m.GetMemoryMib(), GPUs: m.GetGpus(), Shards: m.GetShards(),
 		TimeLimit: time.Duration(m.GetTimeLimitSeconds()) * time.Second,
-		ExitCode:  m.GetExitCode(), Signal: m.GetSignal(),
+		ExitCode:  m.GetExitCode(), Signal: m.GetSignal(), Imported: core.Columns(m.GetImported()),
 		Usage: core.StepUsage{
 			UserTime: toCPUTime(u.GetUserMicroseconds()), SystemTime: toCPUTime(u.GetSystemMicroseconds()),
 			MaxRSS: u.GetMaxRss(), MaxRSSTask: u.GetMaxRssTask(), MaxRSSNode: u.GetMaxRssNode(),

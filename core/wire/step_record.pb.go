@@ -48,6 +48,7 @@ type StepRecord struct {
 	Message          string                 `protobuf:"bytes,18,opt,name=message,proto3" json:"message,omitempty"`                                       // why it was ended; may be empty
 	Shards           uint32                 `protobuf:"varint,19,opt,name=shards,proto3" json:"shards,omitempty"`                                        // on all nodes together
 	JobSubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,30,opt,name=job_submitted_at,json=jobSubmittedAt,proto3" json:"job_submitted_at,omitempty"` // set by the leader, which also converts the times to its clock
+	Imported         string                 `protobuf:"bytes,31,opt,name=imported,proto3" json:"imported,omitempty"`                                     // as in Job
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -220,6 +221,13 @@ func (x *StepRecord) GetJobSubmittedAt() *timestamppb.Timestamp {
 		return x.JobSubmittedAt
 	}
 	return nil
+}
+
+func (x *StepRecord) GetImported() string {
+	if x != nil {
+		return x.Imported
+	}
+	return ""
 }
 
 // What the tasks of a step have used. Each task counts with its child processes.
@@ -1013,7 +1021,7 @@ var File_core_wire_step_record_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_record_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcore/wire/step_record.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/types.proto\"\x94\x05\n" +
+	"\x1bcore/wire/step_record.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/types.proto\"\xb0\x05\n" +
 	"\n" +
 	"StepRecord\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
@@ -1039,7 +1047,8 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x05usage\x18\x11 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x18\n" +
 	"\amessage\x18\x12 \x01(\tR\amessage\x12\x16\n" +
 	"\x06shards\x18\x13 \x01(\rR\x06shards\x12D\n" +
-	"\x10job_submitted_at\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampR\x0ejobSubmittedAt\"\xeb\x02\n" +
+	"\x10job_submitted_at\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampR\x0ejobSubmittedAt\x12\x1a\n" +
+	"\bimported\x18\x1f \x01(\tR\bimported\"\xeb\x02\n" +
 	"\tStepUsage\x12+\n" +
 	"\x11user_microseconds\x18\x01 \x01(\x04R\x10userMicroseconds\x12/\n" +
 	"\x13system_microseconds\x18\x02 \x01(\x04R\x12systemMicroseconds\x12\x17\n" +

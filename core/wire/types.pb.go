@@ -1497,6 +1497,7 @@ type Job struct {
 	NotAccruing          bool                   `protobuf:"varint,90,opt,name=not_accruing,json=notAccruing,proto3" json:"not_accruing,omitempty"`                      // a limit on accruing jobs stops its age priority
 	AccruesAt            *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`                             // when that last changed
 	SuspensionUnbilled   bool                   `protobuf:"varint,95,opt,name=suspension_unbilled,json=suspensionUnbilled,proto3" json:"suspension_unbilled,omitempty"` // the present suspension costs nothing
+	Imported             string                 `protobuf:"bytes,110,opt,name=imported,proto3" json:"imported,omitempty"`                                               // of a job that ran under Slurm: further columns of sacct, each as NUL, name, "=" and value
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -1879,6 +1880,13 @@ func (x *Job) GetSuspensionUnbilled() bool {
 		return x.SuspensionUnbilled
 	}
 	return false
+}
+
+func (x *Job) GetImported() string {
+	if x != nil {
+		return x.Imported
+	}
+	return ""
 }
 
 // Marks a COMPLETING job that has exited, while automations decide about its end.
@@ -3944,7 +3952,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\xe4\x0f\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\x80\x10\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4007,7 +4015,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\fnot_accruing\x18Z \x01(\bR\vnotAccruing\x129\n" +
 	"\n" +
 	"accrues_at\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\taccruesAt\x12/\n" +
-	"\x13suspension_unbilled\x18_ \x01(\bR\x12suspensionUnbilled\"\x9d\x01\n" +
+	"\x13suspension_unbilled\x18_ \x01(\bR\x12suspensionUnbilled\x12\x1a\n" +
+	"\bimported\x18n \x01(\tR\bimported\"\x9d\x01\n" +
 	"\aHeldEnd\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x127\n" +
 	"\texited_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bexitedAt\x12'\n" +

@@ -1,7 +1,9 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -29,6 +31,9 @@ type HistoryFilter struct {
 
 	Attempts bool // include earlier attempts of requeued jobs
 	Archive  bool // read the PostgreSQL archive
+
+	SubmittedBefore time.Time // an older controller ignores it
+	Complete        bool      // Limit applies only to the jobs in the state, unless the controller is older
 }
 
 // History returns finished and unfinished jobs, newest first, and whether the limit truncated the list.
@@ -37,18 +42,35 @@ func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job
 		Ids: rpc.FromJobIDs(f.IDs), Users: f.Users, States: states(f.States), Stale: f.Stale,
 		Since: timestamp(f.Since), Until: timestamp(f.Until), Limit: uint32(max(f.Limit, 0)),
 		Accounts: f.Accounts, Partitions: f.Partitions, Names: f.Names, Qos: f.QOS, Nodes: f.Nodes,
-		Attempts: f.Attempts, Archive: f.Archive,
+		Attempts: f.Attempts, Archive: f.Archive, SubmittedBefore: timestamp(f.SubmittedBefore), Paged: f.Complete,
 	}
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs().History(ctx, connect.NewRequest(request))
-		if err != nil {
+	for more := true; more; more = request.From != nil {
+		var page *wire.HistoryResponse
+		err := call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
+			page, err = message(e.Jobs().History(ctx, connect.NewRequest(request)))
 			return err
+		})
+		if err != nil {
+			return nil, false, err
 		}
-		truncated = response.Msg.GetTruncated()
-		jobs, err = toJobs(response.Msg.GetJobs())
-		return err
-	})
-	return jobs, truncated, err
+		found, err := toJobs(page.GetJobs())
+		if err != nil || request.From == nil && page.GetNext() == nil {
+			return found, page.GetTruncated(), err
+		}
+		jobs, truncated = append(jobs, found...), truncated || page.GetTruncated()
+		request.From = page.GetNext()
+	}
+	return joinPages(jobs), truncated, nil
+}
+
+// joinPages sorts the jobs of several pages as one, and removes repeated records.
+func joinPages(jobs []*core.Job) []*core.Job {
+	order := func(a, b *core.Job) int {
+		return cmp.Or(b.SubmittedAt.Compare(a.SubmittedAt), cmp.Compare(b.ID, a.ID), b.StartedAt.Compare(a.StartedAt),
+			cmp.Compare(b.Attempt, a.Attempt))
+	}
+	slices.SortStableFunc(jobs, order)
+	return slices.CompactFunc(jobs, func(a, b *core.Job) bool { return order(a, b) == 0 })
 }
 
 // Report returns the resource usage of jobs over a period.

@@ -70,6 +70,7 @@ func (a *Archive) follow(ctx context.Context, clusterID string, source Source) e
 	if err != nil {
 		return err
 	}
+	imports := newImportCopier(a, clusterID, source)
 	for {
 		jobs, next, err := source.After(mark, batchRows)
 		if err != nil {
@@ -84,11 +85,17 @@ func (a *Archive) follow(ctx context.Context, clusterID string, source Source) e
 				return err
 			}
 		}
+		busy := len(jobs) == batchRows
+		if !busy {
+			if busy, err = imports.copyNext(ctx); err != nil {
+				return err
+			}
+		}
 		if a.trouble.Swap(nil) != nil {
 			a.logger.Info("copying job history to the database resumed")
 		}
 		mark = next
-		if len(jobs) < batchRows && !retry.Sleep(ctx, copyEvery) {
+		if !busy && !retry.Sleep(ctx, copyEvery) {
 			return ctx.Err()
 		}
 	}
@@ -114,6 +121,18 @@ func (a *Archive) write(ctx context.Context, clusterID string, jobs []*core.Job,
 		return err
 	}
 	batch := &pgx.Batch{}
+	if err := a.queueJobs(batch, jobs); err != nil {
+		return err
+	}
+	batch.Queue(moveMark, clusterID, a.cluster, []byte(mark))
+	err := pgx.BeginFunc(ctx, a.pool, func(tx pgx.Tx) error { return tx.SendBatch(ctx, batch).Close() })
+	if err != nil {
+		return fmt.Errorf("write %d rows: %w", len(jobs), err)
+	}
+	return nil
+}
+
+func (a *Archive) queueJobs(batch *pgx.Batch, jobs []*core.Job) error {
 	for _, job := range jobs {
 		row, err := a.row(job)
 		if err != nil {
@@ -123,11 +142,6 @@ func (a *Archive) write(ctx context.Context, clusterID string, jobs []*core.Job,
 		if leader := job.HetLeader(); leader != 0 {
 			batch.Queue(insertComponent, a.cluster, int64(job.ID), job.SubmittedAt, int64(leader), int64(job.Spec.On().HetOffset))
 		}
-	}
-	batch.Queue(moveMark, clusterID, a.cluster, []byte(mark))
-	err := pgx.BeginFunc(ctx, a.pool, func(tx pgx.Tx) error { return tx.SendBatch(ctx, batch).Close() })
-	if err != nil {
-		return fmt.Errorf("write %d rows: %w", len(jobs), err)
 	}
 	return nil
 }

@@ -16,12 +16,13 @@ import (
 //go:embed migrations/*.sql
 var migrations embed.FS
 
-// The schema versions that added the tables of jobs, steps and components, and the newest that this version knows.
+// The schema versions that added the tables of jobs, steps, components and imports, and the newest that this version knows.
 const (
 	jobsVersion       = 1
 	stepsVersion      = 2
 	componentsVersion = 3
-	schemaVersion     = componentsVersion
+	importsVersion    = 4
+	schemaVersion     = importsVersion
 )
 
 // migrationLock keeps controllers from migrating at the same time. The number is this

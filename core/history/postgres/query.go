@@ -104,5 +104,12 @@ func where(cluster string, f history.Filter, components []int64) (string, pgx.Na
 	if !f.Until.IsZero() {
 		add("coalesce(started_at, ended_at) < @until", "until", f.Until)
 	}
+	if !f.SubmittedBefore.IsZero() {
+		add("submitted_at < @submitted", "submitted", f.SubmittedBefore)
+	}
+	if !f.From.EndedAt.IsZero() {
+		add("ended_at <= @end", "end", f.From.EndedAt)
+		add("(ended_at < @end OR job <= @job)", "job", int64(f.From.ID))
+	}
 	return strings.Join(conditions, " AND "), values
 }

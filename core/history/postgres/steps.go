@@ -73,19 +73,26 @@ func (c *stepCopier) catchUp(ctx context.Context) error {
 func (c *stepCopier) write(ctx context.Context, batches []core.StepBatch, mark history.Mark) error {
 	rows := &pgx.Batch{}
 	for _, batch := range batches {
-		for _, s := range batch.Steps {
-			record, err := proto.Marshal(wire.FromStep(&s))
-			if err != nil {
-				return err
-			}
-			rows.Queue(insertStep, c.cluster, int64(s.Job), int64(s.Attempt), int64(s.ID), s.JobSubmittedAt,
-				text(s.Name), s.State.String(), s.ExitCode, s.Signal, s.StartedAt, s.EndedAt, text(s.Nodes),
-				int64(s.Tasks), int64(s.CPUs), int64(s.MemoryMiB), int64(s.GPUs),
-				s.Usage.CPUTime().Seconds(), int64(s.Usage.MaxRSS), record)
+		if err := c.queueSteps(rows, batch.Steps); err != nil {
+			return err
 		}
 	}
 	rows.Queue(moveStepMark, c.clusterID, []byte(mark))
 	return pgx.BeginFunc(ctx, c.pool, func(tx pgx.Tx) error { return tx.SendBatch(ctx, rows).Close() })
+}
+
+func (a *Archive) queueSteps(rows *pgx.Batch, steps []core.Step) error {
+	for _, s := range steps {
+		record, err := proto.Marshal(wire.FromStep(&s))
+		if err != nil {
+			return err
+		}
+		rows.Queue(insertStep, a.cluster, int64(s.Job), int64(s.Attempt), int64(s.ID), s.JobSubmittedAt,
+			text(s.Name), s.State.String(), s.ExitCode, s.Signal, s.StartedAt, s.EndedAt, text(s.Nodes),
+			int64(s.Tasks), int64(s.CPUs), int64(s.MemoryMiB), int64(s.GPUs),
+			s.Usage.CPUTime().Seconds(), int64(s.Usage.MaxRSS), record)
+	}
+	return nil
 }
 
 // Steps returns finished steps as history.History does. Of steps with the same key, from clusters that reused

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -85,6 +86,13 @@ func importLive(c *cli.Context) error {
 
 // newRun returns the settings that all passes share.
 func newRun(c *cli.Context) (move.Run, error) {
+	var since time.Time
+	if c.IsSet("history-since") {
+		var err error
+		if since, err = notation.ParsePoint(c.String("history-since"), time.Now()); err != nil {
+			return move.Run{}, command.UsageErrorf("%s: --history-since: %w", command.Name(c), err)
+		}
+	}
 	slurm, err := slurmlive.Find(c.String("slurm-bin"))
 	if err != nil {
 		return move.Run{}, &command.ExitError{Code: core.ExitUnavailable, Err: err}
@@ -100,8 +108,9 @@ func newRun(c *cli.Context) (move.Run, error) {
 	input.LoginNodes = cmp.Or(input.LoginNodes, last.LoginNodes)
 	return move.Run{
 		Slurm: slurm, Dir: c.String("output"), Input: input, Force: c.Bool("force"),
-		Module:   func(name string) ([]byte, error) { return shipped.Module(c, name) },
-		Assume:   command.SplitList(c.String("queue-assume")),
+		Module:       func(name string) ([]byte, error) { return shipped.Module(c, name) },
+		Assume:       command.SplitList(c.String("queue-assume")),
+		HistorySince: since, HistoryRescan: c.Bool("history-rescan"),
 		Progress: func(text string) { command.Warn(c.App.ErrWriter, view.Printable(text)) },
 	}, nil
 }
@@ -110,7 +119,7 @@ func newRun(c *cli.Context) (move.Run, error) {
 func (im *importer) pass(dryRun, first bool) (result passResult, err error) {
 	c, run := im.c, im.base
 	output := passOutput{DryRun: dryRun, Items: []itemOutput{}}
-	run.DryRun = dryRun
+	run.DryRun, run.HistoryRescan = dryRun, run.HistoryRescan && first
 	run.Unfinished = func(reason string) { result.unfinished = append(result.unfinished, reason) }
 	run.Report = func(item move.Item) {
 		switch {

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/config"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/history"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/nodes"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/queue"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/reservations"
@@ -31,6 +32,7 @@ func parts() []part {
 		{"usage", usage.Import},
 		{"nodes", nodes.Import},
 		{"reservations", reservations.Import},
+		{"history", history.Import},
 		{"dependencies", queue.ImportDependencies},
 		{"queue", importQueue},
 	}

@@ -19,11 +19,6 @@ func (r StepRef) String() string {
 	if r.Step == nil {
 		return r.Job.String()
 	}
-	for _, named := range namedSteps {
-		if named.id == *r.Step {
-			return r.Job.String() + "." + named.name
-		}
-	}
 	return r.Job.String() + "." + r.Step.String()
 }
 
@@ -31,7 +26,7 @@ func (r StepRef) String() string {
 var namedSteps = [...]struct {
 	name string
 	id   core.StepID
-}{{"batch", core.BatchStep}, {"extern", core.BatchStep + 1}, {"interactive", core.BatchStep - 1}}
+}{{"batch", core.BatchStep}, {"extern", core.ExternStep}, {"interactive", core.InteractiveStep}}
 
 // ParseStepRefs is ParseRefs for references that may end in .STEP or .batch.
 func ParseStepRefs(texts []string) ([]StepRef, error) {

@@ -244,3 +244,15 @@ func (t *tres) read(cell string) error {
 	}
 	return nil
 }
+
+// ParseDuration reads a cell such as 1-12:00:00, without its fraction of a second. An unset or unlimited one is 0.
+func ParseDuration(cell string) (d time.Duration, err error) {
+	err = readDuration(&d, cell, time.Second)
+	return d, err
+}
+
+// ParseMemory reads a cell such as 1.5G, in MiB.
+func ParseMemory(cell string) (mib uint64, err error) {
+	err = readAmount(&mib, cell, mebibytes)
+	return mib, err
+}

@@ -196,6 +196,8 @@ func TestConversions(t *testing.T) {
 		{conf: partition + "\nPartitionName=p AllowGroups=lab", want: "restriction AllowGroups: an earlier line defines"},
 		{conf: partition, want: `jobs { retention = "5m" } health { down_after = "5m" } mail { program = "/bin/mail" }`},
 		{conf: partition, want: `mpi_default = "none"`},
+		{conf: "AccountingStoreFlags=job_comment,Job_Script" + partition, want: "store_scripts = true"},
+		{conf: "AccountingStoreFlags=job_env" + partition, want: "store_environments = true"},
 		{conf: "PriorityWeightAge=1" + partition, want: "changed PriorityType: the weights apply"},
 		{conf: "NodeName=m" + partition, want: "changed RealMemory: m offer the memory"},
 		{conf: "PrologFlags=X11" + partition, want: "pam_exec as in docs/ssh.md"},

@@ -14,6 +14,9 @@ func (im *importer) convertSite() {
 	im.convertPriority()
 	im.convertLicenses(im.take(im.global, "licenses"))
 	im.convertPrivacy(im.take(im.global, "privatedata"))
+	stored := split(lower(im.take(im.global, "accountingstoreflags")))
+	im.spec.Jobs.StoreScripts = slices.Contains(stored, "job_script")
+	im.spec.Jobs.StoreEnvironments = slices.Contains(stored, "job_env")
 	switch s := im.take(im.global, "mpidefault"); {
 	case s == nil:
 	case inList("none pmi2 pmix pmix_v*", strings.TrimPrefix(lower(s), "mpi/")):

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+	"strconv"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -34,6 +35,9 @@ func (r Record) ID() string {
 
 // StepRecords returns the steps of one attempt of a job, its batch script first. all must be sorted by key.
 func StepRecords(job *core.Job, all []core.Step) []Record {
+	if job.Imported() != "" {
+		return importedSteps(job, all)
+	}
 	if job.StartedAt.IsZero() || len(job.Placements) == 0 {
 		return nil
 	}
@@ -45,7 +49,7 @@ func StepRecords(job *core.Job, all []core.Step) []Record {
 			break
 		}
 		switch {
-		case !step.JobSubmittedAt.Equal(job.SubmittedAt):
+		case !step.JobSubmittedAt.Equal(job.SubmittedAt), step.Imported != "":
 		case step.ID == core.BatchStep:
 			batch.Usage = step.Usage
 		default:
@@ -61,6 +65,24 @@ func StepRecords(job *core.Job, all []core.Step) []Record {
 		return records
 	}
 	return slices.Insert(records, 0, Record{job, batch})
+}
+
+// importedSteps returns the steps that Slurm recorded, in its order: those with a name first.
+func importedSteps(job *core.Job, all []core.Step) (records []Record) {
+	for i := sort.Search(len(all), func(i int) bool { return all[i].Job >= job.ID }); i < len(all) && all[i].Job == job.ID; i++ {
+		if step := all[i]; step.Imported != "" && step.JobSubmittedAt.Equal(job.SubmittedAt) {
+			records = append(records, Record{job, &step})
+		}
+	}
+	slices.SortStableFunc(records, func(a, b Record) int { return cmp.Compare(int32(a.Step.ID), int32(b.Step.ID)) })
+	return records
+}
+
+// ImportedSuspension returns how long an imported step was suspended, and 0 for any other.
+func ImportedSuspension(step *core.Step) time.Duration {
+	text, _ := step.Imported.Get("SuspendedRaw")
+	seconds, _ := strconv.ParseUint(text, 10, 32)
+	return time.Duration(seconds) * time.Second
 }
 
 // batchStep derives the batch script's record from its job. Its usage still includes that of the steps.
@@ -97,10 +119,11 @@ func batchState(job *core.Job) core.JobState {
 
 // Elapsed returns the run time at now, as End minus Start in whole seconds. That of a batch script, like its job's, excludes suspensions.
 func (r Record) Elapsed(now time.Time) time.Duration {
-	if r.Step == nil || r.Step.ID == core.BatchStep {
+	if r.Step == nil || r.Step.ID == core.BatchStep && r.Step.Imported == "" {
 		return r.Job.Elapsed(now)
 	}
-	return max(cmp.Or(r.Step.EndedAt, now).Truncate(time.Second).Sub(r.Step.StartedAt.Truncate(time.Second)), 0)
+	ran := cmp.Or(r.Step.EndedAt, now).Truncate(time.Second).Sub(r.Step.StartedAt.Truncate(time.Second))
+	return max(ran-ImportedSuspension(r.Step), 0)
 }
 
 // Step is the JSON form of a job step.

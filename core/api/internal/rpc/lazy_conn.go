@@ -37,6 +37,7 @@ type LazyConn struct {
 	Certificates func() wireconnect.CertificateServiceClient
 	LiveJobs     func() wireconnect.LiveJobServiceClient
 	Statistics   func() wireconnect.StatisticsServiceClient
+	History      func() wireconnect.HistoryServiceClient
 
 	// AttachedJobs opens an HTTP/1.1 connection for each call. Controllers send no pings on it, so it stays open
 	// while this process is stopped.
@@ -76,6 +77,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 		Certificates: lazily(wireconnect.NewCertificateServiceClient, e, options),
 		LiveJobs:     lazily(wireconnect.NewLiveJobServiceClient, e, options),
 		Statistics:   lazily(wireconnect.NewStatisticsServiceClient, e, options),
+		History:      lazily(wireconnect.NewHistoryServiceClient, e, options),
 
 		AttachedJobs: sync.OnceValue(func() wireconnect.AttachedJobServiceClient {
 			transport := &http.Transport{

@@ -60,7 +60,7 @@ const (
 
 // Fields returns the fields of current Slurm releases, sorted by name. Abbreviations select the first match.
 func (o *Options) Fields() []Field {
-	return fieldsOf(slices.Concat(o.identity(), o.times(), o.resources(), o.usage(), emptyFields()))
+	return o.fieldsOf(slices.Concat(o.identity(), o.times(), o.resources(), o.usage(), emptyFields()))
 }
 
 // FormerFields returns the fields that only earlier Slurm releases have.
@@ -72,7 +72,7 @@ func (o *Options) FormerFields() []Field {
 		definition{"AllocGRES", 12, word, gres(slurmfmt.Allocated), nil},
 		definition{"ReqGRES", 12, word, gres(slurmfmt.Requested), nil},
 	)
-	return fieldsOf(former)
+	return o.fieldsOf(former)
 }
 
 // Parse parses a format. "ALL" stands for all current fields.
@@ -89,14 +89,16 @@ func (o *Options) Parse(c *cli.Context, format string) (*columns.Layout[view.Rec
 	return slurmcli.ParseReport(c, append(fields, o.FormerFields()...), strings.Join(items, ","))
 }
 
-func fieldsOf(table []definition) []Field {
+func (o *Options) fieldsOf(table []definition) []Field {
 	overflows := [...]columns.Overflow{number: columns.Widen, date: columns.Cut}
 	fields := make([]Field, len(table))
 	for i, d := range table {
 		fields[i] = Field{
 			Name: d.name, Title: d.name, Width: d.width, UserText: d.kind == text, Overflow: overflows[d.kind],
 			Value: func(r view.Record) string {
-				switch {
+				switch value, imported := o.imported(r, d.name); {
+				case imported:
+					return value
 				case r.Step == nil && d.job != nil:
 					return d.job(r.Job)
 				case r.Step != nil && d.step != nil:
@@ -132,7 +134,11 @@ func emptyFields() []definition {
 		for field := range strings.FieldsSeq(group.fields) {
 			name, digits, _ := strings.Cut(field, ":")
 			width, _ := strconv.Atoi(digits)
-			table = append(table, definition{name, width, word, ofJob, ofStep})
+			kind := word
+			if slices.Contains([]string{"Container", "Extra", "SubmitLine", "SystemComment"}, name) { // imported jobs have them
+				kind = text
+			}
+			table = append(table, definition{name, width, kind, ofJob, ofStep})
 		}
 	}
 	return table

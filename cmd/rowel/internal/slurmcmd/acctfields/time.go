@@ -18,6 +18,9 @@ func (o *Options) times() []definition {
 	at := func(t time.Time) string { return slurmfmt.Time(t, o.Now) }
 	started := func(r step) string { return at(r.Step.StartedAt) }
 	start := func(j job) string {
+		if nominal, _ := importedTime(j, "StartRaw"); !nominal.IsZero() { // Slurm gives some cancelled jobs a start
+			return at(nominal)
+		}
 		if j.StartedAt.IsZero() && j.State.Terminal() {
 			return "None"
 		}
@@ -43,8 +46,8 @@ func (o *Options) times() []definition {
 			return notation.Duration(r.Step.TimeLimit)
 		}},
 		duration("Suspended", notation.Duration, func(r view.Record) time.Duration {
-			if r.Step != nil && r.Step.ID != core.BatchStep {
-				return 0
+			if r.Step != nil && (r.Step.ID != core.BatchStep || r.Step.Imported != "") {
+				return view.ImportedSuspension(r.Step)
 			}
 			return o.Suspended(r.Job)
 		}),
@@ -86,6 +89,9 @@ func (o *Options) allocatedTime(r view.Record) time.Duration {
 // Eligible returns the time from which a job could start, or zero while it is held or has open dependencies.
 func (o *Options) Eligible(j *core.Job) time.Time {
 	eligible := slurmjob.Of(j).Eligible()
+	if recorded, imported := importedTime(j, "EligibleRaw"); imported {
+		eligible = recorded
+	}
 	if !eligible.IsZero() && eligible.Before(o.Since) {
 		return o.Since
 	}

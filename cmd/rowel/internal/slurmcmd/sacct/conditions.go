@@ -39,9 +39,12 @@ func conditions() []condition {
 		{"reason", "R", "`LIST` only jobs with these reasons " +
 			"(default: no filter)", anyOf(func(j job) string { return j.Reason.String() })},
 		{"flags", "F", "`LIST` only jobs with these scheduler flags; started jobs have SchedMain " +
-			"(default: no filter)", anyOf(acctfields.Flags)},
-		{"associations", "x", "`LIST` only jobs with these association IDs; all jobs have 0 " +
-			"(default: no filter)", anyOf(func(job) string { return "0" })},
+			"(default: no filter)", anyFlag},
+		{"associations", "x", "`LIST` only jobs with these association IDs; all but imported jobs have 0 " +
+			"(default: no filter)", anyOf(func(j job) string {
+			id, _ := j.Imported().Get("AssocID")
+			return cmp.Or(id, "0")
+		})},
 		{"constraints", "C", "`LIST` only jobs that requested all these features (default: no filter)", allFeatures},
 		{"nnodes", "i", "`MIN[-MAX]` only jobs with this many nodes (default: no filter)", countRange(view.NodeCount)},
 		{"ncpus", "I", "`MIN[-MAX]` only jobs with this many CPUs (default: no filter)", countRange(view.CPUCount)},
@@ -102,6 +105,14 @@ func anyOf(properties ...func(*core.Job) string) func([]string) (predicate, erro
 			})
 		}, nil
 	}
+}
+
+func anyFlag(wanted []string) (predicate, error) {
+	return func(j *core.Job) bool {
+		return slices.ContainsFunc(strings.Split(acctfields.Flags(j), ","), func(flag string) bool {
+			return slices.ContainsFunc(wanted, func(w string) bool { return strings.EqualFold(w, flag) })
+		})
+	}, nil
 }
 
 func allFeatures(wanted []string) (predicate, error) {

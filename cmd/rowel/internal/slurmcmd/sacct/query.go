@@ -73,7 +73,7 @@ func parseQuery(c *cli.Context, now time.Time) (q *query, err error) {
 			command.Name(c))
 	}
 	owners := slurmjob.Owners(c.StringSlice("user"))
-	q = &query{filter: client.HistoryFilter{Users: owners.Names()}, expandArrays: c.Bool("array")}
+	q = &query{filter: client.HistoryFilter{Users: owners.Names(), Complete: true}, expandArrays: c.Bool("array")}
 	if q.refs, err = jobflag.ParseStepRefs(c.StringSlice("jobs")); err != nil {
 		return nil, command.UsageErrorf("%s: fatal: Bad job/step specified: %w", command.Name(c), err)
 	}
@@ -121,9 +121,16 @@ func (q *query) fetch(ctx context.Context, from *client.Client, options *acctfie
 	for _, ref := range q.refs {
 		filter.IDs = append(filter.IDs, ref.Job.ID)
 	}
-	if !options.Strict {
+	switch {
+	case !options.Strict:
 		filter.Until, filter.States = q.window.end, q.states
+	case !slices.ContainsFunc(q.states, func(s core.JobState) bool { return !s.Terminal() }):
+		filter.States = q.states
 	}
+	if options.Strict && !q.window.end.IsZero() {
+		filter.SubmittedBefore = q.window.end.Add(time.Second)
+	}
+	filter.Attempts = filter.Attempts || options.Strict // of an imported job, Slurm shows the last attempt that is selected
 	jobs, truncated, err := from.History(ctx, filter)
 	if err != nil {
 		return nil, err
@@ -135,11 +142,27 @@ func (q *query) fetch(ctx context.Context, from *client.Client, options *acctfie
 		jobs = expandArrays(jobs)
 	}
 	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !q.matches(j, options) })
+	if !q.filter.Attempts {
+		jobs = withoutDuplicates(jobs)
+	}
 	if q.wholeHetJob != nil && *q.wholeHetJob {
 		jobs, err = q.withAllComponents(ctx, from, jobs)
 	}
 	slices.SortStableFunc(jobs, compareJobs)
 	return jobs, err
+}
+
+// withoutDuplicates removes earlier attempts, except the earlier sizes of an imported job.
+func withoutDuplicates(jobs []*core.Job) []*core.Job {
+	var resized []*core.Job
+	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool {
+		state, _ := j.Imported().Get("State")
+		if state == "RESIZING" {
+			resized = append(resized, j)
+		}
+		return state == "RESIZING" || j.QueuedAgain() && j.Imported() == ""
+	})
+	return append(core.WithoutSuperseded(jobs), resized...)
 }
 
 // withAllComponents completes the heterogeneous jobs among the selected ones, and widens the references to match.
@@ -192,8 +215,14 @@ func compareJobs(a, b *core.Job) int {
 		}
 		return j.ArrayIndex
 	}
-	return cmp.Or(a.SubmittedAt.Compare(b.SubmittedAt), cmp.Compare(a.PayloadID(), b.PayloadID()),
-		cmp.Compare(index(a), index(b)), cmp.Compare(slurmjob.Of(a).Restarts(), slurmjob.Of(b).Restarts()))
+	group := func(j *core.Job) core.JobID {
+		if j.Imported() != "" { // within a second, Slurm lists arrays last
+			return j.ArrayID
+		}
+		return j.PayloadID()
+	}
+	return cmp.Or(a.SubmittedAt.Compare(b.SubmittedAt), cmp.Compare(group(a), group(b)),
+		cmp.Compare(index(a), index(b)), cmp.Compare(a.ID, b.ID), cmp.Compare(slurmjob.Of(a).Restarts(), slurmjob.Of(b).Restarts()))
 }
 
 // expandArrays returns a separate record for each pending array element.

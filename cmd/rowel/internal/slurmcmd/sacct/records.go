@@ -38,6 +38,9 @@ func (q *query) records(
 		adapt(c, job, document)
 		records = append(records, view.Record{Job: job})
 		steps := view.StepRecords(job, o.Steps)
+		if o.Strict && job.Imported() != "" {
+			steps = slices.DeleteFunc(steps, func(r view.Record) bool { return !q.window.overlaps(r.Step.StartedAt, r.Step.EndedAt) })
+		}
 		// Outside strict mode a job stays one line if it has only its script, or if the lines could not be told apart.
 		expected := o.Strict || document || (len(steps) > 1 || job.Interactive) && shows(layout, "JobID", "JobIDRaw")
 		if !jobsOnly && (expected || slices.ContainsFunc(steps, q.namesStep)) {
@@ -98,23 +101,20 @@ func hideCompleting(j *core.Job) {
 
 func wantsPayloads(c *cli.Context) bool { return c.Bool("batch-script") || c.Bool("env-vars") }
 
-// writePayloads prints each job's script or environment. Rowel keeps them only until the job has finished.
+// writePayloads prints each job's script or environment, and NONE for one that is not stored or belongs to another user.
 func writePayloads(c *cli.Context, from *client.Client, jobs []*core.Job) error {
 	for _, job := range jobs {
-		payload := &core.Payload{}
-		if !job.State.Terminal() {
-			_, kept, err := from.Job(c.Context, core.JobRef{ID: job.ID}, false)
-			if err != nil {
-				return err
-			}
-			payload = cmp.Or(kept, payload)
+		stored, err := from.Script(c.Context, core.JobRef{ID: job.ID}, job.SubmittedAt)
+		if kind := core.KindOf(err); err != nil && kind != core.Denied && kind != core.NotFound {
+			return err
 		}
-		title, text := "Batch Script for", string(payload.Script)
+		title, text := "Batch Script for "+job.DisplayID(), string(stored.GetScript())
 		if !c.Bool("batch-script") {
-			title, text = "Environment used for", strings.Join(payload.Environment, "\n")
+			title = "Environment used for " + job.DisplayID() + " (must be batch to display)"
+			text = string(stored.GetEnvironment())
 		}
 		if !c.Bool("noheader") {
-			fmt.Fprintf(c.App.Writer, "%s %s\n%s\n", title, job.DisplayID(), strings.Repeat("-", 80))
+			fmt.Fprintf(c.App.Writer, "%s\n%s\n", title, strings.Repeat("-", 80))
 		}
 		if _, err := fmt.Fprintln(c.App.Writer, cmp.Or(text, "NONE")); err != nil {
 			return err

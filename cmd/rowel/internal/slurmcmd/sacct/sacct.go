@@ -22,7 +22,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// maxJobs bounds how many jobs one call prints.
+// maxJobs bounds the unfinished jobs of one call, and all jobs of a Selection.
 const maxJobs = 100_000
 
 // The fields that --brief and --long add.
@@ -75,8 +75,8 @@ func outputFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "noconvert", Usage: "print allocated memory in MiB and used memory in bytes"},
 		&cli.BoolFlag{Name: "expand-patterns", Usage: "replace the filename patterns in StdIn, StdOut and StdErr"},
 		&cli.BoolFlag{Name: "use-local-uid", Usage: "print the UID that the user's name has on this machine"},
-		&cli.BoolFlag{Name: "batch-script", Aliases: []string{"B"}, Usage: "print the scripts of unfinished --jobs"},
-		&cli.BoolFlag{Name: "env-vars", Usage: "print the environments of unfinished --jobs"},
+		&cli.BoolFlag{Name: "batch-script", Aliases: []string{"B"}, Usage: "print the scripts of --jobs; of finished ones with jobs.store_scripts"},
+		&cli.BoolFlag{Name: "env-vars", Usage: "print the environments of --jobs; of finished ones with jobs.store_environments"},
 		&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print the time window on stderr"},
 	)
 }

@@ -58,8 +58,11 @@ func (w window) overlaps(start, end time.Time) bool {
 
 // wasEligible reports whether the period from a job's eligibility to end touches the window.
 func (w window) wasEligible(j *core.Job, end time.Time, options *acctfields.Options) bool {
-	if !j.Spec.On().Begin.IsZero() {
+	if !j.Spec.On().Begin.IsZero() || j.Imported() != "" && options.Eligible(j).After(j.EndedAt) {
 		w.end = cmp.Or(w.end, options.Now)
+	}
+	if j.Imported() != "" && w.end.After(w.start) { // its times are whole seconds, and Slurm excludes the window's end
+		w.end = w.end.Add(-time.Second)
 	}
 	return w.overlaps(options.Eligible(j), end)
 }

@@ -26,7 +26,6 @@ import (
 // fixedSettings are the keys of slurm.conf whose nearest equivalent is the same in every Rowel cluster. Toil derives
 // its polling interval from SchedulerTimeSlice.
 const fixedSettings = `AccountingStorageType = accounting_storage/slurmdbd
-AccountingStoreFlags = job_comment
 AcctGatherEnergyType = (null)
 AcctGatherNodeFreq = 0 sec
 AuthAltTypes = (null)
@@ -82,6 +81,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		// Older controllers do not report it: assume its default.
 		"SlurmdTimeout": fmt.Sprintf("%d sec", cmp.Or(status.GetNodeDownAfterSeconds(), 60)),
 		"GresTypes":     orNull(join(gres)), "AccountingStorageTRES": join(tres), "Licenses": orNull(spec.Licenses),
+		"AccountingStoreFlags":     "job_comment" + either(rules.StoreEnvironments, ",job_env", "") + either(rules.StoreScripts, ",job_script", ""),
 		"AccountingStorageEnforce": either(len(spec.Users) > 0, "associations,limits,qos", "none"),
 		"PrivateData":              either(spec.Rights.OthersJobs != "", "jobs", "none"),
 		"MpiDefault":               cmp.Or(spec.Slurm.MPIDefault, core.MPIPMIx),

@@ -4,6 +4,7 @@ package move
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
@@ -21,6 +22,9 @@ type Run struct {
 
 	Assume []string // of --queue-assume
 	Force  bool     // replace output files that were edited
+
+	HistorySince  time.Time // jobs that ended earlier are skipped; zero: none
+	HistoryRescan bool      // list all periods of the history again
 
 	Module func(name string) ([]byte, error) // of a shipped plugin
 

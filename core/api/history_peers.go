@@ -1,0 +1,108 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// historyPeerTimeout bounds one call to another controller.
+const historyPeerTimeout = 30 * time.Second
+
+// historyPeer calls the HistoryService of another controller.
+type historyPeer struct {
+	server  *Server
+	address string
+}
+
+// HistoryPeer returns the imported jobs and stored scripts of the controller at an address. One that is too old has none.
+func (s *Server) HistoryPeer(address string) history.Peer { return historyPeer{s, address} }
+
+func askPeer[Q, A any](ctx context.Context, p historyPeer, call method[wireconnect.HistoryServiceClient, Q, A], q *Q) (*A, error) {
+	link, err := p.server.peers.conn(p.address, p.server.config.Credentials)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, historyPeerTimeout)
+	defer cancel()
+	response, err := call(link.(*rpc.Conn).History(), ctx, connect.NewRequest(q))
+	if err != nil {
+		return nil, err
+	}
+	return response.Msg, nil
+}
+
+func unlessOlder(err error) error {
+	if err == nil || connect.CodeOf(err) == connect.CodeUnimplemented {
+		return nil
+	}
+	return rpc.FromStatus(err)
+}
+
+func (p historyPeer) Address() string { return p.address }
+
+func (p historyPeer) Batches(ctx context.Context, after []byte) (*wire.ListBatchesResponse, error) {
+	list, err := askPeer(ctx, p, wireconnect.HistoryServiceClient.ListBatches, &wire.ListBatchesRequest{After: after})
+	return list, unlessOlder(err)
+}
+
+func (p historyPeer) Batch(ctx context.Context, id []byte) (*wire.ImportBatch, error) {
+	batch, err := askPeer(ctx, p, wireconnect.HistoryServiceClient.GetBatch, &wire.GetBatchRequest{Id: id})
+	return batch, unlessOlder(err)
+}
+
+func (p historyPeer) Scripts(ctx context.Context, keys []*wire.JobKey) ([]*wire.JobScript, error) {
+	answer, err := askPeer(ctx, p, wireconnect.HistoryServiceClient.GetScripts, &wire.GetScriptsRequest{Keys: keys})
+	return answer.GetScripts(), unlessOlder(err)
+}
+
+func (p historyPeer) put(ctx context.Context, batch *wire.ImportBatch) error {
+	_, err := askPeer(ctx, p, wireconnect.HistoryServiceClient.PutBatch, batch)
+	return err
+}
+
+// answerPeer answers another controller from this one's history.
+func answerPeer[A any](s *historyService, do func(*ImportConfig) (*A, error)) (*connect.Response[A], error) {
+	config, err := s.config()
+	if err != nil {
+		return nil, err
+	}
+	answer, err := do(config)
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(answer), nil
+}
+
+// PutBatch stores a batch for the leader.
+func (s *historyService) PutBatch(_ context.Context, q *connect.Request[wire.ImportBatch]) (*connect.Response[wire.ImportResponse], error) {
+	return answerPeer(s, func(c *ImportConfig) (*wire.ImportResponse, error) { return s.store(c, q.Msg) })
+}
+
+// ListBatches lists this controller's batches.
+func (s *historyService) ListBatches(
+	_ context.Context, q *connect.Request[wire.ListBatchesRequest],
+) (*connect.Response[wire.ListBatchesResponse], error) {
+	return answerPeer(s, func(c *ImportConfig) (*wire.ListBatchesResponse, error) { return c.History.Batches(q.Msg.GetAfter()) })
+}
+
+// GetBatch returns one of them.
+func (s *historyService) GetBatch(_ context.Context, q *connect.Request[wire.GetBatchRequest]) (*connect.Response[wire.ImportBatch], error) {
+	return answerPeer(s, func(c *ImportConfig) (*wire.ImportBatch, error) { return c.History.Batch(q.Msg.GetId()) })
+}
+
+// GetScripts returns this controller's stored scripts.
+func (s *historyService) GetScripts(
+	_ context.Context, q *connect.Request[wire.GetScriptsRequest],
+) (*connect.Response[wire.GetScriptsResponse], error) {
+	return answerPeer(s, func(c *ImportConfig) (*wire.GetScriptsResponse, error) {
+		scripts, err := c.History.Scripts(q.Msg.GetKeys())
+		return &wire.GetScriptsResponse{Scripts: scripts}, err
+	})
+}
