@@ -52,10 +52,10 @@ start_controller() {
 	eventually rowel export >/dev/null
 }
 
-start_agent() { # NODE, from the imported files
+start_agent() { # NODE [BLOCK], from the imported files
 	local file
 	for file in rowel-import/agent-*.hcl; do
 		scontrol show hostnames "$(head -n 1 "$file" | grep -oE 'n[0-9[][]0-9,n-]*')" | grep -qx "$1" && break
 	done
-	daemon "$1" agent < <(sed -n '/^agent {/,/^}/{s/^agent {/&\ncontrol_groups = "off"/;/spool_dir/d;p}' "$file")
+	daemon "$1" agent < <(sed -n '/^agent {/,/^}/{s/^agent {/&\ncontrol_groups = "off"/;/spool_dir/d;p}' "$file" && echo "${2-}")
 }
