@@ -15,11 +15,14 @@ step() { # HEADING
 	commands=$(blocks cut-over.md "$1")
 	[[ $commands ]]
 	echo "== $1" >>steps.log
-	eval "$commands" >>steps.log
+	eval "${commands/--follow/--follow --interval 1s}" >>steps.log
 }
 
 # All machines are this one. A node reboots by restarting its agent.
-ssh() { if [[ $2 == sh ]]; then sh; else host=$1 eval "${*:2}"; fi; }
+ssh() {
+	local host=$1
+	eval "${*:2}"
+}
 rm() { command rm -f "$@"; }
 systemctl() {
 	case "$1 $3" in
@@ -31,7 +34,7 @@ systemctl() {
 }
 supervise() {
 	while [[ -e $1.runs ]]; do
-		start_agent "$1" "command \"reboot\" { argv = [\"/bin/sh\", \"-c\", \"(sleep 1; kill \$(cat $site/$1.pid)) >/dev/null 2>&1 &\"] }"
+		start_agent "$1" "command \"reboot\" { argv = [\"/bin/sh\", \"-c\", \"kill \$(cat $site/$1.pid)\"] }"
 		echo $! >"$1.pid"
 		wait $! || true
 	done
@@ -104,8 +107,8 @@ same sacct -nP -j "1,2,3,$long" -o JobID,User,Account,State,ExitCode,Start,End,A
 diff -u <(expected) <(sacct -a -X -nP -S now-1day -s CD -E now -o JobID | sort) >&2
 
 # The site's first maintenance, which begins at once.
-started() { scontrol show node n1 | grep -o 'SlurmdStartTime=[^ ]*'; }
-rebooted() { [[ $(started) != "$before" && $(sinfo -h -N -p main -n 'n[1-2]' -o %t | sort -u) == drain ]]; }
+started() { scontrol show node 'n[1-2]' | grep -o 'SlurmdStartTime=[^ ]*'; }
+rebooted() { ! started | grep -qxF "$before"; }
 before=$(started)
 while read -r -u 3 line; do
 	[[ $line != *'once they have rebooted' ]] || eventually rebooted
