@@ -7,7 +7,8 @@ submit() { as "$1" slurm sbatch --parsable -o /dev/null "${@:2}"; }
 state() { eventually prints "$2" slurm squeue -h -j "$1" -o %T; }
 recorded() {
 	eventually prints "" slurm squeue -h
-	eventually prints 0 sql 'select (select count(*) from site_job_table where !time_end) + (select count(*) from site_step_table where !time_end)'
+	eventually prints 0 sql 'select (select count(*) from site_job_table where !time_end or nodes_alloc and tres_alloc != "" and !time_eligible)
+		+ (select count(*) from site_step_table where !time_end)'
 }
 import() { rowel import slurm --live --only history --slurm-bin /usr/bin --yes; }
 
@@ -82,4 +83,14 @@ recorded
 copy 500 7200 2001
 slurm sacctmgr -iQ modify job jobid="$paused" set AdminComment=late >/dev/null
 [[ $(import) == *"import 3"* ]]
+sql "update site_job_table set time_eligible = time_eligible + 1 where id_job = 500"
+[[ $(import) == *"import 1"* ]]
 compare
+
+# The cancelled copy of a job that has moved is skipped, and only an admin can import.
+moved=$(submit ann -H --wrap true)
+slurm scontrol update job="$moved" AdminComment='moved-to-rowel:cluster=x,hold=0,age=0,priority=1;'
+slurm scancel "$moved"
+eventually prints "CANCELLED by 0" slurm sacct -nPX -j "$moved" -o state
+prints 'Changes made: 0, not imported: 0' import
+[[ $(as ann rowel import slurm --live --only history --slurm-bin /usr/bin --yes 2>&1) == *"admin role"* ]]

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
@@ -41,7 +42,7 @@ type entry struct {
 }
 
 var (
-	listLayout = newLayout("JobIDRaw", "Submit", "End", "State", "NodeList", "DerivedExitCode", "Comment", "AdminComment")
+	listLayout = newLayout(strings.Fields("JobIDRaw Submit Eligible Start End State NodeList DerivedExitCode Comment AdminComment")...)
 
 	errCrowded = errors.New("too many jobs in the window")
 )
@@ -88,6 +89,9 @@ func (w *windows) list(ctx context.Context, p period) (entries []entry, err erro
 		}
 		if len(entries) == maxWindowJobs && p.until-p.since > 1 {
 			return errCrowded
+		}
+		if r.time("Eligible").IsZero() && r.get("NodeList") != "None assigned" && time.Since(r.time("End")) < time.Minute {
+			w.unsettled = true // slurmctld may send the full record of a short job's start after its end
 		}
 		text = text[:0]
 		for _, t := range w.texts { // a job is read again once its script is wanted
