@@ -66,7 +66,7 @@ func (r *confReader) read(path string) error {
 	if r.files++; r.files > maxIncludes {
 		return fmt.Errorf("too many included files: the limit is %d", maxIncludes)
 	}
-	text, err := readText(path)
+	text, err := ReadText(path)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 // ReadDump reads the file that "sacctmgr dump" writes. The first setting of a record is its title and name, as in
 // Account=physics. QOS+=a,b becomes QOS=+a,+b, and likewise with a minus. The error has a line for each problem.
 func ReadDump(path string) ([]Record, error) {
-	text, err := readText(path)
+	text, err := ReadText(path)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (l *line) dumpRecord() (record Record, err error) {
 	title, rest, _ := strings.Cut(l.text, "-")
 	s := &Setting{Position: l.first, Key: strings.Trim(title, blanks)}
 	if !slices.Contains([]string{"cluster", "parent", "account", "user", "qos"}, s.Name()) {
-		if err := checkCharacters(l.first, title); err != nil {
+		if err := CheckCharacters(l.first, title); err != nil {
 			return nil, err
 		}
 		return nil, s.Errorf(`syntax error at %.40q: expected Cluster, Parent, Account, User or QOS, then " - NAME", `+
@@ -57,7 +57,7 @@ func (l *line) dumpRecord() (record Record, err error) {
 		key, value, found := strings.Cut(rest, "=")
 		s = &Setting{Position: l.at(rest), Key: strings.TrimRight(key, blanks+"+-")}
 		if !found || !isKey(s.Key) {
-			if err := checkCharacters(s.Position, key); err != nil {
+			if err := CheckCharacters(s.Position, key); err != nil {
 				return nil, err
 			}
 			return nil, s.Errorf("syntax error at %.40q: expected Key=Value; quote a value that has colons", rest)
@@ -87,7 +87,7 @@ func (s *Setting) readDumpValue(text string) (rest string, err error) {
 	}
 	end := unquotedEnd(text)
 	s.Value = strings.TrimRight(text[:end], blanks)
-	return text[end:], checkCharacters(s.Position, s.Value)
+	return text[end:], CheckCharacters(s.Position, s.Value)
 }
 
 // unquotedEnd finds the end of a value. A colon belongs to the value in 1:30:00 and in gres/gpu:a100=4.
@@ -113,7 +113,7 @@ func unquotedEnd(text string) int {
 // ReadQOS reads the output of "sacctmgr -P show qos" as the records that newer versions of Slurm put into a dump.
 // Empty cells give no setting.
 func ReadQOS(path string) (records []Record, header []string, err error) {
-	text, err := readText(path)
+	text, err := ReadText(path)
 	if err != nil {
 		return nil, nil, err
 	}

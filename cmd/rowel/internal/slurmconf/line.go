@@ -72,7 +72,7 @@ func (l *line) settings() (record Record, err error) {
 		s := &Setting{Position: l.at(rest)}
 		key, value, found := strings.Cut(rest, "=")
 		if s.Key = strings.TrimRight(key, blanks+"+-*/"); !found || !isKey(s.Key) {
-			if err := checkCharacters(s.Position, key); err != nil {
+			if err := CheckCharacters(s.Position, key); err != nil {
 				return nil, err
 			}
 			first, _ := word(rest)
@@ -106,7 +106,7 @@ func (s *Setting) readValue(text string, tight bool) (rest string, err error) {
 	if s.Value = value.String(); strings.Contains(s.Value, `,"`) {
 		s.Value = strings.ReplaceAll(s.Value, `"`, "")
 	}
-	return rest, checkCharacters(s.Position, s.Value)
+	return rest, CheckCharacters(s.Position, s.Value)
 }
 
 // readQuoted reads a value that starts with a quote. It goes on to the next blank outside quotes, as in "a=1","b=2".
@@ -124,7 +124,7 @@ func (s *Setting) readQuoted(text string) (rest string, err error) {
 		if startsSetting(after[:end]) {
 			end = 0
 		}
-		if err := checkCharacters(s.Position, after[:end]); err != nil {
+		if err := CheckCharacters(s.Position, after[:end]); err != nil {
 			return "", err
 		}
 		value.WriteString(quoted + after[:end])

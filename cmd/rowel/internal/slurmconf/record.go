@@ -38,8 +38,8 @@ func (s *Setting) Name() string { return strings.ToLower(s.Key) }
 // Record is the settings of one line and its continuation lines. It is never empty.
 type Record []*Setting
 
-// readText returns the text of a file without its byte order mark.
-func readText(path string) (string, error) {
+// ReadText returns the text of a file without its byte order mark.
+func ReadText(path string) (string, error) {
 	src, err := inputfile.Read(path, maxFileBytes)
 	if err != nil {
 		return "", err
@@ -50,8 +50,8 @@ func readText(path string) (string, error) {
 	return string(inputfile.TrimBOM(src)), nil
 }
 
-// checkCharacters refuses the invisible characters and typographic quotes that word processors put into a text.
-func checkCharacters(at Position, text string) error {
+// CheckCharacters refuses the invisible characters and typographic quotes that word processors put into a text.
+func CheckCharacters(at Position, text string) error {
 	if problem := inputfile.CheckCharacters([]byte(text)); problem != nil {
 		return at.Errorf("%s", problem.Text)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/topologyyaml"
 	"github.com/rowelhq/rowel/core"
 	sdkjson "github.com/rowelhq/rowel/sdk/json"
 	"github.com/rowelhq/rowel/sdk/parts/topology"
@@ -59,7 +60,7 @@ func (im *importer) convertTopology() networks {
 
 func (im *importer) convertTopologies(path string) networks {
 	im.read[absolute(path)] = true
-	all, err := slurmconf.ReadTopologies(path)
+	all, err := topologyyaml.Read(path)
 	if err != nil {
 		im.fail(err)
 		return networks{}
@@ -69,7 +70,7 @@ func (im *importer) convertTopologies(path string) networks {
 		im.note(Unneeded, im.fileSetting(ignored), "has no effect beside %s", filepath.Base(path))
 	}
 	n := networks{named: map[string]network{}}
-	chosen := max(slices.IndexFunc(all, func(t *slurmconf.Topology) bool { return t.Default }), 0)
+	chosen := max(slices.IndexFunc(all, func(t *topologyyaml.Topology) bool { return t.Default }), 0)
 	for i, t := range all {
 		im.register(slurmconf.Record{t.Name}, t.Others)
 		im.noteAll(Unsupported, t.Others, "Rowel's topologies have no such key")

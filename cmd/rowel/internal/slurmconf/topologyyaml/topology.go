@@ -1,4 +1,5 @@
-package slurmconf
+// Package topologyyaml reads Slurm's topology.yaml. It is apart from slurmconf so that rowel-lite links no YAML parser.
+package topologyyaml
 
 import (
 	"errors"
@@ -8,6 +9,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 )
 
 // maxYAMLValues bounds what aliases can expand to.
@@ -15,16 +18,16 @@ const maxYAMLValues = 5_000_000
 
 // Topology is one entry of topology.yaml.
 type Topology struct {
-	Name    *Setting
+	Name    *slurmconf.Setting
 	Default bool
-	Kind    string   // tree, block, flat, ring or torus3d
-	Records []Record // of a tree or blocks: the equivalent lines of topology.conf
-	Others  Record   // the keys that have no equivalent there
+	Kind    string             // tree, block, flat, ring or torus3d
+	Records []slurmconf.Record // of a tree or blocks: the equivalent lines of topology.conf
+	Others  slurmconf.Record   // the keys that have no equivalent there
 }
 
-// ReadTopologies reads topology.yaml. It returns at least one topology.
-func ReadTopologies(path string) ([]*Topology, error) {
-	text, err := readText(path)
+// Read reads topology.yaml. It returns at least one topology.
+func Read(path string) ([]*Topology, error) {
+	text, err := slurmconf.ReadText(path)
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +51,8 @@ func parseTopologies(file, text string) (all []*Topology, _ error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		for i, line := range strings.Split(text, "\n") { // these would be the cause
 			if code, _, _ := strings.Cut(line, "#"); strings.HasPrefix(code, "```") {
-				return nil, Position{file, i + 1}.Errorf("Markdown code fence: remove the line")
-			} else if err := checkCharacters(Position{file, i + 1}, code); err != nil {
+				return nil, slurmconf.Position{File: file, Line: i + 1}.Errorf("Markdown code fence: remove the line")
+			} else if err := slurmconf.CheckCharacters(slurmconf.Position{File: file, Line: i + 1}, code); err != nil {
 				return nil, err
 			}
 		}
@@ -121,7 +124,7 @@ func (r *topologyReader) definition(t *Topology, definition *yaml.Node) {
 			r.members(t, value, "block", map[string]string{"block": "BlockName", "nodes": "Nodes"})
 		case "block.block_sizes":
 			if sizes := r.setting("BlockSizes", value); sizes.Value != "" {
-				t.Records = append(t.Records, Record{sizes})
+				t.Records = append(t.Records, slurmconf.Record{sizes})
 			}
 		default:
 			r.other(t, key)
@@ -132,7 +135,7 @@ func (r *topologyReader) definition(t *Topology, definition *yaml.Node) {
 // members adds a line for each switch or block. Keys maps the names in YAML to those of topology.conf.
 func (r *topologyReader) members(t *Topology, list *yaml.Node, kind string, keys map[string]string) {
 	for _, member := range r.list(list, kind+" entries") {
-		var record Record
+		var record slurmconf.Record
 		r.each(member, func(key, value *yaml.Node) {
 			if name := keys[key.Value]; name != "" {
 				record = append(record, r.setting(name, value))
@@ -140,7 +143,7 @@ func (r *topologyReader) members(t *Topology, list *yaml.Node, kind string, keys
 				r.other(t, key)
 			}
 		})
-		if !slices.ContainsFunc(record, func(s *Setting) bool { return s.Key == keys[kind] && s.Value != "" }) {
+		if !slices.ContainsFunc(record, func(s *slurmconf.Setting) bool { return s.Key == keys[kind] && s.Value != "" }) {
 			r.fail(member, `missing name: begin the entry with "- %s: NAME"`, kind)
 		}
 		t.Records = append(t.Records, record)
@@ -148,12 +151,12 @@ func (r *topologyReader) members(t *Topology, list *yaml.Node, kind string, keys
 }
 
 func (r *topologyReader) other(t *Topology, key *yaml.Node) {
-	t.Others = append(t.Others, &Setting{Position: Position{r.file, key.Line}, Key: key.Value})
+	t.Others = append(t.Others, &slurmconf.Setting{Position: slurmconf.Position{File: r.file, Line: key.Line}, Key: key.Value})
 }
 
 func (r *topologyReader) fail(at *yaml.Node, format string, args ...any) {
 	if r.err == nil {
-		r.err = Position{r.file, at.Line}.Errorf(format, args...)
+		r.err = slurmconf.Position{File: r.file, Line: at.Line}.Errorf(format, args...)
 	}
 }
 
@@ -187,7 +190,7 @@ func (r *topologyReader) each(node *yaml.Node, take func(key, value *yaml.Node))
 		if seen[key.Value] {
 			r.fail(key, "duplicate key %.80q", key.Value)
 		}
-		if err := checkCharacters(Position{r.file, key.Line}, key.Value); err != nil {
+		if err := slurmconf.CheckCharacters(slurmconf.Position{File: r.file, Line: key.Line}, key.Value); err != nil {
 			r.err = err
 		}
 		seen[key.Value] = true
@@ -196,7 +199,7 @@ func (r *topologyReader) each(node *yaml.Node, take func(key, value *yaml.Node))
 }
 
 // setting joins a text, or a list of texts, with commas.
-func (r *topologyReader) setting(key string, value *yaml.Node) *Setting {
+func (r *topologyReader) setting(key string, value *yaml.Node) *slurmconf.Setting {
 	items := []*yaml.Node{value}
 	if value.Kind == yaml.SequenceNode {
 		items = r.list(value, key)
@@ -209,9 +212,9 @@ func (r *topologyReader) setting(key string, value *yaml.Node) *Setting {
 			words = append(words, strings.Fields(strings.ReplaceAll(item.Value, ",", " "))...)
 		}
 	}
-	s := &Setting{Position{r.file, value.Line}, key, strings.Join(words, ",")}
+	s := &slurmconf.Setting{Position: slurmconf.Position{File: r.file, Line: value.Line}, Key: key, Value: strings.Join(words, ",")}
 	if r.err == nil {
-		r.err = checkCharacters(s.Position, s.Value)
+		r.err = slurmconf.CheckCharacters(s.Position, s.Value)
 	}
 	return s
 }
