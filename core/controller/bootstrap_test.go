@@ -37,7 +37,7 @@ func TestShippedConfigurationsBootstrapInStrictMode(t *testing.T) {
 	for name, value := range map[string]string{"POD_NAME": "rowel-0", "POD_NAMESPACE": "rowel", "CA_KEY_FILE": "", "METRICS_LISTEN": "127.0.0.1:0"} {
 		t.Setenv(name, value)
 	}
-	for _, dir := range []string{"deb", "kubernetes/single", "kubernetes/ha"} {
+	for _, dir := range []string{"package", "kubernetes/single", "kubernetes/ha"} {
 		if c, err := config.Load("../../deploy/" + dir + "/config.hcl"); err != nil || !c.Bootstrap.Strict {
 			t.Errorf("deploy/%s does not select strict mode (%v)", dir, err)
 		}
