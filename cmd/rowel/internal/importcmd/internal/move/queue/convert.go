@@ -27,11 +27,11 @@ func Assumptions() []string {
 }
 
 var (
-	errNoEnvironment = errors.New("Slurm has not stored its environment: set AccountingStoreFlags=job_env for later jobs, " +
+	errNoEnvironment = errors.New("its environment is not stored in Slurm: set AccountingStoreFlags=job_env for later jobs, " +
 		"or give --queue-assume=login-env to run it with its user's login environment")
-	errNoSubmitLine = errors.New("Slurm's accounting lacks its sbatch command line: " +
+	errNoSubmitLine = errors.New("its sbatch command line is not in Slurm's accounting: " +
 		"give --queue-assume=script-options to use only its #SBATCH lines and what scontrol shows")
-	errArguments = errors.New("Slurm prints its arguments without quotes, and the script does not show how many it takes: " +
+	errArguments = errors.New("its arguments have no quotes as Slurm prints them, and the script does not show how many it takes: " +
 		"give --queue-assume=split-args to split them at spaces")
 	errChanged = errors.New("it has changed in Slurm during the import: repeat the import")
 )

@@ -63,7 +63,7 @@ func (p *pass) obstacle(job *Job) error {
 	}
 	switch {
 	case !p.isSkipped(job.ID):
-		return errors.New("Rowel has used its ID, or first_job_id is not above it: import the part config first")
+		return errors.New("its ID was used in Rowel, or first_job_id is not above it: import the part config first")
 	case !moved.Empty() && job.records[0].isArray():
 		return errors.New("other elements of its array have moved: let these run in Slurm")
 	case !moved.Empty():

@@ -122,7 +122,7 @@ func (r *reader) arriving(job *Job) bool {
 		time.Since(parseTime(job.records[0].get("SubmitTime"))) < time.Minute
 }
 
-var errArriving = errors.New("Slurm's accounting does not have it yet: repeat the import")
+var errArriving = errors.New("it is not yet in Slurm's accounting: repeat the import")
 
 // convert sets the adoption of jobs from their records and their present details.
 func (r *reader) convert(ctx context.Context, jobs []*Job) error {
