@@ -50,7 +50,7 @@ func (v *View) Digest() core.Digest {
 		b = binary.LittleEndian.AppendUint64(b, v.restored)
 		b = binary.LittleEndian.AppendUint32(b, v.restores)
 	}
-	for _, r := range v.skipped {
+	for _, r := range v.skippedIDs() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.Last))
 	}

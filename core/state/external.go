@@ -15,13 +15,20 @@ const indexName = "name"
 // skipToFirstJobID raises the next job ID to that of the specification.
 func (e *entry) skipToFirstJobID() {
 	if first := core.JobID(e.rules.Spec().FirstJobID); first > e.nextJob {
-		e.skipped = append(slices.Clip(e.skipped), core.IDRange{First: e.nextJob, Last: first - 1})
+		e.skipped = new(append(slices.Clip(e.skippedIDs()), core.IDRange{First: e.nextJob, Last: first - 1}))
 		e.nextJob = first
 	}
 }
 
 // SkippedIDs returns the IDs that first_job_id has left to another batch system. Callers must not change the list.
-func (v *View) SkippedIDs() []core.IDRange { return v.skipped }
+func (v *View) SkippedIDs() []core.IDRange { return v.skippedIDs() }
+
+func (h *head) skippedIDs() []core.IDRange {
+	if h.skipped == nil {
+		return nil
+	}
+	return *h.skipped
+}
 
 // ExternalJobs yields the known jobs of another batch system by ID, from an ID on.
 func (v *View) ExternalJobs(from core.JobID) iter.Seq[*core.ExternalJob] {
@@ -33,7 +40,7 @@ func (v *View) ExternalJobs(from core.JobID) iter.Seq[*core.ExternalJob] {
 }
 
 func (h *head) isSkipped(id core.JobID) bool {
-	return slices.ContainsFunc(h.skipped, func(r core.IDRange) bool { return r.Contains(id) })
+	return slices.ContainsFunc(h.skippedIDs(), func(r core.IDRange) bool { return r.Contains(id) })
 }
 
 // external returns what is known of an ID in the other system, never nil.
@@ -122,7 +129,7 @@ func (e *entry) correspondExternal(id core.JobID, x *core.ExternalJob) {
 // precededExternally reports whether a singleton that is the first of its name in this cluster must still wait: for a
 // job of the other system or, if it was adopted, for a later one that has started.
 func (e *entry) precededExternally(job *core.Job) bool {
-	if len(e.skipped) == 0 {
+	if len(e.skippedIDs()) == 0 {
 		return false
 	}
 	id := job.WholeID()

@@ -12,7 +12,7 @@ type head struct {
 	index   uint64    // of the last entry applied
 	at      time.Time // of that entry, in UTC; never goes back
 	nextJob core.JobID
-	skipped []core.IDRange // see SkippedIDs; replaced, never modified
+	skipped *[]core.IDRange // see SkippedIDs; replaced, never modified. A pointer keeps View comparable
 	counts  Counts
 	seeded  bool // the plugins of the configuration were installed
 	tally   tally

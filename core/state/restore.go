@@ -257,7 +257,7 @@ func (b *restoration) addHeader(h *wire.SnapshotHeader) error {
 	b.kind = headerRecord
 	b.index, b.edition, b.revoked = h.GetIndex(), new(Edition), new(Edition)
 	b.at = fromUnixNano(h.GetTimeUnixNano())
-	b.nextJob, b.skipped = core.JobID(h.GetNextJob()), wire.ToIDRanges(h.GetSkipped())
+	b.nextJob, b.skipped = core.JobID(h.GetNextJob()), new(wire.ToIDRanges(h.GetSkipped()))
 	b.seeded = h.GetPluginsSeeded()
 	b.restored, b.restores = h.GetRestoredIndex(), h.GetRestores()
 	return nil

@@ -77,7 +77,7 @@ func (s *Snapshot) writeRecords(w *snapshotWriter) {
 	v := s.view
 	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Header{Header: &wire.SnapshotHeader{
 		Version: s.version, Index: v.index, TimeUnixNano: unixNano(v.at), NextJob: uint64(v.nextJob), PluginsSeeded: v.seeded,
-		RestoredIndex: v.restored, Restores: v.restores, Skipped: wire.FromIDRanges(v.skipped),
+		RestoredIndex: v.restored, Restores: v.restores, Skipped: wire.FromIDRanges(v.skippedIDs()),
 	}}})
 	var payloads payloadWriter
 	for record := range v.everything() {
