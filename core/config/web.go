@@ -3,6 +3,7 @@ package config
 import (
 	"net"
 	"net/url"
+	"regexp"
 	"strings"
 )
 
@@ -26,6 +27,9 @@ type Web struct {
 // DefaultWebListen has slurmrestd's port.
 const DefaultWebListen = "127.0.0.1:6820"
 
+// pathPrefix matches the paths that need no escaping in an address, a cookie or a page.
+const pathPrefix = `^(/[\w~-][\w~.-]*)*`
+
 func (k *checker) web() {
 	w := k.Web
 	if _, _, err := net.SplitHostPort(w.Listen); w.Listen != "" && err != nil {
@@ -34,8 +38,9 @@ func (k *checker) web() {
 		k.addf("web.listen", "TLS is required on %.200q: set web.cert and web.key, or listen on 127.0.0.1", w.Listen)
 	}
 	if u, err := url.Parse(w.URL); w.URL != "" && (err != nil || u.Hostname() == "" ||
-		strings.TrimSuffix(w.URL, "/") != u.Scheme+"://"+u.Host || u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Host))) {
-		k.addf("web.url", "%.200q must be https://HOST or https://HOST:PORT, without a path", w.URL)
+		strings.TrimSuffix(w.URL, "/") != u.Scheme+"://"+u.Host+regexp.MustCompile(pathPrefix).FindString(u.Path) ||
+		u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Host))) {
+		k.addf("web.url", "%.200q must be https://HOST[:PORT][/PATH], with only letters, digits and _~.- in the parts of the path", w.URL)
 	}
 	if (w.Cert == "") != (w.Key == "") {
 		k.addf("web", "set both cert and key, or neither")

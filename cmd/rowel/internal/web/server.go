@@ -3,6 +3,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"io"
@@ -62,7 +63,7 @@ func New(ctx context.Context, c *config.Config, trust *pki.Trust, logger hclog.L
 	}
 	routes := http.NewServeMux()
 	routes.Handle("/", console.New(console.Config{
-		Users: users, Provider: provider, URL: s.public.String(), Secure: s.secure(), Logger: logger,
+		Users: users, Provider: provider, URL: s.public.String(), Root: s.public.Path, Secure: s.secure(), Logger: logger,
 	}))
 	rest := slurmrest.Handler(users.Headers)
 	for _, path := range []string{"/slurm/", "/slurmdb/", "/openapi", "/openapi/", "/openapi.json"} {
@@ -112,7 +113,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Cache-Control", "no-store")
-	if r.URL.Path == "/livez" { // probes name a pod by its address
+	inner := s.withoutPrefix(r.URL)
+	if inner.Path == "/livez" { // probes name a pod by its address
 		_, _ = io.WriteString(w, "ok\n")
 		return
 	}
@@ -123,7 +125,21 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(record, "unknown host name: use a name in the server's certificate, or set web.url", http.StatusMisdirectedRequest)
 		return
 	}
-	s.routes.ServeHTTP(record, r)
+	routed := *r
+	routed.URL = inner
+	s.routes.ServeHTTP(record, &routed)
+}
+
+// withoutPrefix removes the path of web.url, unless the proxy has done so. With the prefix /slurm, /slurm/v0.0.42/jobs
+// is a path of the REST API that has none.
+func (s *Server) withoutPrefix(address *url.URL) *url.URL {
+	rest, found := strings.CutPrefix(address.Path, s.public.Path)
+	if s.public.Path == "" || !found || rest != "" && rest[0] != '/' || strings.HasPrefix(rest, "/v0.") {
+		return address
+	}
+	inner := *address
+	inner.Path, inner.RawPath = cmp.Or(rest, "/"), strings.TrimPrefix(address.RawPath, s.public.Path)
+	return &inner
 }
 
 // answersTo prevents DNS rebinding. Any port is accepted, for tunnels.

@@ -8,6 +8,7 @@ import (
 	"embed"
 	"html/template"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -30,6 +31,7 @@ type Config struct {
 	Users    *auth.Authenticator
 	Provider *auth.Provider // nil: sign-in by token only
 	URL      string         // that users open; empty: the request's
+	Root     string         // the path of URL, without a final slash; the handler gets requests without it
 	Secure   bool           // users connect by HTTPS
 	Logger   hclog.Logger
 }
@@ -43,25 +45,29 @@ type console struct {
 // New returns the console's handler. The caller must refuse cross-origin requests.
 func New(config Config) http.Handler {
 	c := &console{Config: config, templates: map[string]*template.Template{}}
-	layout := template.Must(template.New("layout.html").Funcs(functions()).ParseFS(files, "templates/layout.html", "templates/parts.html"))
-	for _, name := range []string{"overview", "jobs", "job", "nodes", "node", "plugins", "usage", "login", "error"} {
-		c.templates[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+name+".html"))
+	root := template.FuncMap{"root": func() string { return config.Root }}
+	layout := template.New("layout.html").Funcs(functions()).Funcs(root)
+	template.Must(layout.ParseFS(files, "templates/layout.html", "templates/parts.html"))
+	pages, _ := files.ReadDir("templates") // it is embedded
+	for _, page := range pages {
+		if name := strings.TrimSuffix(page.Name(), ".html"); name != "layout" && name != "parts" {
+			c.templates[name] = template.Must(template.Must(layout.Clone()).ParseFS(files, "templates/"+page.Name()))
+		}
 	}
-	routes := http.NewServeMux()
-	for pattern, handler := range map[string]http.HandlerFunc{
-		"GET /{$}":          c.page("overview", overview),
-		"GET /jobs":         c.page("jobs", jobList),
-		"GET /jobs/{id}":    c.page("job", jobDetail),
-		"GET /nodes":        c.page("nodes", nodeList),
-		"GET /nodes/{name}": c.page("node", nodeDetail),
-		"GET /plugins":      c.page("plugins", pluginList),
-		"GET /usage":        c.page("usage", usage),
+	mux := http.NewServeMux()
+	for _, group := range []routes{c.jobRoutes(), c.clusterRoutes(), c.openRoutes()} {
+		for pattern, handler := range group {
+			mux.Handle(pattern, handler)
+		}
+	}
+	return http.MaxBytesHandler(mux, maxFormBytes)
+}
 
-		"GET /jobs/{id}/output":       c.signedIn(output),
-		"POST /jobs/{id}/{action}":    c.action(changeJob),
-		"POST /nodes/{name}/{action}": c.action(changeNode),
-		"POST /plugins/{action}":      c.action(changePlugin),
+// routes has handlers by the patterns of http.ServeMux.
+type routes map[string]http.HandlerFunc
 
+func (c *console) openRoutes() routes {
+	return routes{
 		"GET /login":          c.open(showLogin),
 		"POST /login":         c.open(submitLogin),
 		"GET /login/oidc":     c.open(beginOIDC),
@@ -70,10 +76,7 @@ func New(config Config) http.Handler {
 
 		"GET /static/{file}": http.FileServerFS(files).ServeHTTP,
 		"GET /":              c.open(func(*request) error { return errNoPage }),
-	} {
-		routes.Handle(pattern, handler)
 	}
-	return http.MaxBytesHandler(routes, maxFormBytes)
 }
 
 var errNoPage = core.Errorf(core.NotFound, "there is no such page")

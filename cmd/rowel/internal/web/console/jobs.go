@@ -124,3 +124,12 @@ func (r *request) queue(wanted func(core.JobState) bool) (queue, error) {
 		return newQueue(jobs, truncated), err
 	})
 }
+
+func (c *console) jobRoutes() routes {
+	return routes{
+		"GET /jobs":                c.page("jobs", jobList),
+		"GET /jobs/{id}":           c.page("job", jobDetail),
+		"GET /jobs/{id}/output":    c.signedIn(output),
+		"POST /jobs/{id}/{action}": c.action(changeJob),
+	}
+}

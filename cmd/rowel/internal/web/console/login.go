@@ -20,10 +20,13 @@ const (
 	cookieParts = 5
 )
 
-// cookieName includes the port, which browsers disregard.
+// cookieName includes the port, which browsers disregard. They allow the prefix __Host- only for the path "/".
 func (r *request) cookieName(kind string, part int) string {
 	name := fmt.Sprintf("rowel%s-%s-%d", (&url.URL{Host: r.http.Host}).Port(), kind, part)
-	if r.console.Secure {
+	switch {
+	case r.console.Root != "" && r.console.Secure:
+		return "__Secure-" + name
+	case r.console.Secure:
 		return "__Host-" + name
 	}
 	return name
@@ -45,7 +48,7 @@ func (r *request) setCookie(kind, value string) {
 	for part := range cookieParts {
 		c := &http.Cookie{
 			Name: r.cookieName(kind, part), Value: value[:min(len(value), cookieBytes)],
-			Path: "/", HttpOnly: true, Secure: r.console.Secure, SameSite: http.SameSiteLaxMode,
+			Path: r.console.Root + "/", HttpOnly: true, Secure: r.console.Secure, SameSite: http.SameSiteLaxMode,
 		}
 		if value = value[len(c.Value):]; c.Value == "" {
 			if _, err := r.http.Cookie(c.Name); err != nil {
@@ -123,7 +126,8 @@ func beginOIDC(r *request) error {
 		return r.renderLogin(http.StatusBadGateway, r.Param("next"), err)
 	}
 	r.setCookie(oidcCookie, fmt.Sprintf("%s %.1000s", secret, localPath(r.Param("next"))))
-	return r.redirect(address)
+	http.Redirect(r.w, r.http, address, http.StatusSeeOther)
+	return nil
 }
 
 func finishOIDC(r *request) error {

@@ -60,7 +60,7 @@ func nodeList(r *request) (any, error) {
 		case cells > 0 && cells+g.Count > maxCells:
 			page.Map = append(page.Map, mapGroup{group: g})
 		default:
-			page.Map, cells = append(page.Map, mapGroup{g, drawCells(g.nodes, fill, page.Named)}), cells+g.Count
+			page.Map, cells = append(page.Map, mapGroup{g, drawCells(r.console.Root, g.nodes, fill, page.Named)}), cells+g.Count
 		}
 	}
 	slices.SortStableFunc(found, func(a, b *node) int { return b.Unavailable - a.Unavailable })
@@ -87,7 +87,7 @@ func (r *request) fill() (func(*node) amount, error) {
 }
 
 // drawCells takes a tenth of the time of a template. A node's name is its only text from outside.
-func drawCells(nodes []*node, fill func(*node) amount, named bool) template.HTML {
+func drawCells(root string, nodes []*node, fill func(*node) amount, named bool) template.HTML {
 	var cells strings.Builder
 	for _, n := range nodes {
 		a, name := fill(n), template.HTMLEscapeString(url.PathEscape(n.Name))
@@ -98,8 +98,8 @@ func drawCells(nodes []*node, fill func(*node) amount, named bool) template.HTML
 		if named {
 			text = name
 		}
-		fmt.Fprintf(&cells, `<a class="%s" tabindex="-1" href="/nodes/%s" title="%[2]s: %s, %d%%">%s</a>`,
-			class, name, n.Status, int(100*a.Used/max(a.Total, 1)), text)
+		fmt.Fprintf(&cells, `<a class="%s" tabindex="-1" href="%s/nodes/%s" title="%[3]s: %s, %d%%">%s</a>`,
+			class, root, name, n.Status, int(100*a.Used/max(a.Total, 1)), text)
 	}
 	return template.HTML(cells.String())
 }

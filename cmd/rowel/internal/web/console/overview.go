@@ -157,3 +157,16 @@ func newPlot(title, tone string, values []float64, capacity float64) plot {
 	p.Points, p.Half, p.Mean = points.String(), p.Top/2, math.Round(p.Mean)
 	return p
 }
+
+func (c *console) clusterRoutes() routes {
+	return routes{
+		"GET /{$}":          c.page("overview", overview),
+		"GET /nodes":        c.page("nodes", nodeList),
+		"GET /nodes/{name}": c.page("node", nodeDetail),
+		"GET /plugins":      c.page("plugins", pluginList),
+		"GET /usage":        c.page("usage", usage),
+
+		"POST /nodes/{name}/{action}": c.action(changeNode),
+		"POST /plugins/{action}":      c.action(changePlugin),
+	}
+}

@@ -44,7 +44,7 @@ func (r *request) With(name string, value any) string {
 	query.Del("page")
 	query.Set(name, fmt.Sprint(value))
 	maps.DeleteFunc(query, func(key string, values []string) bool { return key == "done" || values[0] == "" })
-	return (&url.URL{Path: r.http.URL.Path, RawQuery: query.Encode()}).String()
+	return (&url.URL{Path: r.console.Root + r.http.URL.Path, RawQuery: query.Encode()}).String()
 }
 
 // Section returns the first element of the path.
@@ -65,8 +65,9 @@ func (r *request) Is(role string) (bool, error) {
 	return r.Caller.Role >= least, err
 }
 
+// redirect takes an address within the console, without Root.
 func (r *request) redirect(to string) error {
-	http.Redirect(r.w, r.http, to, http.StatusSeeOther)
+	http.Redirect(r.w, r.http, r.console.Root+to, http.StatusSeeOther)
 	return nil
 }
 

@@ -28,7 +28,7 @@ addEventListener("keydown", (event) => {
     event.preventDefault();
     search.focus();
   } else if (shortcuts[lastKey + event.key]) {
-    location.assign(shortcuts[lastKey + event.key]);
+    location.assign(document.documentElement.dataset.root + shortcuts[lastKey + event.key]);
   }
   lastKey = event.key;
 });
