@@ -1,9 +1,11 @@
-// Package slurmrest serves version v0.0.42 of Slurm's REST API for "rowel web". Its records come from the same code as
+// Package slurmrest serves Slurm's REST API for "rowel web". Its records come from the same code as
 // the Slurm commands' --json. It keeps no state, and reaches the cluster only through the caller's client.
 package slurmrest
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -27,7 +30,9 @@ func Handler(authenticate func(*http.Request) (*client.Client, client.Identity, 
 		from, caller, err := authenticate(r)
 		c := &call{Request: r, client: from, caller: caller, now: time.Now(), body: object{}}
 		path := strings.TrimSuffix(r.URL.Path, "/")
-		found, methods := findRoute(all, r.Method, path)
+		pattern, v := splitVersion(path)
+		c.version = cmp.Or(v, slurmschema.Newest)
+		found, methods := findRoute(all, v, r.Method, pattern)
 		if slices.Contains(descriptionPaths, path) {
 			methods = []string{http.MethodGet}
 		}
@@ -40,14 +45,15 @@ func Handler(authenticate func(*http.Request) (*client.Client, client.Identity, 
 		case err != nil:
 			c.respond(w, found, failure{err, slurmerr.Unreachable})
 		case len(methods) == 0:
-			writeText(w, http.StatusNotFound, "not found: /openapi/v3 lists the paths, which have version "+slurmfmt.DataParser)
+			writeText(w, http.StatusNotFound, fmt.Sprintf("not found: /openapi/v3 lists the paths of versions %s to %s",
+				slurmschema.Oldest, slurmschema.Newest))
 		case !slices.Contains(methods, r.Method):
 			w.Header().Set("Allow", strings.Join(methods, ", "))
 			writeText(w, http.StatusMethodNotAllowed, "method not allowed: use "+strings.Join(methods, " or "))
 		case found.serve == nil:
 			writeJSON(w, http.StatusOK, description)
 		default:
-			c.name, _ = found.match(path)
+			c.name, _ = found.match(pattern)
 			c.respond(w, found, c.run(found))
 		}
 	})
@@ -60,6 +66,7 @@ type call struct {
 	caller   client.Identity
 	settings core.SlurmSettings
 	now      time.Time
+	version  version
 	name     string // the variable part of the path
 	query    values
 
@@ -76,7 +83,7 @@ func (c *call) run(r route) (err error) {
 	if c.query, err = parseQuery(c.URL.RawQuery, r.parameters); err != nil {
 		return failure{err, slurmerr.InvalidQuery}
 	}
-	if r.method != http.MethodPost {
+	if r.method != http.MethodPost && r.request == "" {
 		if body, err := io.ReadAll(c.Body); err != nil {
 			return failure{err, slurmerr.Unparsable}
 		} else if text := string(bytes.TrimSpace(body)); text != "" && text != "{}" {
@@ -87,7 +94,7 @@ func (c *call) run(r route) (err error) {
 		c.warn("update_time: Rowel records no time of the last change, so the response is complete")
 	}
 	result, err := r.serve(c)
-	if err == nil {
+	if err == nil && r.key != "" {
 		c.body[r.key] = result
 	}
 	return err

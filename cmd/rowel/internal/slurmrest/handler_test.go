@@ -37,7 +37,7 @@ func TestAPI(t *testing.T) {
 		"run": testRun, "update": testUpdate, "signal": testSignal, "records": testRecords, "errors": testErrors,
 		"privacy": testPrivacy, "token": testToken, "components": testComponents,
 	} {
-		t.Run(name, func(t *testing.T) { test(site{t, s.dir, s.address, s.token}) })
+		t.Run(name, func(t *testing.T) { test(site{t, s.dir, s.address, s.token, s.version}) })
 	}
 }
 
@@ -151,7 +151,9 @@ func testRecords(s site) {
 }
 
 func testErrors(s site) {
-	s.get("/slurm/v0.0.43/ping").want(404)
+	s.in(40).get(controller + "ping").want(404)
+	s.in(41).get(database + "ping").want(404)
+	s.get("/slurm/" + anyVersion + "x/ping").want(404)
 	s.send("DELETE", controller+"node/n1", "").want(405)
 	s.get(controller+"job/999").fails(404, 2017)
 	s.get(controller+"job/x").fails(422, 9000)
@@ -207,7 +209,7 @@ func TestAuthenticationErrors(t *testing.T) {
 		handler := Handler(func(*http.Request) (*client.Client, client.Identity, error) {
 			return nil, client.Identity{}, core.Errorf(kind, "the reason")
 		})
-		for _, path := range []string{controller + "jobs", "/openapi/v3", "/slurm/other"} {
+		for _, path := range []string{versioned(controller, 42) + "jobs", "/openapi/v3", "/slurm/other"} {
 			w := httptest.NewRecorder()
 			if handler.ServeHTTP(w, httptest.NewRequest("GET", path, nil)); w.Code != want || !strings.Contains(w.Body.String(), "the reason") {
 				t.Errorf("%v on %s: %d %s, want %d", kind, path, w.Code, w.Body, want)

@@ -33,14 +33,15 @@ func getJob(c *call) (any, error) {
 		return nil, err
 	}
 	if ref.Step != nil {
-		c.warn("the response has the whole job: its steps are in " + database + "job/" + ref.Job.String())
+		c.warn("the response has the whole job: its steps are in " + versioned(database, c.version) + "job/" + ref.Job.String())
 	}
 	jobs, unknown, err := slurmjob.Fetch(c.Context(), c.client, []core.JobRef{ref.Job})
 	if err != nil {
 		return nil, err
 	}
 	if unknown {
-		return nil, failf(slurmerr.InvalidJob, "job %s not found in the queue: older jobs are in %sjob/%[1]s", ref.Job, database)
+		return nil, failf(slurmerr.InvalidJob, "job %s not found in the queue: older jobs are in %sjob/%[1]s", ref.Job,
+			versioned(database, c.version))
 	}
 	return slurmjob.JSON(c.Context(), c.client, slurmjob.Wrap(jobs, c.settings.Name()))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
 )
 
 var descriptionPaths = []string{"/openapi", "/openapi/v3", "/openapi.json"}
@@ -19,11 +20,17 @@ func content(schema object) object      { return object{"application/json": obje
 // describe returns the OpenAPI document, from the tables that serve the requests.
 func describe(all []route) object {
 	paths := map[string]object{}
-	for _, r := range all {
-		if paths[r.path] == nil {
-			paths[r.path] = object{}
+	for _, v := range slurmschema.Versions() {
+		for _, r := range all {
+			if !r.isIn(v) {
+				continue
+			}
+			path := versioned(r.path, v)
+			if paths[path] == nil {
+				paths[path] = object{}
+			}
+			paths[path][strings.ToLower(r.method)] = r.operation(v)
 		}
-		paths[r.path][strings.ToLower(r.method)] = r.operation()
 	}
 	return object{
 		"openapi": "3.0.3", "paths": paths, "servers": []object{{"url": "/"}},
@@ -39,13 +46,26 @@ func describe(all []route) object {
 	}
 }
 
+// record returns the schema of an object within a request. The description lists it under Slurm's name for it.
+func record(name string, fields []parameter) object {
+	properties := object{}
+	for _, f := range fields {
+		properties[f.name] = f.kind.schema
+	}
+	return object{"title": name, "type": "object", "properties": properties}
+}
+
+func updateParameters() (all []parameter) {
+	for _, f := range new(update).fields(time.Time{}) {
+		all = append(all, f.parameter)
+	}
+	return all
+}
+
 func schemas() object {
-	job, changes := object{}, object{}
+	job := object{}
 	for _, f := range submitFields() {
 		job[f.name] = object{"allOf": []object{f.kind.schema}, "description": f.help}
-	}
-	for _, f := range new(update).fields(time.Time{}) {
-		changes[f.name] = f.kind.schema
 	}
 	str, integer := typed("string"), object{"type": "integer", "format": "int64"}
 	return object{
@@ -54,7 +74,7 @@ func schemas() object {
 			"required": []string{"current_working_directory", "environment"},
 		},
 		"job_submit": objectOf(object{"script": str, "job": reference("job"), "jobs": arrayOf(reference("job"))}),
-		"job_update": object{"type": "object", "properties": changes, "additionalProperties": false},
+		"job_update": record("job_desc_msg", updateParameters()),
 		"number": object{"oneOf": []object{
 			integer, objectOf(object{"set": typed("boolean"), "infinite": typed("boolean"), "number": integer}),
 		}},
@@ -63,7 +83,7 @@ func schemas() object {
 	}
 }
 
-func (r route) operation() object {
+func (r route) operation(v version) object {
 	inputs := slurmfmt.Objects(r.parameters, func(p parameter) object {
 		return object{"name": p.name, "in": "query", "explode": false, "schema": p.kind.schema}
 	})
@@ -72,7 +92,7 @@ func (r route) operation() object {
 		inputs = append(inputs, object{"name": variable, "in": "path", "required": true, "schema": typed("string")})
 		body = "job_update"
 	}
-	operation := object{"operationId": r.operationID(), "summary": r.summary, "parameters": inputs, "responses": object{
+	operation := object{"operationId": r.operationID(v), "summary": r.summary, "parameters": inputs, "responses": object{
 		"200":     object{"description": "The result", "content": content(r.responseSchema())},
 		"401":     object{"description": "Authentication failure", "content": object{"text/plain": object{}}},
 		"default": object{"description": "A failure, described in errors", "content": content(r.responseSchema())},

@@ -68,7 +68,7 @@ func (c *call) respond(w http.ResponseWriter, r route, err error) {
 	if err != nil {
 		code := codeOf(err)
 		status = statusOf(err)
-		failures = []object{{"description": err.Error(), "error_number": code.Number, "error": code.Name, "source": r.operationID()}}
+		failures = []object{{"description": err.Error(), "error_number": code.Number, "error": code.Name, "source": r.operationID(c.version)}}
 		if empty := r.emptyResult(); empty != nil {
 			c.body[r.key] = empty
 		}
@@ -80,7 +80,7 @@ func (c *call) respond(w http.ResponseWriter, r route, err error) {
 	}
 	c.body["meta"], c.body["errors"] = c.meta(r), failures
 	c.body["warnings"] = slurmfmt.Objects(c.warnings, func(text string) object {
-		return object{"description": text, "source": r.operationID()}
+		return object{"description": text, "source": r.operationID(c.version)}
 	})
 	writeJSON(w, status, c.body)
 }
@@ -95,7 +95,7 @@ func (c *call) meta(r route) object {
 	}
 	return object{
 		"plugin": object{
-			"type": "openapi/" + daemon, "name": "Rowel", "data_parser": "data_parser/" + slurmfmt.DataParser,
+			"type": "openapi/" + daemon, "name": "Rowel", "data_parser": "data_parser/" + c.version.String(),
 			"accounting_storage": "accounting_storage/slurmdbd",
 		},
 		"client":  object{"source": c.RemoteAddr, "user": c.caller.User, "group": group},

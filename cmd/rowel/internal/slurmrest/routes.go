@@ -8,27 +8,66 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
 )
 
-// The prefixes of paths.
+// The prefixes of paths. A request has a version, such as v0.0.42, in place of anyVersion.
 const (
-	controller = "/slurm/" + slurmfmt.DataParser + "/"
-	database   = "/slurmdb/" + slurmfmt.DataParser + "/"
+	anyVersion = "VERSION"
+	controller = "/slurm/" + anyVersion + "/"
+	database   = "/slurmdb/" + anyVersion + "/"
 )
+
+type version = slurmschema.Version
 
 // route is one operation.
 type route struct {
 	method     string
-	path       string // may end in a {variable}
-	key        string // the member of the response that holds the result of serve
+	path       string // may have one {variable}
+	key        string // the member of the response that holds the result of serve, if any
 	summary    string
 	serve      func(*call) (any, error)
 	parameters []parameter
+
+	first, last version // the versions that have the operation; 0 is no bound
+
+	// Schemas have Slurm's names without the version, such as update_node_msg.
+	request  string      // the schema of the body; empty if the operation takes none
+	fields   []parameter // the members of the body; nil if package slurmschema defines them
+	response string      // a type of package slurmschema; empty for openapi_resp, which has no result
+}
+
+// read returns a GET operation.
+func read(path, key, response, summary string, serve func(*call) (any, error), query ...parameter) route {
+	return route{
+		method: http.MethodGet, path: path, key: key, summary: summary, serve: serve, parameters: query, response: response,
+	}
+}
+
+func (r route) since(first version) route {
+	r.first = first
+	return r
+}
+
+func (r route) isIn(v version) bool { return v >= r.first && (r.last == 0 || v <= r.last) }
+
+// versioned returns a path as clients of a version write it.
+func versioned(path string, v version) string {
+	return strings.Replace(path, anyVersion, v.String(), 1)
+}
+
+// splitVersion is the inverse of versioned. It returns 0 if the path has no supported version.
+func splitVersion(path string) (string, version) {
+	parts := strings.SplitN(path, "/", 4)
+	if len(parts) < 4 {
+		return path, 0
+	}
+	v, _ := slurmschema.ParseVersion(parts[2])
+	parts[2] = anyVersion
+	return strings.Join(parts, "/"), v
 }
 
 func routes() []route {
-	const get, post = http.MethodGet, http.MethodPost
 	since := []parameter{{"update_time", point}}
 	// Every answer has the details and the hidden partitions, and Rowel has no future nodes or federations.
 	show := append(since, parameter{"flags", flags("ALL DETAIL MIXED LOCAL SIBLING FEDERATION FUTURE")})
@@ -39,31 +78,42 @@ func routes() []route {
 	partitions := inventory(scontrol.Partitions, slurmerr.InvalidQuery, "Unable to find partition")
 	reservations := inventory(scontrol.Reservations, slurmerr.InvalidQuery, "Unable to find reservation")
 	return append([]route{
-		{get, controller + "ping/", "pings", "List the controllers", getPings, nil},
-		{get, controller + "diag/", "statistics", "Get the leader's counters", getStatistics, nil},
-		{get, controller + "licenses/", "licenses", "List licenses", getLicenses, nil},
-		{get, controller + "shares", "shares", "List fair-share values", getShares, parameters(list, "accounts users")},
-		{get, controller + "jobs/", "jobs", "List queued and recently finished jobs", getJobs, queue},
-		{post, controller + "job/submit", "job_id", "Submit a batch job", submitJob, nil},
-		{get, controller + "job/{job_id}", "jobs", "Get a job, array or heterogeneous job", getJob, show},
-		{post, controller + "job/{job_id}", "results", "Update a job", updateJob, nil},
-		{http.MethodDelete, controller + "job/{job_id}", "status", "Cancel or signal a job or step", cancelJob, cancelParameters()},
-		{get, controller + "nodes/", "nodes", "List nodes", nodes, show},
-		{get, controller + "node/{node_name}", "nodes", "Get a node", nodes, show},
-		{get, controller + "partitions/", "partitions", "List partitions", partitions, show},
-		{get, controller + "partition/{partition_name}", "partitions", "Get a partition", partitions, show},
-		{get, controller + "reservations/", "reservations", "List reservations", reservations, since},
-		{get, controller + "reservation/{reservation_name}", "reservations", "Get a reservation", reservations, since},
-		{get, database + "ping/", "pings", "List the controllers", getDatabasePings, nil},
-		{get, database + "jobs/", "jobs", "Search the job history", getHistory, historyParameters()},
-		{get, database + "job/{job_id}", "jobs", "Get a job's history and steps", getHistory, nil},
+		read(controller+"ping/", "pings", "openapi_ping_array_resp", "List the controllers", getPings),
+		read(controller+"diag/", "statistics", "openapi_diag_resp", "Get the leader's counters", getStatistics),
+		read(controller+"licenses/", "licenses", "openapi_licenses_resp", "List licenses", getLicenses),
+		read(controller+"shares", "shares", "openapi_shares_resp", "List fair-share values", getShares,
+			parameters(list, "accounts users")...),
+		read(controller+"jobs/", "jobs", "openapi_job_info_resp", "List queued and recently finished jobs", getJobs, queue...),
+		{
+			method: http.MethodPost, path: controller + "job/submit", key: "job_id", summary: "Submit a batch job",
+			serve: submitJob, request: "job_submit_req", response: "openapi_job_submit_response",
+		},
+		read(controller+"job/{job_id}", "jobs", "openapi_job_info_resp", "Get a job, array or heterogeneous job", getJob, show...),
+		{
+			method: http.MethodPost, path: controller + "job/{job_id}", key: "results", summary: "Update a job",
+			serve: updateJob, request: "job_desc_msg", fields: updateParameters(), response: "openapi_job_post_response",
+		},
+		{
+			method: http.MethodDelete, path: controller + "job/{job_id}", key: "status", summary: "Cancel or signal a job or step",
+			serve: cancelJob, parameters: cancelParameters(), response: "openapi_kill_job_resp",
+		},
+		read(controller+"nodes/", "nodes", "openapi_nodes_resp", "List nodes", nodes, show...),
+		read(controller+"node/{node_name}", "nodes", "openapi_nodes_resp", "Get a node", nodes, show...),
+		read(controller+"partitions/", "partitions", "openapi_partition_resp", "List partitions", partitions, show...),
+		read(controller+"partition/{partition_name}", "partitions", "openapi_partition_resp", "Get a partition", partitions, show...),
+		read(controller+"reservations/", "reservations", "openapi_reservation_resp", "List reservations", reservations, since...),
+		read(controller+"reservation/{reservation_name}", "reservations", "openapi_reservation_resp", "Get a reservation",
+			reservations, since...),
+		read(database+"ping/", "pings", "openapi_slurmdbd_ping_resp", "List the controllers", getDatabasePings).since(42),
+		read(database+"jobs/", "jobs", "openapi_slurmdbd_jobs_resp", "Search the job history", getHistory, historyParameters()...),
+		read(database+"job/{job_id}", "jobs", "openapi_slurmdbd_jobs_resp", "Get a job's history and steps", getHistory),
 	}, accountingRoutes()...)
 }
 
 // findRoute returns the first route for a request, if any, and the methods that the path has.
-func findRoute(all []route, method, path string) (found route, methods []string) {
+func findRoute(all []route, v version, method, path string) (found route, methods []string) {
 	for _, r := range all {
-		if _, ok := r.match(path); ok && !slices.Contains(methods, r.method) {
+		if _, ok := r.match(path); ok && v != 0 && r.isIn(v) && !slices.Contains(methods, r.method) {
 			if methods = append(methods, r.method); r.method == method {
 				found = r
 			}
@@ -74,18 +124,21 @@ func findRoute(all []route, method, path string) (found route, methods []string)
 
 // match takes a path without a trailing slash, and returns its variable part.
 func (r route) match(path string) (name string, ok bool) {
-	prefix, _, variable := strings.Cut(r.path, "{")
+	prefix, rest, variable := strings.Cut(r.path, "{")
 	if !variable {
 		return "", path == strings.TrimSuffix(prefix, "/")
 	}
 	name, ok = strings.CutPrefix(path, prefix)
-	return name, ok && name != "" && !strings.Contains(name, "/") && utf8.ValidString(name)
+	_, suffix, _ := strings.Cut(rest, "}")
+	name, ends := strings.CutSuffix(name, suffix)
+	return name, ok && ends && name != "" && !strings.Contains(name, "/") && utf8.ValidString(name)
 }
 
 // operationID returns Slurm's name for the operation, such as slurm_v0042_get_job, which generated clients use.
-func (r route) operationID() string {
-	path, _, _ := strings.Cut(strings.Replace(r.path, "qos/{", "single_qos/{", 1), "{")
-	path = strings.Replace(path, slurmfmt.DataParser, slurmfmt.DataParser+"/"+strings.ToLower(r.method), 1)
+func (r route) operationID(v version) string {
+	path, rest, _ := strings.Cut(strings.Replace(r.path, "qos/{", "single_qos/{", 1), "{")
+	_, suffix, _ := strings.Cut(rest, "}/")
+	path = strings.Replace(path+suffix, anyVersion, v.String()+"/"+strings.ToLower(r.method), 1)
 	return strings.NewReplacer("/", "_", ".", "").Replace(strings.Trim(path, "/"))
 }
 

@@ -26,11 +26,12 @@ const maxTestBody = 1 << 16
 type site struct {
 	*testing.T
 	dir, address, token string
+	version             version // of the requests
 }
 
 func newSite(t *testing.T) site {
 	testenv.Slow(t)
-	s := site{T: t, dir: t.TempDir()}
+	s := site{T: t, dir: t.TempDir(), version: 42}
 	s.write("config.hcl", "name = \"n1\"\nagent {\ncpus = 8\nmemory = \"8GiB\"\ngres = \"gpu:a100:2\"\nkill_wait = \"1s\"\n}\n")
 	dev := s.command("dev", "--port=0", "--config=config.hcl", "--data="+filepath.Join(s.dir, "d"))
 	dev.Env = append(dev.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
@@ -103,9 +104,15 @@ type reply struct {
 	body    object // with the HTTP status as "http"
 }
 
+func (s site) in(v version) site {
+	s.version = v
+	return s
+}
+
 func (s site) get(path string) reply { return s.send("GET", path, "") }
 
 func (s site) send(method, path, body string) reply {
+	path = versioned(path, s.version)
 	from, err := client.New([]string{s.address}, client.WithDelegatedToken(slurmjwt.Unwrap(s.token)))
 	s.check(err)
 	defer from.Close()
