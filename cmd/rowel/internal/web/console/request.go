@@ -27,6 +27,8 @@ type request struct {
 	ctx     context.Context
 	age     time.Duration // of the oldest result that may be outdated
 
+	sortable []string // the columns of the page's list
+
 	Now    time.Time
 	Caller *auth.Caller         // nil: not signed in
 	Status *wire.StatusResponse // shared: its user is not the caller

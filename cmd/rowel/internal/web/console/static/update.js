@@ -31,13 +31,44 @@ function patch(shown, next) {
   }
   for (const name of shown.getAttributeNames()) if (!next.hasAttribute(name)) shown.removeAttribute(name);
   for (const { name, value } of next.attributes) if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
+  if (shown.tagName === "TBODY") {
+    patchRows(shown, next);
+    return;
+  }
   const [before, after] = [[...shown.childNodes], [...next.childNodes]];
   after.forEach((child, i) => (i < before.length ? patch(before[i], child) : shown.append(child)));
   before.slice(after.length).forEach((child) => child.remove());
 }
 
+/** @type {(row: Element) => string} */
+const rowKey = (row) => row.querySelector("a")?.getAttribute("href") ?? row.firstElementChild?.textContent ?? "";
+
+/**
+ * Matches rows by their first link, so that the focus stays on its job or node. Moving the focused row would drop the
+ * focus, so the others move around it.
+ * @param {Element} shown
+ * @param {Element} next
+ */
+function patchRows(shown, next) {
+  const known = Map.groupBy(shown.children, rowKey);
+  const rows = [...next.children].map((row) => {
+    const same = known.get(rowKey(row))?.shift();
+    if (same) patch(same, row);
+    return same ?? row;
+  });
+  for (const gone of known.values()) gone.forEach((row) => row.remove());
+  if (rows.every((row, i) => shown.children[i] === row)) return;
+  const at = rows.findIndex((row) => row.contains(document.activeElement));
+  if (at < 0) {
+    shown.replaceChildren(...rows);
+    return;
+  }
+  rows[at].before(...rows.slice(0, at));
+  rows[at].after(...rows.slice(at + 1));
+}
+
 /** @type {() => boolean} */
-const inUse = () => document.querySelector(":popover-open") !== null || String(getSelection()) !== "" && !document.activeElement?.matches("input");
+const inUse = () => document.querySelector(":popover-open") !== null || String(getSelection()) !== "" && !document.activeElement?.matches("input, textarea");
 
 let version = "";
 
