@@ -92,6 +92,9 @@ func (k *checker) oidc() {
 		if o.Audience != "" {
 			k.addf("oidc.audience", "requires oidc.issuer")
 		}
+		if o.UserDomain != "" || o.UserMapFile != "" || o.AssumeEmailVerified {
+			k.addf("oidc", "user_domain, user_map_file and assume_email_verified require oidc.issuer")
+		}
 		return
 	}
 	issuer, err := url.Parse(o.Issuer)
@@ -102,6 +105,12 @@ func (k *checker) oidc() {
 		k.addf("oidc.audience", "must be the client ID that the provider issues this cluster's tokens for")
 	}
 	k.notEmpty("oidc.user_claim", o.UserClaim)
+	if strings.ContainsFunc(o.UserDomain, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("@*,/", r) }) {
+		k.addf("oidc.user_domain", "%.200q must be one domain, such as example.org; list other users in oidc.user_map_file", o.UserDomain)
+	}
+	if o.AssumeEmailVerified && o.UserClaim != "email" {
+		k.addf("oidc.assume_email_verified", `requires user_claim = "email"`)
+	}
 	if !k.TLS.Enabled() && k.Web.CA == "" {
 		k.addf("oidc", "requires a tls block: tokens are never sent unencrypted")
 	}

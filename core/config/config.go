@@ -71,6 +71,10 @@ type OIDC struct {
 	Issuer    string `hcl:"issuer"`
 	Audience  string `hcl:"audience"`
 	UserClaim string `hcl:"user_claim"`
+
+	UserDomain          string `hcl:"user_domain"`
+	UserMapFile         string `hcl:"user_map_file"`
+	AssumeEmailVerified bool   `hcl:"assume_email_verified"`
 }
 
 // API is where clients and agents reach the controller. Listen and Advertise are empty when

@@ -1,9 +1,12 @@
 package config
 
 import (
+	"fmt"
 	"net"
+	"net/netip"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -17,7 +20,11 @@ type Web struct {
 	Controllers []string `hcl:"controllers"` // empty: as for any command
 	CA          string   `hcl:"ca"`          // the cluster's
 
-	OIDCSecretFile string `hcl:"oidc_secret_file"` // empty: a public client
+	OIDCSecretFile string   `hcl:"oidc_secret_file"` // empty: a public client
+	OIDCScopes     []string `hcl:"oidc_scopes"`      // empty: profile and email; openid is always added
+	OIDCParameters []string `hcl:"oidc_parameters"`  // NAME=VALUE, added to the authorization request
+
+	TrustedProxies []string `hcl:"trusted_proxies"` // addresses and networks; see Proxies
 
 	JWTKeyFile string `hcl:"jwt_key_file"` // with which portals sign tokens
 	NodeCert   string `hcl:"node_cert"`    // an agent certificate, for the users of those tokens
@@ -48,7 +55,44 @@ func (k *checker) web() {
 	if w.NodeCert+w.NodeKey != "" && (w.NodeCert == "" || w.NodeKey == "" || w.CA == "" || w.JWTKeyFile == "") {
 		k.addf("web", "node_cert and node_key require each other, ca and jwt_key_file")
 	}
+	if _, err := w.Proxies(); err != nil {
+		k.addf("web.trusted_proxies", "%v", err)
+	}
+	k.signOn()
+}
+
+// Proxies returns TrustedProxies as networks.
+func (w Web) Proxies() (networks []netip.Prefix, _ error) {
+	for _, text := range w.TrustedProxies {
+		network, err := netip.ParsePrefix(text)
+		if address, notOne := netip.ParseAddr(text); notOne == nil {
+			network, err = address.Unmap().Prefix(address.Unmap().BitLen())
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%.200q must be an IP address or a network, such as 127.0.0.1 or 10.0.0.0/8", text)
+		}
+		networks = append(networks, network)
+	}
+	return networks, nil
+}
+
+func (k *checker) signOn() {
+	w := k.Web
 	if w.OIDCSecretFile != "" && k.OIDC.Issuer == "" {
 		k.addf("web.oidc_secret_file", "requires oidc.issuer")
+	}
+	if len(w.OIDCScopes)+len(w.OIDCParameters) > 0 && k.OIDC.Issuer == "" {
+		k.addf("web", "oidc_scopes and oidc_parameters require oidc.issuer")
+	}
+	for _, scope := range w.OIDCScopes {
+		if scope == "" || strings.ContainsFunc(scope, func(r rune) bool { return r <= ' ' || r > '~' || r == ',' }) {
+			k.addf("web.oidc_scopes", `%.200q must be one scope: write a list, such as ["profile", "offline_access"]`, scope)
+		}
+	}
+	own := strings.Fields("client_id redirect_uri response_type response_mode scope state nonce code_challenge code_challenge_method")
+	for _, parameter := range w.OIDCParameters {
+		if name, _, found := strings.Cut(parameter, "="); !found || name == "" || slices.Contains(own, name) {
+			k.addf("web.oidc_parameters", "%.200q must be NAME=VALUE, and the name none of %s", parameter, strings.Join(own, ", "))
+		}
 	}
 }

@@ -56,6 +56,8 @@ type Controller struct {
 	credentials *pki.Credentials               // nil: without TLS
 	authority   func() (*pki.Authority, error) // nil: no machine can join with a token
 
+	idToken func(ctx context.Context, token string) (user string, _ error) // nil: there is no OpenID provider
+
 	listeners    *Listeners
 	probe        *probe.Probe
 	checks       checks
@@ -252,7 +254,7 @@ func (c *Controller) openRooms(context.Context) error {
 		Fleet:          api.FleetConfig{Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch},
 		TokenClock:     c.clocks.cluster,
 		SigningClock:   c.clocks.strict,
-		IDToken:        c.idToken(),
+		IDToken:        c.idToken,
 		MaxScriptBytes: int(c.config.Jobs.MaxScript),
 		SendsMail:      c.config.Mail.Program != "",
 		Replica:        limiter,

@@ -15,6 +15,9 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 	if !files.Enabled() {
 		return nil
 	}
+	if err := c.openProvider(); err != nil {
+		return err
+	}
 	own := pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key, State: filepath.Join(c.config.DataDir, "controller-tls")}
 	if files.CAKey != "" {
 		c.authority = func() (*pki.Authority, error) { return pki.OpenAuthority(files.CA, files.CAKey) }
@@ -32,13 +35,15 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 	return err
 }
 
-// idToken returns who knows people by their ID tokens, nil without an OpenID provider.
-func (c *Controller) idToken() func(context.Context, string) (string, error) {
+// openProvider sets idToken if there is an OpenID provider.
+func (c *Controller) openProvider() error {
 	settings := c.config.OIDC
-	if settings.Issuer == "" || !c.config.TLS.Enabled() {
+	if settings.Issuer == "" {
 		return nil
 	}
-	return oidc.New(oidc.Config{Issuer: settings.Issuer, Audience: settings.Audience, UserClaim: settings.UserClaim}).User
+	provider := oidc.New(oidc.Config(settings))
+	c.idToken = provider.User
+	return provider.CheckUserMap()
 }
 
 func certificateExpiry(c *Controller) map[string]float64 {

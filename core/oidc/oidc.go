@@ -23,12 +23,19 @@ type Config struct {
 	Issuer    string // URL of the provider, as its tokens name it
 	Audience  string // what its tokens for this cluster are for: the client ID
 	UserClaim string // in which they have the user's name
+
+	// If either of these is set, a name that it does not cover is refused.
+	UserDomain  string // NAME@UserDomain is the account NAME
+	UserMapFile string // has lines NAME ACCOUNT, which take precedence; read again when it changes
+
+	AssumeEmailVerified bool // accept the claim email from a provider that does not say whether it is verified
 }
 
 // Provider knows people by their ID tokens.
 type Provider struct {
 	config Config
 	client *http.Client
+	users  userMap
 
 	asking   singleflight.Group
 	verifier atomic.Pointer[oidc.IDTokenVerifier] // nil until the provider has answered once
@@ -37,7 +44,7 @@ type Provider struct {
 // New returns a Provider, which asks the issuer for its keys when they are first needed: a
 // controller starts without it.
 func New(c Config) *Provider {
-	return &Provider{config: c, client: &http.Client{
+	return &Provider{config: c, users: userMap{path: c.UserMapFile}, client: &http.Client{
 		Timeout: fetchTimeout,
 		// Any token with a wrong signature makes go-oidc look for new keys: strangers must not
 		// have the provider flooded.
@@ -64,10 +71,21 @@ func (p *Provider) User(ctx context.Context, token string) (string, error) {
 	if name == "" {
 		return "", core.Errorf(core.Denied, "the ID token lacks the user name claim %s", p.config.UserClaim)
 	}
-	if confirmed, _ := claims["email_verified"].(bool); p.config.UserClaim == "email" && !confirmed {
-		return "", core.Errorf(core.Denied, "%s has not verified that %.80q is the user's address", p.config.Issuer, name)
+	if p.config.UserClaim == "email" && !p.emailVerified(claims) {
+		return "", core.Errorf(core.Denied, "%s has not verified that %.80q is the user's address; if it never says so, see "+
+			"oidc.assume_email_verified", p.config.Issuer, name)
 	}
-	return name, nil
+	return p.account(name)
+}
+
+// emailVerified also reads Entra ID's claim. Some providers write the values as strings.
+func (p *Provider) emailVerified(claims map[string]any) bool {
+	for _, claim := range []string{"email_verified", "xms_edov"} {
+		if value, stated := claims[claim]; stated {
+			return value == true || value == "true" || value == "1"
+		}
+	}
+	return p.config.AssumeEmailVerified
 }
 
 func (p *Provider) discover(ctx context.Context) (*oidc.IDTokenVerifier, error) {

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -25,7 +26,8 @@ type Issuer struct {
 	Asked atomic.Int32 // for its keys
 	Down  atomic.Bool
 
-	t testing.TB
+	t    testing.TB
+	used sync.Map // refresh tokens
 }
 
 // New starts an Issuer.
@@ -49,7 +51,7 @@ func New(t testing.TB) *Issuer {
 		},
 	}
 	i.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if i.serveSignIn(w, r) {
+		if !i.Down.Load() && i.serveSignIn(w, r) {
 			return
 		}
 		answer, known := answers[r.URL.Path]
@@ -96,17 +98,32 @@ func (i *Issuer) Forge(key any, algorithm jose.SignatureAlgorithm, changed map[s
 	return token
 }
 
-// serveSignIn signs ann in by the authorization code flow with PKCE. Her token is larger than one cookie.
+// serveSignIn signs ann in by the authorization code flow with PKCE. Her token is larger than one cookie. With the
+// scope offline_access, she also gets a refresh token. Any that begins with "refresh" is accepted, once.
 func (i *Issuer) serveSignIn(w http.ResponseWriter, r *http.Request) bool {
-	challenge, nonce, _ := strings.Cut(r.FormValue("code"), " ")
+	challenge, rest, _ := strings.Cut(r.FormValue("code"), " ")
+	nonce, scopes, _ := strings.Cut(rest, " ")
+	w.Header().Set("Content-Type", "application/json")
 	switch {
 	case r.URL.Path == "/authorize":
-		answer := url.Values{"state": {r.FormValue("state")}, "code": {r.FormValue("code_challenge") + " " + r.FormValue("nonce")}}
+		code := r.FormValue("code_challenge") + " " + r.FormValue("nonce") + " " + r.FormValue("scope")
+		answer := url.Values{"state": {r.FormValue("state")}, "code": {code}}
 		http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+answer.Encode(), http.StatusFound)
 	case r.URL.Path == "/token" && challenge == oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")):
-		w.Header().Set("Content-Type", "application/json")
 		token := i.Token(map[string]any{"nonce": nonce, "groups": strings.Repeat("g", 4096)})
-		_ = json.NewEncoder(w).Encode(map[string]string{"access_token": "unused", "id_token": token})
+		answer := map[string]string{"access_token": "unused", "id_token": token}
+		if strings.Contains(scopes, "offline_access") {
+			answer["refresh_token"] = "refresh-" + nonce
+		}
+		_ = json.NewEncoder(w).Encode(answer)
+	case r.URL.Path == "/token" && r.FormValue("grant_type") == "refresh_token":
+		refresh := r.FormValue("refresh_token")
+		answer := map[string]string{"access_token": "unused", "id_token": i.Token(nil), "refresh_token": refresh + "+"}
+		if _, used := i.used.LoadOrStore(refresh, true); used || !strings.HasPrefix(refresh, "refresh") {
+			answer = map[string]string{"error": "invalid_grant"}
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		_ = json.NewEncoder(w).Encode(answer)
 	default:
 		return false
 	}
