@@ -106,7 +106,8 @@ func TestWebAcceptsOpenIDConnectAndPortals(t *testing.T) {
 	t.Parallel()
 	const key = "0123456789abcdef0123456789abcde\n"
 	issuer := oidctest.New(t)
-	oidc := fmt.Sprintf("oidc {\nissuer = %q\naudience = \"rowel\"\n}\n", issuer.URL)
+	oidc := fmt.Sprintf("oidc {\nissuer = %q\naudience = \"rowel\"\nuser_domain = \"example.org\"\nuser_map_file = %q\n}\n",
+		issuer.URL, writeFile(t, t.TempDir(), "users", "ann ann\n", 0o644))
 	c := (&cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}).form(1, "", oidc)
 	c.secure.tls("issue", "agent", "portal")
 	w := c.startWeb(fmt.Sprintf("jwt_key_file = %q\nnode_cert = %q\nnode_key = %q",
@@ -121,7 +122,7 @@ func TestWebAcceptsOpenIDConnectAndPortals(t *testing.T) {
 	c.admin("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "partition \"main\" { default = true }\nrights {\nadmins = [\"daemon\"]\nlogin_nodes = \"portal\"\n}", 0o644))
 	w.want(200, `"daemon"`, restPing, daemon)
 	w.want(200, `"bin"`, restPing, signed(key, claims{"sun": "root"}), "X-Slurm-User-Name: bin")
-	w.awaitLogged("request: user=bin method=GET")
+	w.awaitMatch("request: user=bin method=GET .* by=root")
 	w.want(401, "belongs to", restPing, daemon, "X-Slurm-User-Name: bin")
 	w.want(401, "not signed with the key", restPing, signed(strings.ToUpper(key), claims{"sun": "daemon"}))
 	w.want(401, "expired", restPing, signed(key, claims{"sun": "daemon", "exp": time.Now().Unix() - 1}))
@@ -132,6 +133,16 @@ func TestWebAcceptsOpenIDConnectAndPortals(t *testing.T) {
 		t.Errorf("a portal's token has the admin role: %s", body)
 	}
 
+	w.checkServiceToken()
+	checkBehindProxy(t, c, issuer, oidc)
+
+	named := func(name string) string {
+		return "X-Slurm-User-Token: " + issuer.Token(claims{"preferred_username": name})
+	}
+	w.want(200, `"bin"`, restPing, named("Bin@example.org"))
+	w.want(401, "NAME@example.org", restPing, named("bin@other.example"))
+	w.want(401, "who is root here", restPing, named("root@example.org"))
+	w.want(401, "cannot act for", restPing, named("bin@example.org"), "X-Slurm-User-Name: daemon")
 	w.want(200, `"ann"`, restPing, "X-Slurm-User-Token: "+issuer.Token(nil))
 	w.want(401, "expired", restPing, "X-Slurm-User-Token: "+issuer.Token(claims{"exp": 1}))
 	w.http.Jar, _ = cookiejar.New(nil)

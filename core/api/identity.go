@@ -63,14 +63,13 @@ func callerOf(ctx context.Context) identity {
 // identify returns who sends a request on a connection, or why what it shows does not count.
 func (s *Server) identify(ctx context.Context, header http.Header) (identity, error) {
 	id, err := s.sender(ctx, header)
-	if token := header.Get(rpc.DelegatedHeader); token != "" && err == nil {
-		from := webOrigin + id.From
-		id, err = s.tokenHolder(ctx, token)
-		id.From = from
-		return id, err
+	if header.Get(rpc.DelegatedHeader) != "" && err == nil {
+		return s.delegated(ctx, header, id.From)
 	}
 	if claim := header.Get(rpc.NodeCallerHeader); claim != "" && err == nil {
-		return s.nodeUser(id, claim)
+		if id, err = s.nodeUser(id, claim); err == nil && id.ByToken {
+			id.From += clientAddress(header)
+		}
 	}
 	return id, err
 }

@@ -14,10 +14,14 @@ import (
 // WithDelegatedToken is for a server that passes on the API token or ID token of its own caller. The token alone
 // authenticates each request, also on a Unix socket. TCP addresses require [WithTLS], unless the token is
 // from a cluster without TLS. Controllers up to 0.2.0 refuse the requests.
-func WithDelegatedToken(token string) Option {
+func WithDelegatedToken(token string) Option { return WithDelegatedTokenFor(token, "") }
+
+// WithDelegatedTokenFor is [WithDelegatedToken] for a request that acts as another user, with that user's role. Only an
+// API token of root or of the controllers' user may. Controllers up to 0.3.0 refuse the requests.
+func WithDelegatedTokenFor(token, user string) Option {
 	pin, _ := TokenPin(token)
 	return func(o *rpc.Options) {
-		o.Delegation = rpc.Delegation{Prefix: rpc.DelegatedPrefix, Token: token, Secret: pin != rpc.NoPin}
+		o.Delegation = rpc.Delegation{Prefix: rpc.DelegatedPrefix, Token: token, User: user, Secret: pin != rpc.NoPin}
 	}
 }
 
@@ -28,6 +32,12 @@ func WithDelegatedUser(node, user string, uid uint32) Option {
 	return func(o *rpc.Options) {
 		o.Delegation = rpc.Delegation{Prefix: rpc.NodePrefix, Claim: string(claim)}
 	}
+}
+
+// WithClientAddress reports the IP address of a server's own caller, for the audit log. It must follow the option that
+// delegates.
+func WithClientAddress(address string) Option {
+	return func(o *rpc.Options) { o.Delegation.ClientAddress = address }
 }
 
 // Identity is the caller as one controller knows it.

@@ -50,8 +50,9 @@ func openCertificate(ctx context.Context, cert, key string, logger hclog.Logger)
 func newAuthenticator(ctx context.Context, c *config.Config, trust *pki.Trust, logger hclog.Logger) (_ *auth.Authenticator, err error) {
 	settings := auth.Config{Controllers: c.Web.Controllers, Accepted: func(request context.Context, user string) {
 		keepConnection(request)
-		recordUser(request, user)
+		recordOf(request).accept(user)
 	}}
+	settings.ClientAddress = func(request context.Context) string { return recordOf(request).client }
 	if _, err := client.New(settings.Controllers); err != nil { // it connects to nothing yet
 		return nil, err
 	}
@@ -98,7 +99,10 @@ func newProvider(c *config.Config) (_ *auth.Provider, err error) {
 	if c.Web.OIDCSecretFile != "" {
 		secret, err = readSecret("web.oidc_secret_file", c.Web.OIDCSecretFile)
 	}
-	return &auth.Provider{Issuer: c.OIDC.Issuer, ClientID: c.OIDC.Audience, Secret: strings.TrimSpace(string(secret))}, err
+	return &auth.Provider{
+		Issuer: c.OIDC.Issuer, ClientID: c.OIDC.Audience, Secret: strings.TrimSpace(string(secret)),
+		Scopes: c.Web.OIDCScopes, Parameters: c.Web.OIDCParameters,
+	}, err
 }
 
 // readSecret returns the file's exact bytes.

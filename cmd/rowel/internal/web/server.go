@@ -36,6 +36,7 @@ const (
 type Server struct {
 	public      *url.URL     // empty: not configured
 	certificate *certificate // nil: plain HTTP
+	proxies     proxies
 	routes      http.Handler
 	logger      hclog.Logger
 	accessLevel hclog.Level // of the access log
@@ -46,6 +47,9 @@ type Server struct {
 func New(ctx context.Context, c *config.Config, trust *pki.Trust, logger hclog.Logger) (s *Server, err error) {
 	s = &Server{logger: logger, accessLevel: hclog.Info}
 	if s.public, err = url.Parse(strings.TrimSuffix(c.Web.URL, "/")); err != nil {
+		return nil, err
+	}
+	if s.proxies, err = c.Web.Proxies(); err != nil {
 		return nil, err
 	}
 	if c.Web.Cert != "" {
@@ -69,8 +73,12 @@ func New(ctx context.Context, c *config.Config, trust *pki.Trust, logger hclog.L
 	for _, path := range []string{"/slurm/", "/slurmdb/", "/openapi", "/openapi/", "/openapi.json"} {
 		routes.Handle(path, rest)
 	}
-	s.routes = http.NewCrossOriginProtection().Handler(routes)
-	return s, nil
+	protection := http.NewCrossOriginProtection()
+	s.routes = protection.Handler(routes)
+	if s.public.Host != "" { // a proxy may replace the header Host
+		err = protection.AddTrustedOrigin(s.public.Scheme + "://" + s.public.Host)
+	}
+	return s, err
 }
 
 func (s *Server) secure() bool { return s.certificate != nil || s.public.Scheme == "https" }
@@ -119,14 +127,14 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
-	record, r := recordAccess(w, r)
+	record, r := recordAccess(w, r, s.proxies)
 	defer record.log(s.logger, s.accessLevel, r)
 	if !s.answersTo(r.Host) {
 		http.Error(record, "unknown host name: use a name in the server's certificate, or set web.url", http.StatusMisdirectedRequest)
 		return
 	}
 	routed := *r
-	routed.URL = inner
+	routed.URL, routed.RemoteAddr = inner, cmp.Or(record.client, r.RemoteAddr)
 	s.routes.ServeHTTP(record, &routed)
 }
 

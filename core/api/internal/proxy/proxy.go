@@ -179,6 +179,7 @@ func protocolHeaders(from http.Header) http.Header {
 		switch {
 		case name == "Content-Type", name == "Content-Encoding", name == "Accept-Encoding", name == "Te", name == rpc.IdempotencyHeader,
 			name == rpc.DelegatedHeader, // a credential, which the controller verifies
+			name == rpc.ClientAddressHeader,
 			strings.HasPrefix(name, "Connect-"), strings.HasPrefix(name, "Grpc-"):
 			header[name] = values
 		}

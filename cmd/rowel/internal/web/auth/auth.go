@@ -30,7 +30,9 @@ type Config struct {
 	TLS         *tls.Config // without a client certificate; nil: none
 	Portal      *Portal     // nil: portals cannot sign tokens
 
-	Accepted func(ctx context.Context, user string) // called with the context of each authenticated request
+	// These are called with the context of a request. Accepted is called again if its user acts for another.
+	Accepted      func(ctx context.Context, user string)
+	ClientAddress func(ctx context.Context) string // as a trusted proxy reports it, or ""
 }
 
 // Authenticator keeps one client for each recent credential.
@@ -39,8 +41,11 @@ type Authenticator struct {
 	unverified chan struct{}
 
 	mu      sync.Mutex
-	clients map[string]*client.Client // guarded by mu
+	clients map[clientKey]*client.Client // guarded by mu
 }
+
+// clientKey has everything that a client sends about its caller.
+type clientKey struct{ token, user, uid, address string }
 
 // Caller is an authenticated user.
 type Caller struct {
@@ -51,17 +56,22 @@ type Caller struct {
 
 // New returns an Authenticator.
 func New(c Config) *Authenticator {
-	return &Authenticator{config: c, unverified: make(chan struct{}, maxUnverified), clients: map[string]*client.Client{}}
+	return &Authenticator{config: c, unverified: make(chan struct{}, maxUnverified), clients: map[clientKey]*client.Client{}}
 }
 
 // Token authenticates an API token, also in the form that "scontrol token" prints, or an ID token. An invalid one is a
 // Denied error.
 func (a *Authenticator) Token(ctx context.Context, token string) (*Caller, error) {
+	return a.tokenFor(ctx, token, "")
+}
+
+// tokenFor is Token for one that acts for another user, which the controller must allow.
+func (a *Authenticator) tokenFor(ctx context.Context, token, user string) (*Caller, error) {
 	token = slurmjwt.Unwrap(strings.TrimPrefix(strings.TrimSpace(token), "SLURM_JWT="))
 	if token == "" || len(token) > maxTokenBytes || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, core.Errorf(core.Denied, `not authenticated: give a token from "rowel token create" or "scontrol token"`)
 	}
-	return a.connect(ctx, token, client.WithTLS(a.config.TLS), client.WithDelegatedToken(token))
+	return a.connect(ctx, clientKey{token: token, user: user}, client.WithTLS(a.config.TLS), client.WithDelegatedTokenFor(token, user))
 }
 
 // Headers authenticates a request by the headers of slurmrestd. It ignores cookies, so other sites cannot forge one.
@@ -71,8 +81,11 @@ func (a *Authenticator) Headers(r *http.Request) (*client.Client, client.Identit
 	var err error
 	if signed := parseSigned(token); signed != nil {
 		caller, err = a.portalUser(r.Context(), signed, name)
-	} else if caller, err = a.Token(r.Context(), token); err == nil {
-		err = checkName(name, caller.User)
+	} else if caller, err = a.Token(r.Context(), token); err == nil && name != "" && name != caller.User {
+		holder := caller.User
+		if caller, err = a.tokenFor(r.Context(), token, name); core.KindOf(err) == core.Denied {
+			err = core.Errorf(core.Denied, "X-SLURM-USER-NAME is %.80q, but the token belongs to %.80q: %w", name, holder, err)
+		}
 	}
 	if err != nil {
 		return nil, client.Identity{}, err
@@ -88,14 +101,9 @@ func Bearer(r *http.Request) string {
 	return ""
 }
 
-func checkName(claimed, user string) error {
-	if claimed != "" && claimed != user {
-		return core.Errorf(core.Denied, "not authenticated: X-SLURM-USER-NAME is %.80q, but the token belongs to %.80q; make them equal", claimed, user)
-	}
-	return nil
-}
-
-func (a *Authenticator) connect(ctx context.Context, key string, options ...client.Option) (_ *Caller, err error) {
+func (a *Authenticator) connect(ctx context.Context, key clientKey, options ...client.Option) (_ *Caller, err error) {
+	key.address = a.config.ClientAddress(ctx)
+	options = append(options, client.WithClientAddress(key.address))
 	a.mu.Lock()
 	caller := &Caller{Client: a.clients[key], options: options}
 	a.mu.Unlock()
@@ -123,7 +131,7 @@ func (a *Authenticator) connect(ctx context.Context, key string, options ...clie
 }
 
 // keep stores a client, in place of any other if there are too many. Closing that one ends no call.
-func (a *Authenticator) keep(key string, c *client.Client) {
+func (a *Authenticator) keep(key clientKey, c *client.Client) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for other, old := range a.clients {

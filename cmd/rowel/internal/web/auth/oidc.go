@@ -5,6 +5,8 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -19,20 +21,32 @@ import (
 type Provider struct {
 	Issuer, ClientID, Secret string
 
+	Scopes     []string // beside openid; empty: profile and email
+	Parameters []string // NAME=VALUE, for the authorization request
+
 	discovered atomic.Pointer[oidc.Provider]
+	renewals   renewals
+}
+
+func withClient(ctx context.Context) context.Context {
+	return oidc.ClientContext(ctx, &http.Client{Timeout: 5 * time.Second})
 }
 
 func (p *Provider) config(ctx context.Context, callback string) (*oauth2.Config, error) {
 	if p.discovered.Load() == nil {
-		found, err := oidc.NewProvider(oidc.ClientContext(ctx, &http.Client{Timeout: 5 * time.Second}), p.Issuer)
+		found, err := oidc.NewProvider(withClient(ctx), p.Issuer)
 		if err != nil {
 			return nil, core.Errorf(core.Unavailable, "cannot reach the identity provider %s: %.300s", p.Issuer, err)
 		}
 		p.discovered.Store(found)
 	}
+	scopes := []string{"profile", "email"}
+	if len(p.Scopes) > 0 {
+		scopes = slices.DeleteFunc(slices.Clone(p.Scopes), func(scope string) bool { return scope == oidc.ScopeOpenID })
+	}
 	return &oauth2.Config{
 		ClientID: p.ClientID, ClientSecret: p.Secret, Endpoint: p.discovered.Load().Endpoint(), RedirectURL: callback,
-		Scopes: []string{oidc.ScopeOpenID, "profile", "email"},
+		Scopes: append([]string{oidc.ScopeOpenID}, scopes...),
 	}, nil
 }
 
@@ -46,32 +60,37 @@ func (p *Provider) Begin(ctx context.Context, callback string) (address, secret 
 		return "", "", err
 	}
 	secret = oauth2.GenerateVerifier()
-	return flow.AuthCodeURL(stateOf(secret), oidc.Nonce(stateOf(secret)), oauth2.S256ChallengeOption(secret)), secret, nil
+	options := []oauth2.AuthCodeOption{oidc.Nonce(stateOf(secret)), oauth2.S256ChallengeOption(secret)}
+	for _, parameter := range p.Parameters {
+		name, value, _ := strings.Cut(parameter, "=")
+		options = append(options, oauth2.SetAuthURLParam(name, value))
+	}
+	return flow.AuthCodeURL(stateOf(secret), options...), secret, nil
 }
 
-// Finish exchanges the callback's code for an ID token.
-func (p *Provider) Finish(ctx context.Context, callback, secret string, query url.Values) (string, error) {
+// Finish exchanges the callback's code for a session.
+func (p *Provider) Finish(ctx context.Context, callback, secret string, query url.Values) (Session, error) {
 	if secret == "" || query.Get("state") != stateOf(secret) {
-		return "", core.Errorf(core.Denied, "the sign-in has expired or began in another browser: start again")
+		return Session{}, core.Errorf(core.Denied, "the sign-in has expired or began in another browser: start again")
 	}
 	if query.Has("error") {
-		return "", core.Errorf(core.Denied, "the identity provider refused the sign-in: %.200s", cmp.Or(query.Get("error_description"), query.Get("error")))
+		return Session{}, core.Errorf(core.Denied, "the identity provider refused the sign-in: %.200s", cmp.Or(query.Get("error_description"), query.Get("error")))
 	}
 	flow, err := p.config(ctx, callback)
 	if err != nil {
-		return "", err
+		return Session{}, err
 	}
 	tokens, err := flow.Exchange(ctx, query.Get("code"), oauth2.VerifierOption(secret))
 	if err != nil {
-		return "", core.Errorf(core.Denied, "the identity provider gave no token: %.300s", err)
+		return Session{}, core.Errorf(core.Denied, "the identity provider gave no token: %.300s", err)
 	}
-	token, _ := tokens.Extra("id_token").(string)
-	verified, err := p.discovered.Load().Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, token)
+	session := sessionOf(tokens)
+	verified, err := p.discovered.Load().Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, session.Token)
 	if err != nil {
-		return "", core.Errorf(core.Denied, "invalid ID token: %w", err)
+		return Session{}, core.Errorf(core.Denied, "invalid ID token: %w", err)
 	}
 	if verified.Nonce != stateOf(secret) {
-		return "", core.Errorf(core.Denied, "invalid ID token: it belongs to another sign-in; start again")
+		return Session{}, core.Errorf(core.Denied, "invalid ID token: it belongs to another sign-in; start again")
 	}
-	return token, nil
+	return session, nil
 }

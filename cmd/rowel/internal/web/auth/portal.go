@@ -37,8 +37,8 @@ func parseSigned(token string) *jwt.JSONWebToken {
 	return signed
 }
 
-// verify returns the user of a token. As in Slurm, root's token acts for the user whom the request names.
-func (p *Portal) verify(signed *jwt.JSONWebToken, claimed string, now time.Time) (string, error) {
+// verify returns the user of a token.
+func (p *Portal) verify(signed *jwt.JSONWebToken, now time.Time) (string, error) {
 	if p == nil {
 		return "", core.Errorf(core.Denied, `invalid token: web.jwt_key_file is not set; use a token from "scontrol token"`)
 	}
@@ -55,18 +55,25 @@ func (p *Portal) verify(signed *jwt.JSONWebToken, claimed string, now time.Time)
 		return "", core.Errorf(core.Denied, "invalid token: it needs a user name in the claim sun, and the claim exp")
 	case !now.Before(times.Expiry.Time()) || now.Add(jwt.DefaultLeeway).Before(times.NotBefore.Time()):
 		return "", core.Errorf(core.Denied, "the token has expired or is not valid yet: sign another")
-	case name == "root":
-		return cmp.Or(claimed, name), nil
 	default:
-		return name, checkName(claimed, name)
+		return name, nil
 	}
 }
 
+// portalUser lets root's token act for the user whom the request names, as Slurm does.
 func (a *Authenticator) portalUser(ctx context.Context, signed *jwt.JSONWebToken, claimed string) (*Caller, error) {
 	p := a.config.Portal
-	name, err := p.verify(signed, claimed, time.Now())
+	name, err := p.verify(signed, time.Now())
 	if err != nil {
 		return nil, err
+	}
+	if claimed != "" && claimed != name {
+		if name != "root" {
+			return nil, core.Errorf(core.Denied,
+				"not authenticated: X-SLURM-USER-NAME is %.80q, but the token belongs to %.80q; make them equal", claimed, name)
+		}
+		a.config.Accepted(ctx, name)
+		name = claimed
 	}
 	account, err := user.Lookup(name)
 	if err != nil {
@@ -76,6 +83,6 @@ func (a *Authenticator) portalUser(ctx context.Context, signed *jwt.JSONWebToken
 	if err != nil {
 		return nil, err
 	}
-	key := account.Uid + " " + account.Username // no token has a space
+	key := clientKey{user: account.Username, uid: account.Uid}
 	return a.connect(ctx, key, client.WithTLS(p.TLS), client.WithDelegatedUser(p.Node, account.Username, uint32(uid)))
 }

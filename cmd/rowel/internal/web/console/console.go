@@ -3,7 +3,6 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"embed"
 	"html/template"
@@ -97,16 +96,19 @@ func (c *console) open(serve func(*request) error) http.HandlerFunc {
 
 // signedIn shows the sign-in form in place of the page unless the credential is valid now.
 func (c *console) signedIn(serve func(*request) error) http.HandlerFunc {
-	return c.open(func(r *request) (err error) {
-		token, next := cmp.Or(auth.Bearer(r.http), r.cookie(sessionCookie)), "/"
+	return c.open(func(r *request) error {
+		next := "/"
 		if r.http.Method == http.MethodGet {
 			next = r.http.URL.RequestURI()
 		}
-		if token == "" {
-			return r.renderLogin(http.StatusUnauthorized, next, nil)
+		token, err := r.credential()
+		if token == "" || core.KindOf(err) == core.Denied { // the cookies stay: another replica may have just renewed them
+			return r.renderLogin(http.StatusUnauthorized, next, err)
+		} else if err != nil {
+			return err
 		}
 		if r.Caller, err = c.Users.Token(r.ctx, token); core.KindOf(err) == core.Denied {
-			r.setCookie(sessionCookie, "")
+			r.setSession(auth.Session{})
 			return r.renderLogin(http.StatusUnauthorized, next, err)
 		} else if err != nil {
 			return err

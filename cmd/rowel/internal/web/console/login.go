@@ -8,12 +8,14 @@ import (
 	"path"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/web/auth"
 	"github.com/rowelhq/rowel/core"
 )
 
 // A session is its credential, in cookies that scripts cannot read.
 const (
 	sessionCookie = "session"
+	refreshCookie = "refresh"
 	oidcCookie    = "signin"
 
 	cookieBytes = 3800 // browsers allow 4,096 with the name
@@ -48,7 +50,7 @@ func (r *request) setCookie(kind, value string) {
 	for part := range cookieParts {
 		c := &http.Cookie{
 			Name: r.cookieName(kind, part), Value: value[:min(len(value), cookieBytes)],
-			Path: r.console.Root + "/", HttpOnly: true, Secure: r.console.Secure, SameSite: http.SameSiteLaxMode,
+			Path: cmp.Or(r.console.Root, "/"), HttpOnly: true, Secure: r.console.Secure, SameSite: http.SameSiteLaxMode,
 		}
 		if value = value[len(c.Value):]; c.Value == "" {
 			if _, err := r.http.Cookie(c.Name); err != nil {
@@ -58,6 +60,24 @@ func (r *request) setCookie(kind, value string) {
 		}
 		http.SetCookie(r.w, c)
 	}
+}
+
+func (r *request) setSession(s auth.Session) {
+	r.setCookie(sessionCookie, s.Token)
+	r.setCookie(refreshCookie, s.Refresh)
+}
+
+// credential returns the request's token, or "". It renews a session that is due.
+func (r *request) credential() (string, error) {
+	if token := auth.Bearer(r.http); token != "" {
+		return token, nil
+	}
+	held := auth.Session{Token: r.cookie(sessionCookie), Refresh: r.cookie(refreshCookie)}
+	current, err := r.console.Provider.Renew(r.ctx, held)
+	if current != held {
+		r.setSession(current)
+	}
+	return current.Token, err
 }
 
 // localPath returns an address on this server, so that a link cannot redirect elsewhere.
@@ -90,22 +110,24 @@ func (r *request) LinkToken() string {
 	return r.http.URL.Query().Get("token")
 }
 
-func submitLogin(r *request) error { return r.signIn(r.Param("token"), r.Param("next")) }
+func submitLogin(r *request) error {
+	return r.signIn(auth.Session{Token: r.Param("token")}, r.Param("next"))
+}
 
-func (r *request) signIn(token, next string) error {
-	caller, err := r.console.Users.Token(r.ctx, token)
+func (r *request) signIn(session auth.Session, next string) error {
+	caller, err := r.console.Users.Token(r.ctx, session.Token)
 	if core.KindOf(err) == core.Denied {
 		return r.renderLogin(http.StatusUnauthorized, next, err)
 	} else if err != nil {
 		return err
 	}
 	r.console.Logger.Info("user signed in", "user", caller.User, "addr", r.http.RemoteAddr)
-	r.setCookie(sessionCookie, token)
+	r.setSession(session)
 	return r.redirect(localPath(next))
 }
 
 func logout(r *request) error {
-	r.setCookie(sessionCookie, "")
+	r.setSession(auth.Session{})
 	return r.redirect("/login")
 }
 
@@ -136,9 +158,9 @@ func finishOIDC(r *request) error {
 	}
 	secret, next, _ := strings.Cut(r.cookie(oidcCookie), " ")
 	r.setCookie(oidcCookie, "")
-	token, err := r.console.Provider.Finish(r.ctx, r.callback(), secret, r.http.Form)
+	session, err := r.console.Provider.Finish(r.ctx, r.callback(), secret, r.http.Form)
 	if err != nil {
 		return r.renderLogin(http.StatusUnauthorized, next, err)
 	}
-	return r.signIn(token, next)
+	return r.signIn(session, next)
 }
