@@ -40,12 +40,16 @@ func (p *Provider) config(ctx context.Context, callback string) (*oauth2.Config,
 		}
 		p.discovered.Store(found)
 	}
+	endpoint := p.discovered.Load().Endpoint()
+	if p.Secret == "" { // or each request would first be tried with an empty password
+		endpoint.AuthStyle = oauth2.AuthStyleInParams
+	}
 	scopes := []string{"profile", "email"}
 	if len(p.Scopes) > 0 {
 		scopes = slices.DeleteFunc(slices.Clone(p.Scopes), func(scope string) bool { return scope == oidc.ScopeOpenID })
 	}
 	return &oauth2.Config{
-		ClientID: p.ClientID, ClientSecret: p.Secret, Endpoint: p.discovered.Load().Endpoint(), RedirectURL: callback,
+		ClientID: p.ClientID, ClientSecret: p.Secret, Endpoint: endpoint, RedirectURL: callback,
 		Scopes: append([]string{oidc.ScopeOpenID}, scopes...),
 	}, nil
 }
