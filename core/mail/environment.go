@@ -18,7 +18,7 @@ func (o *Office) environment(ctx context.Context, l letter) []string {
 	variables := jobenv.Variables{"PATH=" + systemPath, "LANG=C.UTF-8"}
 	if o.config.Commands != "" {
 		daemon := program.Daemon{Commands: o.config.Commands, Socket: o.config.Socket}
-		variables = daemon.Variables(map[string]string{"PATH": systemPath, "LANG": "C.UTF-8"})
+		variables = jobenv.Merge([]string{"PATH=" + daemon.Commands + ":" + systemPath, "LANG=C.UTF-8"}, daemon.Variables(nil))
 	}
 	if job := l.job; job != nil {
 		variables.Set("CLUSTER_NAME", o.view().Rules().Spec().Slurm.ClusterName) // if it is set, jobs have it too

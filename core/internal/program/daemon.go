@@ -1,7 +1,6 @@
 package program
 
 import (
-	"cmp"
 	"maps"
 	"os"
 
@@ -26,7 +25,10 @@ func (d Daemon) Env(own map[string]string) map[string]string {
 		env["TZ"] = zone
 	}
 	maps.Copy(env, own)
-	env["PATH"] = d.Commands + ":" + cmp.Or(own["PATH"], systemPath)
+	env["PATH"] = d.Commands + ":" + systemPath
+	if own["PATH"] != "" { // the site has chosen its programs
+		env["PATH"] = own["PATH"] + ":" + d.Commands
+	}
 	return env
 }
 
