@@ -2903,8 +2903,9 @@ func (x *PrioritiesRequest) GetStale() bool {
 
 type PrioritiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Jobs          []*JobPriority         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`       // in queue order
-	Weights       *Factors               `protobuf:"bytes,2,opt,name=weights,proto3" json:"weights,omitempty"` // maximum contribution of each factor
+	Jobs          []*JobPriority         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`                               // in queue order
+	Weights       *Factors               `protobuf:"bytes,2,opt,name=weights,proto3" json:"weights,omitempty"`                         // maximum contribution of each factor
+	AsInSlurm     bool                   `protobuf:"varint,3,opt,name=as_in_slurm,json=asInSlurm,proto3" json:"as_in_slurm,omitempty"` // sprio omits the base and ineligible jobs: the cluster entered strict mode at feature level 6 or later
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2951,6 +2952,13 @@ func (x *PrioritiesResponse) GetWeights() *Factors {
 		return x.Weights
 	}
 	return nil
+}
+
+func (x *PrioritiesResponse) GetAsInSlurm() bool {
+	if x != nil {
+		return x.AsInSlurm
+	}
+	return false
 }
 
 type JobPriority struct {
@@ -5437,10 +5445,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x03(\tR\n" +
 	"partitions\x12\x14\n" +
-	"\x05stale\x18\x04 \x01(\bR\x05stale\"l\n" +
+	"\x05stale\x18\x04 \x01(\bR\x05stale\"\x8c\x01\n" +
 	"\x12PrioritiesResponse\x12)\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x15.rowel.v1.JobPriorityR\x04jobs\x12+\n" +
-	"\aweights\x18\x02 \x01(\v2\x11.rowel.v1.FactorsR\aweights\"[\n" +
+	"\aweights\x18\x02 \x01(\v2\x11.rowel.v1.FactorsR\aweights\x12\x1e\n" +
+	"\vas_in_slurm\x18\x03 \x01(\bR\tasInSlurm\"[\n" +
 	"\vJobPriority\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\afactors\x18\x02 \x01(\v2\x11.rowel.v1.FactorsR\afactors\"\xad\x01\n" +

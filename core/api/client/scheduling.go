@@ -77,6 +77,22 @@ type PriorityFilter struct {
 
 // Priorities returns the priority factors of pending jobs in queue order, and the weight of each factor.
 func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []JobPriority, weights cluster.Factors, err error) {
+	report, err := c.PriorityReport(ctx, filter)
+	return report.Jobs, report.Weights, err
+}
+
+// PriorityReport is the result of [Client.Priorities], with the way in which sprio shows it.
+type PriorityReport struct {
+	Jobs    []JobPriority
+	Weights cluster.Factors
+
+	// AsInSlurm says to omit the base priority and ineligible jobs. It is set in strict mode, unless the cluster entered
+	// that below feature level 6: its scripts may rely on the earlier output.
+	AsInSlurm bool
+}
+
+// PriorityReport returns the priority factors of pending jobs.
+func (c *Client) PriorityReport(ctx context.Context, filter PriorityFilter) (report PriorityReport, err error) {
 	request := &wire.PrioritiesRequest{Users: filter.Users, Partitions: filter.Partitions, Stale: filter.Stale}
 	for _, id := range filter.IDs {
 		request.Ids = append(request.Ids, uint64(id))
@@ -86,17 +102,17 @@ func (c *Client) Priorities(ctx context.Context, filter PriorityFilter) (jobs []
 		if err != nil {
 			return err
 		}
-		jobs, weights = nil, toFactors(response.GetWeights())
+		report = PriorityReport{Weights: toFactors(response.GetWeights()), AsInSlurm: response.GetAsInSlurm()}
 		for _, m := range response.GetJobs() {
 			job, err := wire.ToJob(m.GetJob())
 			if err != nil {
 				return decodeError(err)
 			}
-			jobs = append(jobs, JobPriority{job, toFactors(m.GetFactors())})
+			report.Jobs = append(report.Jobs, JobPriority{job, toFactors(m.GetFactors())})
 		}
 		return nil
 	})
-	return jobs, weights, err
+	return report, err
 }
 
 // Shares returns the fair-share tree, each account before its sub-accounts and users.

@@ -34,7 +34,7 @@ func Command() *cli.Command {
 		Usage:    "list the priority factors of pending jobs, as Slurm does",
 		Description: command.Manual(`Lists pending jobs by ID, with each weighted factor's part of their priority.
 SITE is the base priority, or the one that an operator set. In strict mode, priorities are shown without the base,
-and jobs that are held or wait for a dependency or a begin time are omitted.`,
+and jobs that are held or wait for a dependency or a begin time are omitted, unless the cluster was strict in release 0.3.0.`,
 			`rowel sprio -l -u alice
 			rowel sprio -h -j 7 -o "%i %Y %F"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
@@ -76,18 +76,14 @@ func run(c *cli.Context, from *client.Client, ids jobflag.IDs) error {
 	if err != nil {
 		return err
 	}
-	jobs, weights, err := from.Priorities(c.Context, client.PriorityFilter{
+	report, err := from.PriorityReport(c.Context, client.PriorityFilter{
 		IDs: ids.Numbers(), Users: slurmcli.UserNames(c.StringSlice("user")), Partitions: c.StringSlice("partition"),
 	})
 	if err != nil {
 		return err
 	}
-	jobs = ids.SelectPriorities(jobs)
-	settings, err := from.SlurmSettings(c.Context)
-	if err != nil {
-		return err
-	}
-	if settings.Strict {
+	jobs, weights := ids.SelectPriorities(report.Jobs), report.Weights
+	if report.AsInSlurm {
 		jobs, weights.Base = asInSlurm(jobs, time.Now()), 1
 	}
 	fields := Fields(weights, name)
