@@ -37,8 +37,8 @@ func output(r *request) error {
 	}
 	if err != nil && started {
 		_ = write(0, []byte("\n[rowel: "+err.Error()+"]\n"))
-		if kind := core.KindOf(err); kind == core.Unavailable || kind == core.Unknown {
-			panic(http.ErrAbortHandler) // so that the page reconnects
+		if kind := core.KindOf(err); kind == core.Unavailable || kind == core.Unknown || kind == core.Denied {
+			panic(http.ErrAbortHandler) // so that the page reconnects, after a denial with its renewed session
 		}
 		return nil
 	}
