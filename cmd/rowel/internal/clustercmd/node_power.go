@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"context"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -52,23 +53,28 @@ from power saving. That ends its drain, and a later job can power it up again.`,
 }
 
 func powerUp(c *cli.Context) error {
-	return changeNodes(c, func(client *api.Client, names []string) (notes []string, _ error) {
-		if err := client.PowerNodes(c.Context, core.PowerNodes{Names: names, Request: core.PowerUp}); err != nil {
-			return nil, err
-		}
-		nodes, err := client.Nodes(c.Context, false)
-		var down []string
-		for _, n := range nodes {
-			if n.Down && n.Power.State == "" && slices.Contains(names, n.Name) {
-				down = append(down, n.Name)
-			}
-		}
-		if len(down) > 0 {
-			notes = append(notes, "no command runs for nodes that are down, or while no automation powers nodes: start the agents of "+
-				core.FoldHosts(down))
-		}
-		return notes, err
+	return changeNodes(c, func(client *api.Client, names []string) ([]string, error) {
+		return PowerUp(c.Context, client, names)
 	})
+}
+
+// PowerUp orders nodes to be powered up. The notes name those for which no command will run.
+func PowerUp(ctx context.Context, client *api.Client, names []string) (notes []string, _ error) {
+	if err := client.PowerNodes(ctx, core.PowerNodes{Names: names, Request: core.PowerUp}); err != nil {
+		return nil, err
+	}
+	nodes, err := client.Nodes(ctx, false)
+	var down []string
+	for _, n := range nodes {
+		if n.Down && n.Power.State == "" && slices.Contains(names, n.Name) {
+			down = append(down, n.Name)
+		}
+	}
+	if len(down) > 0 {
+		notes = append(notes, "no command runs for nodes that are down, or while no automation powers nodes: start the agents of "+
+			core.FoldHosts(down))
+	}
+	return notes, err
 }
 
 func powerDown(c *cli.Context) error {

@@ -17,12 +17,12 @@ import (
 // Cancellation is what cancel does to its targets.
 type Cancellation struct {
 	Signal int32 // 0: cancel them
-	scope  wire.SignalScope
+	Scope  wire.SignalScope
 }
 
 func (x Cancellation) jobs(ctx context.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
 	if x.Signal != 0 {
-		return client.Signal(ctx, jobs, x.Signal, x.scope)
+		return client.Signal(ctx, jobs, x.Signal, x.Scope)
 	}
 	return client.Cancel(ctx, jobs)
 }
@@ -42,7 +42,7 @@ func (x Cancellation) run(c *cli.Context) error {
 		return command.UsageErrorf("%s: --batch and --full apply to whole jobs: omit them, or the step", command.Name(c))
 	}
 	return remote.Do(c, func(client *api.Client) error {
-		done, err := x.Apply(c, client, refs, selected.Filter)
+		done, err := x.Apply(c.Context, client, refs, selected.Filter)
 		if err != nil {
 			return err
 		}
@@ -52,14 +52,14 @@ func (x Cancellation) run(c *cli.Context) error {
 
 // Apply cancels or signals the named jobs and steps that pass the filter, or without refs all jobs that pass it.
 func (x Cancellation) Apply(
-	c *cli.Context, client *api.Client, refs []jobflag.StepRef, filter core.JobFilter,
+	ctx context.Context, client *api.Client, refs []jobflag.StepRef, filter core.JobFilter,
 ) (core.Controlled, error) {
 	if !slices.ContainsFunc(refs, func(ref jobflag.StepRef) bool { return ref.Step != nil }) {
-		return inBatches(c, client, core.JobSelection{Refs: jobflag.JobsOf(refs), Filter: filter}, x.jobs)
+		return inBatches(ctx, client, core.JobSelection{Refs: jobflag.JobsOf(refs), Filter: filter}, x.jobs)
 	}
 	done := core.Controlled{Errors: make([]error, len(refs))}
 	for i, ref := range refs {
-		one, err := x.target(c.Context, client, core.JobSelection{Refs: []core.JobRef{ref.Job}, Filter: filter}, ref.Step)
+		one, err := x.target(ctx, client, core.JobSelection{Refs: []core.JobRef{ref.Job}, Filter: filter}, ref.Step)
 		if err != nil {
 			return done, err
 		}

@@ -142,7 +142,8 @@ func controlCommand(
 // controlSelection applies an operation to jobs and prints the results.
 func controlSelection(c *cli.Context, jobs core.JobSelection, do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error)) error {
 	return remote.Do(c, func(client *api.Client) error {
-		done, err := inBatches(c, client, jobs, do)
+		done, err := inBatches(c.Context, client, jobs, do)
+		command.WarnAll(c.App.ErrWriter, done.Notes)
 		if err != nil {
 			return err
 		}
@@ -151,7 +152,7 @@ func controlSelection(c *cli.Context, jobs core.JobSelection, do func(context.Co
 }
 
 func inBatches(
-	c *cli.Context, client *api.Client, jobs core.JobSelection,
+	ctx context.Context, client *api.Client, jobs core.JobSelection,
 	do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error),
 ) (done core.Controlled, _ error) {
 	batches := slices.Collect(slices.Chunk(jobs.Refs, controlBatch))
@@ -159,12 +160,12 @@ func inBatches(
 		batches = [][]core.JobRef{nil}
 	}
 	for _, batch := range batches {
-		some, err := do(c.Context, client, core.JobSelection{Refs: batch, Filter: jobs.Filter})
+		some, err := do(ctx, client, core.JobSelection{Refs: batch, Filter: jobs.Filter})
 		if err != nil {
 			return done, err
 		}
 		done.Errors = append(done.Errors, some.Errors...)
-		command.WarnAll(c.App.ErrWriter, some.Notes)
+		done.Notes = append(done.Notes, some.Notes...)
 		done.Changed += some.Changed
 	}
 	return done, nil

@@ -2,6 +2,7 @@ package jobcmd
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -138,60 +139,66 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 	return priority, nil
 }
 
+// basicOptions returns the options of update that every feature level has. Their flags have the usage.
+func basicOptions(c *core.JobChanges, now time.Time) []requestOption {
+	var options []requestOption
+	add := func(name string, set func(string) error) {
+		options = append(options, requestOption{name: name, set: set})
+	}
+	for name, field := range map[string]**string{
+		"job-name": &c.Name, "partition": &c.Partition, "comment": &c.Comment, "account": &c.Account, "qos": &c.QOS,
+		"constraint": &c.Constraint, "nodelist": &c.NodeList, "exclude": &c.Exclude, "reservation": &c.Reservation,
+	} {
+		add(name, into(field, asText))
+	}
+	for name, field := range map[string]**uint32{"nice": &c.Nice, "priority": &c.Priority, "array-limit": &c.MaxAtOnce} {
+		add(name, into(field, func(text string) (uint32, error) {
+			n, err := strconv.ParseUint(text, 10, 32)
+			if err != nil {
+				return 0, fmt.Errorf("invalid value %.80q: use a non-negative whole number", text)
+			}
+			return uint32(n), nil
+		}))
+	}
+	for name, field := range map[string]**time.Time{"begin": &c.Begin, "deadline": &c.End} {
+		add(name, into(field, func(text string) (time.Time, error) {
+			if text == "" {
+				return time.Time{}, nil
+			}
+			return notation.ParseNext(text, now)
+		}))
+	}
+	add("dependency", into(&c.Dependencies, func(text string) (d core.Dependencies, err error) {
+		d.List, d.AnyOf, err = batch.ParseDependencies(text)
+		return d, err
+	}))
+	add("time", into(&c.TimeLimit, func(text string) (time.Duration, error) {
+		limit, _, err := parseTimeChange(text)
+		return limit, err
+	}))
+	return options
+}
+
+// SetChange parses the value of one option of update, such as "time", into changes.
+func SetChange(changes *core.JobChanges, option, text string, now time.Time) error {
+	for _, o := range append(basicOptions(changes, now), requestOptions(changes)...) {
+		if o.name == option {
+			return o.set(text)
+		}
+	}
+	return fmt.Errorf("update has no option %.80q", option)
+}
+
 // jobChanges parses the flags of update.
 func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 	var changes core.JobChanges
-	for name, field := range map[string]**string{
-		"job-name": &changes.Name, "partition": &changes.Partition, "comment": &changes.Comment,
-		"account": &changes.Account, "qos": &changes.QOS, "constraint": &changes.Constraint,
-		"nodelist": &changes.NodeList, "exclude": &changes.Exclude, "reservation": &changes.Reservation,
-	} {
-		if c.IsSet(name) {
-			text := c.String(name)
-			*field = &text
-		}
-	}
-	for name, field := range map[string]**uint32{
-		"nice": &changes.Nice, "priority": &changes.Priority, "array-limit": &changes.MaxAtOnce,
-	} {
-		if !c.IsSet(name) {
+	for _, o := range basicOptions(&changes, now) {
+		if !c.IsSet(o.name) {
 			continue
 		}
-		n, err := strconv.ParseUint(c.String(name), 10, 32)
-		if err != nil {
-			return core.JobChanges{},
-				command.UsageErrorf("%s: --%s: invalid value %.80q: use a non-negative whole number",
-					command.Name(c), name, c.String(name))
+		if err := o.set(c.String(o.name)); err != nil {
+			return core.JobChanges{}, command.UsageErrorf("%s: --%s: %w", command.Name(c), o.name, err)
 		}
-		value := uint32(n)
-		*field = &value
-	}
-	for name, field := range map[string]**time.Time{"begin": &changes.Begin, "deadline": &changes.End} {
-		if !c.IsSet(name) {
-			continue
-		}
-		var at time.Time
-		if text := c.String(name); text != "" {
-			var err error
-			if at, err = notation.ParseNext(text, now); err != nil {
-				return core.JobChanges{}, command.UsageErrorf("%s: --%s: %w", command.Name(c), name, err)
-			}
-		}
-		*field = &at
-	}
-	if c.IsSet("dependency") {
-		list, anyOf, err := batch.ParseDependencies(c.String("dependency"))
-		if err != nil {
-			return core.JobChanges{}, command.UsageErrorf("%s: --dependency: %w", command.Name(c), err)
-		}
-		changes.Dependencies = &core.Dependencies{List: list, AnyOf: anyOf}
-	}
-	if c.IsSet("time") {
-		limit, _, err := parseTimeChange(c.String("time"))
-		if err != nil {
-			return core.JobChanges{}, command.UsageErrorf("%s: --time: %w", command.Name(c), err)
-		}
-		changes.TimeLimit = &limit
 	}
 	if err := parseRequestOptions(c, &changes); err != nil {
 		return core.JobChanges{}, err

@@ -13,15 +13,15 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// requestOption is an option of update that requires feature level 5.
+// requestOption is an option of update.
 type requestOption struct {
 	name, usage string
 	set         func(text string) error
 }
 
+// requestOptions returns the options that require feature level 5.
 func requestOptions(c *core.JobChanges) []requestOption {
 	size := &c.Size
-	asText := func(text string) (string, error) { return text, nil }
 	return []requestOption{
 		{"nodes", "`N` number of nodes, or MIN-MAX", func(text string) error {
 			least, most, ranged := strings.Cut(text, "-")
@@ -65,6 +65,8 @@ func into[T any](field **T, parse func(string) (T, error)) func(string) error {
 		return err
 	}
 }
+
+func asText(text string) (string, error) { return text, nil }
 
 func parseCount(text string) (uint32, error) {
 	n, err := strconv.ParseUint(text, 10, 32)

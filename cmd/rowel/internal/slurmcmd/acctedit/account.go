@@ -74,9 +74,9 @@ func (e *Editor) SetAccount(name string, s Setting) error {
 	return s.apply(func() error {
 		switch s.Key {
 		case "Descr":
-			a.Description = unlessDefault(strings.ToLower(s.Value), a.Description, a.Name)
+			a.Description = s.text(a.Description, a.Name)
 		case "Org":
-			a.Organization = unlessDefault(strings.ToLower(s.Value), a.Organization, Organization(a))
+			a.Organization = s.text(a.Organization, Organization(a))
 		case "ParentName":
 			organization := Organization(a)
 			if err = e.setParent(a, s.Value); Organization(a) != organization && e.existed(a.Name) {
@@ -93,14 +93,6 @@ func (e *Editor) SetAccount(name string, s Setting) error {
 
 func (e *Editor) existed(account string) bool {
 	return len(e.spec.Blocks(core.BlockKey{Kind: core.BlockAccount, Name: account}).Accounts) > 0
-}
-
-// unlessDefault keeps the stored text if the new one only repeats it, or what is shown in its absence.
-func unlessDefault(text, stored, shown string) string {
-	if strings.EqualFold(text, stored) || stored == "" && strings.EqualFold(text, shown) {
-		return stored
-	}
-	return text
 }
 
 // Organization returns an account's organization. Slurm's default is the parent, or the account itself at the top.

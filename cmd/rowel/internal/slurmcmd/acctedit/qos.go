@@ -111,7 +111,7 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 	return s.apply(func() (err error) {
 		switch s.Key {
 		case "Descr":
-			q.Description = unlessDefault(strings.ToLower(s.Value), q.Description, q.Name)
+			q.Description = s.text(q.Description, q.Name)
 		case "Priority":
 			q.Priority, err = s.number()
 		case "Preempt":

@@ -17,6 +17,20 @@ type Setting struct {
 	Sign  string // "+", "-" or empty
 	Value string
 	Text  string // as it was written
+
+	KeepsCase bool // a description or organization is stored as it is, not in lower case
+}
+
+// text returns a description or organization. It keeps the stored one if the value only repeats that, or what is shown
+// in its absence.
+func (s Setting) text(stored, shown string) string {
+	switch {
+	case s.KeepsCase && (stored != "" || s.Value != shown):
+		return s.Value
+	case strings.EqualFold(s.Value, stored) || stored == "" && strings.EqualFold(s.Value, shown):
+		return stored
+	}
+	return strings.ToLower(s.Value)
 }
 
 // apply runs a change, and names the setting in its error.

@@ -13,6 +13,8 @@ import (
 // withoutUsers is the filter of a change that reads no membership.
 var withoutUsers = client.SpecFilter{OnlyUsers: true}
 
+const addingAccounts = "Adding Account(s)"
+
 func (s *session) addAccounts(st statement) error {
 	list := slices.Concat(st.where, st.set)
 	names, clusters := list.take("Name", "Account"), list.take("Cluster")
@@ -20,7 +22,7 @@ func (s *session) addAccounts(st statement) error {
 		return s.usagef("missing name of the account to add")
 	}
 	return s.commit(withoutUsers, nothingAdded, func(t *transaction) error {
-		return cmp.Or(checkCluster(t.spec, clusters...), t.addEach("Adding Account(s)", names, t.AddAccount, t.SetAccount, list))
+		return cmp.Or(checkCluster(t.spec, clusters...), t.addEach(addingAccounts, names, t.AddAccount, t.SetAccount, list))
 	})
 }
 

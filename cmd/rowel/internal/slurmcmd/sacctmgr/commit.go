@@ -2,6 +2,7 @@ package sacctmgr
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"reflect"
@@ -51,6 +52,10 @@ func (t *transaction) run(change func(*transaction) error) error {
 }
 
 func (t *transaction) reportAssociation(heading string, a acctedit.Association) {
+	t.report(heading, t.describe(a))
+}
+
+func (t *transaction) describe(a acctedit.Association) string {
 	a = t.Resolve(a)
 	line := fmt.Sprintf("C = %-10s A = %-20s", t.spec.Slurm.Name(), a.Account)
 	if a.User != "" {
@@ -59,7 +64,7 @@ func (t *transaction) reportAssociation(heading string, a acctedit.Association) 
 	if a.Partition != "" {
 		line += " P = " + a.Partition
 	}
-	t.report(heading, strings.TrimSpace(line))
+	return strings.TrimSpace(line)
 }
 
 func (t *transaction) summary() string {
@@ -97,46 +102,64 @@ var (
 	discarded       = outcome{"Changes Discarded", core.ExitOK}
 )
 
+// committer commits transactions. It needs no terminal.
+type committer struct {
+	to             *client.Client
+	nothing        error                     // the result of a change that reports nothing
+	confirm        func(summary string) bool // nil: none is needed
+	activateBudget func() error
+}
+
 // commit makes a change, after confirmation. It fetches only what the filter selects, unless the change needs more.
-func (s *session) commit(filter client.SpecFilter, nothing outcome, change func(*transaction) error) error {
+func (c committer) commit(ctx context.Context, filter client.SpecFilter, change func(*transaction) error) (*transaction, error) {
 	var t *transaction
 	var plugins []core.PluginUse // before the change
 	confirmed := ""
+	attempt := func(spec *core.ClusterSpec) error {
+		plugins = spec.Plugins
+		t = &transaction{Editor: acctedit.New(spec, filter.OnlyUsers), spec: spec, lines: map[string][]string{}}
+		if err := t.run(change); err != nil || len(t.headings) == 0 && c.nothing != nil {
+			return cmp.Or(err, c.nothing)
+		}
+		if summary := t.summary(); summary != confirmed && c.confirm != nil {
+			if confirmed = summary; !c.confirm(summary) {
+				return discarded
+			}
+		}
+		if t.ActivatesBudget {
+			return c.activateBudget() // the edit is then outdated, and is repeated
+		}
+		if t.OldBudgets() { // first, so that a new account never lacks its budget
+			return replacePlugins(ctx, c.to, plugins, spec.Plugins)
+		}
+		return nil
+	}
+	notes, err := c.to.EditSpec(ctx, filter, attempt)
+	if errors.Is(err, acctedit.ErrPartial) {
+		filter = client.SpecFilter{}
+		notes, err = c.to.EditSpec(ctx, filter, attempt)
+	}
+	if err == nil && !t.OldBudgets() { // last, so that a budget that moves to the specification always holds
+		err = replacePlugins(ctx, c.to, plugins, t.spec.Plugins)
+	}
+	for i := 0; err == nil && i < len(t.Resets); i++ {
+		err = c.to.ResetUsage(ctx, t.Resets[i])
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.Notes = append(t.Notes, notes...)
+	return t, nil
+}
+
+// commit makes a change, and prints its warnings and summary.
+func (s *session) commit(filter client.SpecFilter, nothing outcome, change func(*transaction) error) error {
 	return remote.Do(s.Context, func(to *client.Client) error {
-		attempt := func(spec *core.ClusterSpec) error {
-			plugins = spec.Plugins
-			t = &transaction{Editor: acctedit.New(spec, filter.OnlyUsers), spec: spec, lines: map[string][]string{}}
-			if err := t.run(change); err != nil || len(t.headings) == 0 {
-				return cmp.Or[error](err, nothing)
-			}
-			if summary := t.summary(); summary != confirmed {
-				if confirmed = summary; !s.confirm(summary) {
-					return discarded
-				}
-			}
-			if t.ActivatesBudget {
-				return s.activateBudget() // the edit is then outdated, and is repeated
-			}
-			if t.OldBudgets() { // first, so that a new account never lacks its budget
-				return s.replacePlugins(to, plugins, spec.Plugins)
-			}
-			return nil
-		}
-		notes, err := to.EditSpec(s.ctx(), filter, attempt)
-		if errors.Is(err, acctedit.ErrPartial) {
-			filter = client.SpecFilter{}
-			notes, err = to.EditSpec(s.ctx(), filter, attempt)
-		}
-		if err == nil && !t.OldBudgets() { // last, so that a budget that moves to the specification always holds
-			err = s.replacePlugins(to, plugins, t.spec.Plugins)
-		}
-		for i := 0; err == nil && i < len(t.Resets); i++ {
-			err = to.ResetUsage(s.ctx(), t.Resets[i])
-		}
+		t, err := committer{to, nothing, s.confirm, s.activateBudget}.commit(s.ctx(), filter, change)
 		if err != nil {
 			return err
 		}
-		command.WarnAll(s.App.ErrWriter, append(t.Notes, notes...))
+		command.WarnAll(s.App.ErrWriter, t.Notes)
 		return s.announce(t.summary())
 	})
 }
@@ -160,11 +183,11 @@ func (s *session) announce(summary string) (err error) {
 }
 
 // replacePlugins commits the budgets in the automation's configuration, which an edit cannot carry.
-func (s *session) replacePlugins(to *client.Client, before, after []core.PluginUse) error {
+func replacePlugins(ctx context.Context, to *client.Client, before, after []core.PluginUse) error {
 	if reflect.DeepEqual(before, after) {
 		return nil
 	}
-	spec, seen, err := to.Spec(s.ctx())
+	spec, seen, err := to.Spec(ctx)
 	if err != nil {
 		return err
 	}
@@ -172,6 +195,6 @@ func (s *session) replacePlugins(to *client.Client, before, after []core.PluginU
 		return core.Errorf(core.Conflict, "the plugins changed meanwhile: repeat the command")
 	}
 	spec.Plugins = after
-	_, err = to.ReplaceSpec(s.ctx(), spec, seen, false)
+	_, err = to.ReplaceSpec(ctx, spec, seen, false)
 	return err
 }

@@ -20,45 +20,55 @@ func (s *session) remove(entity string, filter client.SpecFilter, st statement, 
 }
 
 func (s *session) deleteAccounts(st statement) error {
-	return s.remove("accounts", client.SpecFilter{}, st, func(t *transaction, rows []row) error {
-		names := map[string]bool{}
-		for _, r := range rows {
-			names[r.name] = true
-		}
-		return t.deleteAccounts(names)
-	})
+	return s.remove("accounts", client.SpecFilter{}, st, (*transaction).deleteAccountRows)
+}
+
+func (t *transaction) deleteAccountRows(rows []row) error {
+	names := map[string]bool{}
+	for _, r := range rows {
+		names[r.account.Name] = true
+	}
+	return t.deleteAccounts(names)
 }
 
 func (t *transaction) deleteAccounts(names map[string]bool) error {
 	accounts, users, err := t.DeleteAccounts(names)
-	t.report("Deleting accounts...", accounts...)
+	t.report(deletingAccounts, accounts...)
 	t.report(deletingUsers, users...)
 	return err
 }
 
-const deletingUsers = "Deleting users..."
+// The headings of a summary.
+const (
+	deletingAccounts = "Deleting accounts..."
+	deletingUsers    = "Deleting users..."
+	deletingMembers  = "Deleting user associations..."
+	deletingQOS      = "Deleting QOS(s)..."
+)
 
 func (s *session) deleteUsers(st statement) error {
-	return s.remove("users", userFilter(st.where), st, func(t *transaction, rows []row) error {
-		selected := map[acctedit.Association]bool{}
-		for _, r := range rows {
-			if r.association != nil {
-				selected[r.association.key()] = true
-				continue
-			}
-			t.report(deletingUsers, r.name) // they have only a role
-			if err := t.DeleteUsers(r.name); err != nil {
-				return err
-			}
+	return s.remove("users", userFilter(st.where), st, (*transaction).deleteUserRows)
+}
+
+func (t *transaction) deleteUserRows(rows []row) error {
+	selected := map[acctedit.Association]bool{}
+	for _, r := range rows {
+		if r.association != nil {
+			selected[r.association.key()] = true
+			continue
 		}
-		return t.deleteMembers(func(a acctedit.Association) bool { return selected[a] })
-	})
+		t.report(deletingUsers, r.name) // they have only a role
+		if err := t.DeleteUsers(r.name); err != nil {
+			return err
+		}
+	}
+	return t.deleteMembers(func(a acctedit.Association) bool { return selected[a] })
 }
 
 func (t *transaction) deleteMembers(selects func(acctedit.Association) bool) error {
 	gone, err := t.DeleteMembers(func(a acctedit.Association) bool {
 		if selects(a) {
-			t.reportAssociation("Deleting user associations...", a)
+			t.reportAssociation(deletingMembers, a)
 		}
 		return selects(a)
 	})
@@ -67,11 +77,13 @@ func (t *transaction) deleteMembers(selects func(acctedit.Association) bool) err
 }
 
 func (s *session) deleteQOS(st statement) error {
-	return s.remove("qos", client.SpecFilter{}, st, func(t *transaction, rows []row) (err error) {
-		for i := 0; i < len(rows) && err == nil; i++ {
-			t.report("Deleting QOS(s)...", rows[i].name)
-			err = t.DeleteQOS(rows[i].name)
-		}
-		return err
-	})
+	return s.remove("qos", client.SpecFilter{}, st, (*transaction).deleteQOSRows)
+}
+
+func (t *transaction) deleteQOSRows(rows []row) (err error) {
+	for i := 0; i < len(rows) && err == nil; i++ {
+		t.report(deletingQOS, rows[i].name)
+		err = t.DeleteQOS(rows[i].name)
+	}
+	return err
 }

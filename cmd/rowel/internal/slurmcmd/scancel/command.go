@@ -62,7 +62,7 @@ func run(c *cli.Context) error {
 		}
 		var done core.Controlled
 		if !r.nothing {
-			if done, err = r.Apply(c, from, r.refs, r.filter); err != nil {
+			if done, err = r.Apply(c.Context, from, r.refs, r.filter); err != nil {
 				return err
 			}
 		}

@@ -2,6 +2,7 @@ package scancel
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +26,7 @@ type request struct {
 	refs    []jobflag.StepRef
 	filter  core.JobFilter
 	owners  slurmjob.Owners
+	wckeys  []string
 	nothing bool // no job passes the filters
 }
 
@@ -51,15 +53,39 @@ func parseRequest(c *cli.Context) (r *request, err error) {
 		return nil, err
 	}
 	r.nothing = c.IsSet("state") && len(r.filter.States) == 0
-	if c.IsSet("wckey") && c.String("wckey") == "" {
+	if c.IsSet("wckey") && len(command.SplitList(c.String("wckey"))) == 0 {
 		return nil, command.UsageErrorf("scancel: --wckey needs a value")
 	}
 	if len(r.refs) == 0 && (c.NArg() > 0 || r.filter.Empty() && !r.nothing && !c.IsSet("wckey")) {
 		return nil, command.UsageErrorf("scancel: No job identification provided: give job IDs or a filter such as --me")
 	}
+	r.wckeys = command.SplitList(c.String("wckey"))
 	r.owners = r.filter.Users
 	r.filter.Users = r.owners.Names()
 	return r, nil
+}
+
+// Selection is the jobs and steps of a request. The filter's users may be UIDs.
+type Selection struct {
+	Refs   []jobflag.StepRef // none: all jobs that pass the filters
+	Filter core.JobFilter
+	WCKeys []string
+	Lists  bool // the result names each job, also without Refs
+}
+
+// Send cancels or signals the selected jobs. It returns the references to which the result's errors belong.
+func Send(
+	ctx context.Context, to *client.Client, x jobcmd.Cancellation, s Selection,
+) (refs []jobflag.StepRef, done core.Controlled, err error) {
+	r := &request{Cancellation: x, refs: s.Refs, filter: s.Filter, owners: s.Filter.Users, wckeys: s.WCKeys}
+	r.filter.Users = r.owners.Names()
+	if r.filtersLocally() || s.Lists && len(r.refs) == 0 {
+		if err := r.resolve(ctx, to, nil); err != nil || r.nothing {
+			return nil, done, err
+		}
+	}
+	done, err = r.Apply(ctx, to, r.refs, r.filter)
+	return r.refs, done, err
 }
 
 func parseStates(names []string) ([]core.JobState, error) {
@@ -73,28 +99,17 @@ func parseStates(names []string) ([]core.JobState, error) {
 // narrow applies the selection that the controller cannot: UIDs, --wckey and --interactive. For these and for --verbose
 // it replaces the references with those of the matching jobs.
 func (r *request) narrow(c *cli.Context, from *client.Client) error {
-	local := c.IsSet("wckey") || len(r.filter.Users) < len(r.owners)
-	if r.nothing || !local && !c.Bool("interactive") && !c.Bool("verbose") {
+	if r.nothing || !r.filtersLocally() && !c.Bool("interactive") && !c.Bool("verbose") {
 		return nil
 	}
-	jobs, err := from.Jobs(c.Context, client.JobFilter{})
-	if err != nil {
+	var confirm func(jobflag.StepRef, *core.Job) bool
+	if c.Bool("interactive") {
+		answers := bufio.NewScanner(c.App.Reader)
+		confirm = func(ref jobflag.StepRef, j *core.Job) bool { return r.confirm(c, answers, ref, j) }
+	}
+	if err := r.resolve(c.Context, from, confirm); err != nil {
 		return err
 	}
-	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !r.passes(c, j) })
-	if len(r.refs) == 0 {
-		unsignalled := func(j *core.Job) bool { return r.Signal != 0 && !j.State.Allocated() }
-		r.refs = references(slices.DeleteFunc(slices.Clone(jobs), unsignalled))
-	}
-	answers := bufio.NewScanner(c.App.Reader)
-	r.refs = slices.DeleteFunc(r.refs, func(ref jobflag.StepRef) bool {
-		at := slices.IndexFunc(jobs, func(j *core.Job) bool { return jobflag.RefersTo(ref.Job, j) })
-		if at < 0 {
-			return local || c.Bool("interactive")
-		}
-		return c.Bool("interactive") && !r.confirm(c, answers, ref, jobs[at])
-	})
-	r.nothing = len(r.refs) == 0
 	for _, ref := range r.refs {
 		if c.Bool("verbose") && r.Signal == 0 {
 			fmt.Fprintf(c.App.ErrWriter, "scancel: Terminating job %s\n", ref)
@@ -102,6 +117,35 @@ func (r *request) narrow(c *cli.Context, from *client.Client) error {
 			fmt.Fprintf(c.App.ErrWriter, "scancel: Signal %d to job %s\n", r.Signal, ref)
 		}
 	}
+	return nil
+}
+
+func (r *request) filtersLocally() bool {
+	return len(r.wckeys) > 0 || len(r.filter.Users) < len(r.owners)
+}
+
+// resolve replaces the references with those of the matching jobs that confirm, if not nil, accepts.
+func (r *request) resolve(ctx context.Context, from *client.Client, confirm func(jobflag.StepRef, *core.Job) bool) error {
+	jobs, err := from.Jobs(ctx, client.JobFilter{})
+	if err != nil {
+		return err
+	}
+	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !r.passes(j) })
+	named := len(r.refs) > 0
+	if !named {
+		unsignalled := func(j *core.Job) bool { return r.Signal != 0 && !j.State.Allocated() }
+		r.refs = references(slices.DeleteFunc(slices.Clone(jobs), unsignalled))
+	}
+	if named || confirm != nil {
+		r.refs = slices.DeleteFunc(r.refs, func(ref jobflag.StepRef) bool {
+			at := slices.IndexFunc(jobs, func(j *core.Job) bool { return jobflag.RefersTo(ref.Job, j) })
+			if at < 0 {
+				return r.filtersLocally() || confirm != nil
+			}
+			return confirm != nil && !confirm(ref, jobs[at])
+		})
+	}
+	r.nothing = len(r.refs) == 0
 	return nil
 }
 
@@ -125,14 +169,14 @@ func references(jobs []*core.Job) (refs []jobflag.StepRef) {
 	return refs
 }
 
-func (r *request) passes(c *cli.Context, j *core.Job) bool {
+func (r *request) passes(j *core.Job) bool {
 	f, s := r.filter, j.Spec
 	in := func(list []string, values ...string) bool {
 		return len(list) == 0 || slices.ContainsFunc(values, func(value string) bool { return slices.Contains(list, value) })
 	}
 	return r.owners.Own(j) && in(f.Names, s.Name) && in(f.Partitions, s.Partition) && in(f.Accounts, s.Account) &&
 		in(f.QOS, s.QOS) && in(f.Reservations, s.On().Reservation) && in(f.Nodes, view.PlacementNodes(j)...) &&
-		in(command.SplitList(c.String("wckey")), s.On().WCKey) && (len(f.States) == 0 || slices.Contains(f.States, j.State))
+		in(r.wckeys, s.On().WCKey) && (len(f.States) == 0 || slices.Contains(f.States, j.State))
 }
 
 // confirm asks until the answer is yes or no. The end of the input means no.

@@ -161,15 +161,20 @@ func (s *session) native(words ...string) error {
 			return err
 		}
 	}
-	if s.Bool("verbose") {
-		fmt.Fprintln(s.App.ErrWriter, "scontrol: rowel", view.Printable(strings.Join(words, " ")))
-	}
+	s.trace(words...)
 	for _, name := range []string{"address", "patience"} {
 		if s.IsSet(name) {
 			words = append(words, fmt.Sprintf("--%s=%v", name, s.Value(name)))
 		}
 	}
 	return command.Execute(s.App, words)
+}
+
+// trace prints a native command if --verbose is given.
+func (s *session) trace(words ...string) {
+	if s.Bool("verbose") {
+		fmt.Fprintln(s.App.ErrWriter, "scontrol: rowel", view.Printable(strings.Join(words, " ")))
+	}
 }
 
 func (s *session) printf(format string, args ...any) error {

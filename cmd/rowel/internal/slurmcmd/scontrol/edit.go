@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
-	"github.com/rowelhq/rowel/core/cluster"
 )
 
 func takePartition(list *[]assignment) (string, bool) {
@@ -46,32 +46,16 @@ func remove(s *session, args []string) error {
 		return err
 	}
 	if name, found := takeReservation(&list); found && len(list) == 0 {
-		return s.deleteReservation(name)
+		return s.edit(func(e *Editor) error { return e.DeleteReservation(s.ctx(), name) })
 	} else if !found && len(list) == 1 {
 		if name, found := takePartition(&list); found {
-			return s.deletePartition(name)
+			return s.edit(func(e *Editor) error { return e.DeletePartition(s.ctx(), name) })
 		}
 		if names, found := take(&list, "nodename", "node", "nodes"); found {
-			return s.deleteNodes(names)
+			return s.edit(func(e *Editor) error { return e.DeleteNodes(s.ctx(), names) })
 		}
 	}
 	return usagef("delete takes one of PartitionName=NAME, ReservationName=NAME and NodeName=NAMES")
-}
-
-// edit commits what change does to the specification. It is called again if another change comes first.
-func (s *session) edit(change func(*client.Client, *inventory) error) error {
-	return s.connect(func(to *client.Client, _ string) error {
-		nodes, err := to.Nodes(s.ctx(), false)
-		if err != nil {
-			return err
-		}
-		slices.SortFunc(nodes, func(a, b *core.Node) int { return core.CompareHosts(a.Name, b.Name) })
-		notes, err := to.EditSpec(s.ctx(), client.SpecFilter{OnlyUsers: true}, func(spec *core.ClusterSpec) error {
-			return change(to, &inventory{spec.Slurm.Name(), spec, cluster.New(spec), nodes, s.now()})
-		})
-		command.WarnAll(s.App.ErrWriter, notes)
-		return err
-	})
 }
 
 func nodeNames(nodes []*core.Node) (names []string) {
@@ -103,14 +87,14 @@ func (v *inventory) hosts(list string) ([]string, error) {
 	}
 	names, err := core.ExpandHosts(list)
 	if at := slices.IndexFunc(names, func(name string) bool { return !known[name] }); at >= 0 {
-		return nil, refusal("Invalid node name specified", "%w; start its agent first", core.Refuse(core.NotFound, "node_not_found", names[at]))
+		return nil, refusal(slurmerr.InvalidNode, "%w; start its agent first", core.Refuse(core.NotFound, "node_not_found", names[at]))
 	}
 	return names, err
 }
 
 // refusal returns an error that begins with Slurm's text, which scripts match.
-func refusal(slurms, format string, args ...any) error {
-	return fmt.Errorf("%s: %w", slurms, fmt.Errorf(format, args...))
+func refusal(code slurmerr.Code, format string, args ...any) error {
+	return slurmerr.Refusal{Code: code, Err: fmt.Errorf(format, args...)}
 }
 
 // nameList returns a setter's function for a list of names. fold, if not nil, corrects their case.

@@ -2,6 +2,7 @@ package scontrol
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,78 +12,133 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/checkup/localnode"
-	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// updateNodes changes the addresses, features, weight and state of nodes.
-func updateNodes(s *session, names string, list []assignment) error {
+// nodeUpdate is a parsed change of nodes.
+type nodeUpdate struct {
+	state                string // in lower case; "reason" changes only the reason of a drain, and "" nothing
+	reason               string // empty for a state that resumes
+	addresses, hostnames string
+	hasAddresses         bool
+	settings             []assignment // of the specification
+}
+
+func parseNodeUpdate(list []assignment) (u nodeUpdate, _ error) {
 	given, _ := take(&list, "state")
 	reason, hasReason := take(&list, "reason")
 	addresses, hasAddresses := take(&list, "nodeaddr")
 	hostnames, hasHostnames := take(&list, "nodehostname")
-	state := strings.ToLower(given)
+	u = nodeUpdate{strings.ToLower(given), strings.TrimSpace(reason), addresses, hostnames, hasAddresses || hasHostnames, list}
 	switch {
-	case state == "" && !hasReason && !hasAddresses && !hasHostnames && len(list) == 0:
-		return usagef("no changes specified: give a key such as State=RESUME")
-	case isOneOf(state, "resume undrain idle"):
-		reason = ""
-	case state == "cancel_reboot" || powerStates[state] != nil:
-	case state != "" && !isOneOf(state, "drain drained fail down"):
-		return usagef("State=%.40s is not supported: use DRAIN, DOWN, RESUME, POWER_UP, POWER_DOWN, POWER_DOWN_ASAP, "+
+	case u.state == "" && !hasReason && !u.hasAddresses && len(list) == 0:
+		return u, usagef("no changes specified: give a key such as State=RESUME")
+	case isOneOf(u.state, "resume undrain idle"):
+		u.reason = ""
+	case !u.drainsOrResumes() && u.state != "":
+	case u.state != "" && !isOneOf(u.state, "drain drained fail down"):
+		return u, usagef("State=%.40s is not supported: use DRAIN, DOWN, RESUME, POWER_UP, POWER_DOWN, POWER_DOWN_ASAP, "+
 			"POWER_DOWN_FORCE or CANCEL_REBOOT", given)
-	case reason == "" && (state != "" || hasReason):
-		return usagef("You must specify a reason when DOWNING or DRAINING a node: add Reason=TEXT")
+	case u.reason == "" && (u.state != "" || hasReason):
+		return u, usagef("You must specify a reason when DOWNING or DRAINING a node: add Reason=TEXT")
+	case u.state == "" && hasReason:
+		u.state = "reason"
 	}
-	if hasAddresses || hasHostnames {
-		if err := s.setAddresses(names, addresses, hostnames); err != nil {
-			return err
-		}
-	}
-	if len(list) > 0 {
-		if err := s.edit(func(_ *client.Client, v *inventory) error { return v.setNodes(names, list) }); err != nil {
-			return err
-		}
-	}
-	switch {
-	case state == "" && !hasReason:
-		return nil
-	case state == "cancel_reboot":
-		return cancelReboot(s, []string{names})
-	case powerStates[state] != nil:
-		return s.power(state, names, reason)
-	}
-	return s.setNodeState(names, state, reason)
+	return u, nil
 }
 
-// setNodeState resumes nodes if there is no reason. A health check command changes its own node through the agent.
-func (s *session) setNodeState(list, state, reason string) error {
-	if own, err := slurmcli.OwnNode(cmp.Or(list, "-")); err != nil {
+func (u nodeUpdate) drainsOrResumes() bool {
+	return u.state != "" && u.state != "cancel_reboot" && powerRequests[u.state] == ""
+}
+
+// updateNodes handles "update NodeName=". A health check command changes the state of its own node through the agent.
+func updateNodes(s *session, names string, list []assignment) error {
+	u, err := parseNodeUpdate(list)
+	if err != nil {
 		return err
-	} else if own != nil {
-		return localnode.Current().Drain(reason)
 	}
+	var own *core.Node
+	if u.drainsOrResumes() {
+		if own, err = slurmcli.OwnNode(cmp.Or(names, "-")); err != nil {
+			return err
+		}
+	}
+	if own != nil {
+		u.state = ""
+	}
+	if own == nil || u.hasAddresses || len(u.settings) > 0 {
+		err = s.edit(func(e *Editor) error { return e.updateNodes(s.ctx(), names, u) })
+	}
+	if err != nil || own == nil {
+		return err
+	}
+	return localnode.Current().Drain(u.reason)
+}
+
+// UpdateNodes changes the addresses, then the features and weight, and then the state of the nodes in a host list.
+func (e *Editor) UpdateNodes(ctx context.Context, names string, list []Assignment) error {
+	u, err := parseNodeUpdate(list)
+	if err != nil {
+		return err
+	}
+	return e.updateNodes(ctx, names, u)
+}
+
+func (e *Editor) updateNodes(ctx context.Context, names string, u nodeUpdate) error {
+	if u.hasAddresses {
+		if err := e.setAddresses(ctx, names, u.addresses, u.hostnames); err != nil {
+			return err
+		}
+	}
+	if len(u.settings) > 0 {
+		if err := e.editSpec(ctx, func(v *inventory) error { return v.setNodes(names, u.settings) }); err != nil {
+			return err
+		}
+	}
+	switch {
+	case u.state == "":
+		return nil
+	case u.state == "cancel_reboot":
+		return e.Reboot(ctx, names, core.RebootNodes{Cancel: true})
+	case powerRequests[u.state] != "":
+		return e.power(ctx, u.state, names, u.reason)
+	}
+	return e.setNodeState(ctx, names, u.state, u.reason)
+}
+
+// setNodeState resumes nodes if there is no reason.
+func (e *Editor) setNodeState(ctx context.Context, list, state, reason string) error {
 	names, err := core.ExpandHosts(list)
 	if err != nil {
 		return usagef("NodeName: %w", err)
 	}
-	if list == core.AllNodes || state == "" {
-		err = s.withInventory(func(_ *client.Client, v *inventory) (err error) {
-			names, err = v.hosts(list)
-			if state == "" && slices.ContainsFunc(v.nodes, func(n *core.Node) bool { return !n.Drain && slices.Contains(names, n.Name) }) {
-				return usagef("only a drained node has a Reason: add State=DRAIN")
-			}
+	if list == core.AllNodes || state == "reason" {
+		v, err := e.inventory(ctx)
+		if err != nil {
 			return err
-		})
+		}
+		if names, err = v.hosts(list); err != nil {
+			return err
+		}
+		undrained := func(n *core.Node) bool { return !n.Drain && slices.Contains(names, n.Name) }
+		if state == "reason" && slices.ContainsFunc(v.nodes, undrained) {
+			return usagef("only a drained node has a Reason: add State=DRAIN")
+		}
 	}
 	switch {
-	case err != nil:
-		return err
 	case reason == "":
-		return s.native(append([]string{"node", "resume"}, names...)...)
+		e.traceNodes(names, "resume")
+		return e.note(e.Client.Resume(ctx, names))
 	case state == "down":
-		return s.connect(func(to *client.Client, _ string) error { return to.SetDown(s.ctx(), names, reason) })
+		return e.Client.SetDown(ctx, names, reason)
 	}
-	return s.native(append([]string{"node", "drain", "--reason=" + reason}, names...)...)
+	e.traceNodes(names, "drain", "--reason="+reason)
+	return e.Client.Drain(ctx, names, reason)
+}
+
+func (e *Editor) traceNodes(names []string, words ...string) {
+	if e.trace != nil {
+		e.trace(slices.Concat([]string{"node"}, words, names)...)
+	}
 }
 
 // setNodes moves nodes out of the node blocks that name them, and into blocks with their changed settings.
@@ -171,20 +227,20 @@ func changeNode(n *core.NodeSpec, labels map[string]string, changes []assignment
 	return err
 }
 
-// deleteNodes refuses nodes that have jobs, as Slurm does.
-func (s *session) deleteNodes(list string) error {
+// DeleteNodes refuses nodes that have jobs, as Slurm does.
+func (e *Editor) DeleteNodes(ctx context.Context, list string) error {
 	names, err := core.ExpandHosts(list)
 	if err != nil {
 		return usagef("NodeName: %w", err)
 	}
-	return s.withInventory(func(from *client.Client, v *inventory) error {
-		for _, n := range v.nodes {
-			if n.Jobs > 0 && slices.Contains(names, n.Name) {
-				return core.Errorf(core.Conflict, "node %s has jobs: drain it and wait for them to end", n.Name)
-			}
-		}
-		notes, err := from.RemoveNodes(s.ctx(), names, true)
-		command.WarnAll(s.App.ErrWriter, notes)
+	nodes, err := e.Client.Nodes(ctx, false)
+	if err != nil {
 		return err
-	})
+	}
+	for _, n := range nodes {
+		if n.Jobs > 0 && slices.Contains(names, n.Name) {
+			return core.Errorf(core.Conflict, "node %s has jobs: drain it and wait for them to end", n.Name)
+		}
+	}
+	return e.note(e.Client.RemoveNodes(ctx, names, true))
 }

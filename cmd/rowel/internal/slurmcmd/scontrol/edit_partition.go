@@ -2,27 +2,24 @@ package scontrol
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
 )
 
-const (
-	invalidPartition = "Invalid partition name specified"
-
-	// noNodes selects no node. A partition without nodes and selector would have all.
-	noNodes = "no-nodes"
-)
+// noNodes selects no node. A partition without nodes and selector would have all.
+const noNodes = "no-nodes"
 
 func (v *inventory) findPartition(name string) (int, error) {
 	at := slices.IndexFunc(v.spec.Partitions, func(p core.Partition) bool { return p.Name == name })
 	if at < 0 {
-		return at, refusal(invalidPartition, "%w", core.Refuse(core.NotFound, "partition_unknown", name))
+		return at, refusal(slurmerr.InvalidPartition, "%w", core.Refuse(core.NotFound, "partition_unknown", name))
 	}
 	return at, nil
 }
@@ -34,25 +31,40 @@ func (s *session) setPartition(name string, list []assignment, creates bool) err
 	if !creates && len(list) == 1 && list[0].key == "state" && !strings.Contains(name+list[0].value, "-") {
 		return s.native("partition", "state", strings.ToLower(list[0].value), name) // which works at every feature level
 	}
-	return s.edit(func(_ *client.Client, v *inventory) error {
-		at, err := v.findPartition(name)
-		if creates && err == nil {
-			return refusal(invalidPartition, "partition %s already exists; use update", name)
-		} else if creates {
-			// Slurm's default rank is 1 and a specification's is 0. Either way, a new partition outranks none.
-			usual := v.rules.Default()
-			at = len(v.spec.Partitions)
-			v.spec.Partitions = append(v.spec.Partitions,
-				core.Partition{Name: name, Select: noNodes, Tier: min(usual.Tier, 1), Priority: min(usual.Priority, 1)})
-		} else if err != nil {
-			return err
+	return s.edit(func(e *Editor) error { return e.SetPartitions(s.ctx(), Change{name, list, creates}) })
+}
+
+// SetPartitions makes all of the changes, or none.
+func (e *Editor) SetPartitions(ctx context.Context, changes ...Change) error {
+	return e.editSpec(ctx, func(v *inventory) error {
+		for _, c := range changes {
+			if err := v.setPartition(c); err != nil {
+				return err
+			}
 		}
-		return assign(v.partitionSetters(&v.spec.Partitions[at]), list)
+		return nil
 	})
 }
 
-func (s *session) deletePartition(name string) error {
-	return s.edit(func(_ *client.Client, v *inventory) error {
+func (v *inventory) setPartition(c Change) error {
+	at, err := v.findPartition(c.Name)
+	if c.Creates && err == nil {
+		return refusal(slurmerr.InvalidPartition, "partition %s already exists; use update", c.Name)
+	} else if c.Creates {
+		// Slurm's default rank is 1 and a specification's is 0. Either way, a new partition outranks none.
+		usual := v.rules.Default()
+		at = len(v.spec.Partitions)
+		v.spec.Partitions = append(v.spec.Partitions,
+			core.Partition{Name: c.Name, Select: noNodes, Tier: min(usual.Tier, 1), Priority: min(usual.Priority, 1)})
+	} else if err != nil {
+		return err
+	}
+	return assign(v.partitionSetters(&v.spec.Partitions[at]), c.Assignments)
+}
+
+// DeletePartition refuses the default partition.
+func (e *Editor) DeletePartition(ctx context.Context, name string) error {
+	return e.editSpec(ctx, func(v *inventory) error {
 		at, err := v.findPartition(name)
 		if err != nil {
 			return err

@@ -2,13 +2,14 @@ package scontrol
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -16,9 +17,6 @@ import (
 )
 
 const (
-	invalidReservation = "Requested reservation is invalid"
-	invalidTime        = "Invalid time specified"
-
 	unlimitedDuration = 365 * notation.Day // as in Slurm
 	startTolerance    = 10 * time.Minute   // how far in the past a reservation may start
 )
@@ -72,57 +70,82 @@ func (v *inventory) findReservation(name string) int {
 func (v *inventory) takeOut(name string) (r core.Reservation, _ error) {
 	at := v.findReservation(name)
 	if at < 0 {
-		return r, refusal(invalidReservation, "reservation %.80q does not exist", name)
+		return r, refusal(slurmerr.InvalidReservation, "reservation %.80q does not exist", name)
 	}
 	r = v.spec.Reservations[at]
 	v.spec.Reservations = slices.Delete(v.spec.Reservations, at, at+1)
 	return r, nil
 }
 
-func (s *session) deleteReservation(name string) error {
-	return s.edit(func(_ *client.Client, v *inventory) error {
+// DeleteReservation refuses a name that no reservation has.
+func (e *Editor) DeleteReservation(ctx context.Context, name string) error {
+	return e.editSpec(ctx, func(v *inventory) error {
 		_, err := v.takeOut(name)
 		return err
 	})
 }
 
 func (s *session) setReservation(name string, list []assignment, creates bool) error {
-	var b *booking
-	released := false
-	change := func(from *client.Client, v *inventory) (err error) {
-		b = &booking{inventory: v, released: released}
-		if b.jobs, err = from.Jobs(s.ctx(), client.JobFilter{}); err != nil {
-			return err
-		}
-		if creates {
-			b.before.ShortenJobs = true
-			b.purge()
-		} else if b.before, err = v.takeOut(name); err != nil {
-			return err
-		}
-		return b.book(name, list)
-	}
-	err := s.edit(change)
-	if err != nil && core.MessageOf(err).Code() == "feature_level_too_low" {
-		released = true
-		err = s.edit(change)
-	}
+	var names []string
+	err := s.edit(func(e *Editor) (err error) {
+		names, err = e.SetReservations(s.ctx(), Change{name, list, creates})
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	for _, lost := range b.lost {
-		command.Warn(s.App.ErrWriter, "warning: "+lost.Error())
-	}
 	if creates {
-		return s.printf("Reservation created: %s\n", b.r.Name)
+		return s.printf("Reservation created: %s\n", names[0])
 	}
 	return s.printf("Reservation updated.\n")
 }
 
-// purge removes the reservations that have ended and that no job names, as Slurm does.
-func (b *booking) purge() {
+// SetReservations makes all of the changes, or none. It returns the names, which it chooses for those that have none.
+func (e *Editor) SetReservations(ctx context.Context, changes ...Change) (names []string, _ error) {
+	var bookings []*booking
+	released := false
+	change := func(v *inventory) error {
+		jobs, err := e.Client.Jobs(ctx, client.JobFilter{})
+		bookings = nil
+		for i := 0; i < len(changes) && err == nil; i++ {
+			bookings = append(bookings, &booking{inventory: v, jobs: jobs, released: released})
+			err = bookings[i].apply(changes[i], changes)
+		}
+		return err
+	}
+	err := e.editSpec(ctx, change)
+	if err != nil && core.MessageOf(err).Code() == "feature_level_too_low" {
+		released = true
+		err = e.editSpec(ctx, change)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range bookings {
+		names = append(names, b.r.Name)
+		for _, lost := range b.lost {
+			e.Notes = append(e.Notes, "warning: "+lost.Error())
+		}
+	}
+	return names, nil
+}
+
+// apply makes one of the changes of a request.
+func (b *booking) apply(c Change, all []Change) (err error) {
+	if c.Creates {
+		b.before.ShortenJobs = true
+		b.purge(all)
+	} else if b.before, err = b.takeOut(c.Name); err != nil {
+		return err
+	}
+	return b.book(c.Name, c.Assignments)
+}
+
+// purge removes the reservations that have ended and that no job or update names, as Slurm does.
+func (b *booking) purge(changes []Change) {
 	b.spec.Reservations = slices.DeleteFunc(b.spec.Reservations, func(r core.Reservation) bool {
 		return !r.At(b.now).End.After(b.now) &&
+			!slices.ContainsFunc(changes, func(c Change) bool { return c.Name == r.Name && !c.Creates }) &&
 			!slices.ContainsFunc(b.jobs, func(j *core.Job) bool { return j.Spec.On().Reservation == r.Name })
 	})
 }
@@ -147,15 +170,15 @@ func (b *booking) book(name string, list []assignment) error {
 	holders, moves := slices.Concat(r.Accounts, r.Users, r.Groups, r.DenyAccounts, r.DenyUsers), !r.Start.Equal(b.before.Start)
 	switch r.Name, r.End = name, cmp.Or(b.end, r.Start.Add(b.length)); {
 	case b.findReservation(name) >= 0:
-		return refusal("Duplicate reservation name", "reservation %s already exists; use update", name)
+		return refusal(slurmerr.DuplicateReservation, "reservation %s already exists; use update", name)
 	case r.Start.IsZero() || b.length == 0 && b.end.IsZero():
 		return usagef("a reservation needs StartTime, and Duration or EndTime")
 	case len(holders) == 0 && (b.before.Name == "" || !r.Maintenance):
 		return usagef("a reservation needs Users, Groups or Accounts")
 	case moves && b.active(b.before):
-		return refusal("Reservation already started", "only its end can change")
+		return refusal(slurmerr.ReservationStarted, "only its end can change")
 	case moves && !b.shown && r.Start.Before(b.now.Add(-startTolerance)) || !r.End.After(r.Start):
-		return refusal(invalidTime, "a reservation cannot start in the past, and must end after its start")
+		return refusal(slurmerr.InvalidTime, "a reservation cannot start in the past, and must end after its start")
 	}
 	for n := 1; r.Name == "" || b.findReservation(r.Name) >= 0; n++ {
 		r.Name = fmt.Sprint(holders[0], "_", n)

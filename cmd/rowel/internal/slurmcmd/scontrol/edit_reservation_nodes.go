@@ -5,10 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/core"
 )
-
-const nodesBusy = "Requested nodes are busy"
 
 func (b *booking) setNodes(a assignment) error {
 	if b.named = true; strings.EqualFold(a.value, core.AllNodes) {
@@ -113,7 +112,7 @@ func (b *booking) chooseCount(pool []*core.Node, obstacles map[string]error) err
 		}
 	}
 	if len(chosen) < int(b.count) {
-		return refusal(nodesBusy, "only %d of %d nodes are free then; choose a later start, another PartitionName or Flags=IGNORE_JOBS",
+		return refusal(slurmerr.NodesBusy, "only %d of %d nodes are free then; choose a later start, another PartitionName or Flags=IGNORE_JOBS",
 			len(chosen), b.count)
 	}
 	b.r.Nodes = foldHosts(chosen[:b.count])
@@ -132,7 +131,7 @@ func (b *booking) checkLicenses() error {
 		}
 	}
 	if _, enough := b.r.Licenses.From(left); !enough {
-		return refusal("Invalid license specification", "%s cannot be reserved: the licenses that are not reserved then are %s",
+		return refusal(slurmerr.InvalidLicenses, "%s cannot be reserved: the licenses that are not reserved then are %s",
 			b.r.Licenses, cmp.Or(left, "none"))
 	}
 	return nil
@@ -161,7 +160,7 @@ func (b *booking) obstacles(divides bool) map[string]error {
 			continue
 		}
 		for _, p := range j.Placements {
-			why[p.Node] = refusal(nodesBusy, "job %s may still run on %s then; choose a later start or add Flags=IGNORE_JOBS",
+			why[p.Node] = refusal(slurmerr.NodesBusy, "job %s may still run on %s then; choose a later start or add Flags=IGNORE_JOBS",
 				j.DisplayID(), p.Node)
 		}
 	}
@@ -184,7 +183,7 @@ func (b *booking) obstacles(divides bool) map[string]error {
 			if _, divided := parts[name]; divided && divides {
 				continue
 			}
-			why[name] = refusal("Requested reservation overlaps with another reservation", "%s has node %s then; choose other nodes or add Flags=OVERLAP", other.Name, name)
+			why[name] = refusal(slurmerr.ReservationOverlap, "%s has node %s then; choose other nodes or add Flags=OVERLAP", other.Name, name)
 		}
 	}
 	return why

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -165,7 +166,7 @@ func (b *booking) chooseParts(pool []*core.Node, obstacles map[string]error) err
 		}
 	}
 	if len(parts) == 0 {
-		return refusal(nodesBusy, "too few cores or GRES are free then, or some node would get none; "+
+		return refusal(slurmerr.NodesBusy, "too few cores or GRES are free then, or some node would get none; "+
 			"choose other amounts or nodes, a later start or Flags=IGNORE_JOBS")
 	}
 	if !b.given() {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -77,10 +78,10 @@ func TestReservationIsShownAndAcceptedBack(t *testing.T) {
 func TestPartsOfNodesAreNotReservedTwice(t *testing.T) {
 	b := sizedSite()
 	for i, step := range [][2]string{
-		{"Nodes=n1 CoreCnt=3", nodesBusy},
+		{"Nodes=n1 CoreCnt=3", slurmerr.NodesBusy.Name},
 		{"Nodes=n4 TRES=cpu=5,gres/gpu=1,license/matlab=4", ""},
-		{"Nodes=n4 CoreCnt=4", nodesBusy},
-		{"Nodes=n4 TRES=gres/gpu=2", nodesBusy},
+		{"Nodes=n4 CoreCnt=4", slurmerr.NodesBusy.Name},
+		{"Nodes=n4 TRES=gres/gpu=2", slurmerr.NodesBusy.Name},
 		{"Nodes=n4", "overlaps"},
 		{"Licenses=matlab:2", "Invalid license"},
 		{"Nodes=n4 CoreCnt=3", ""},

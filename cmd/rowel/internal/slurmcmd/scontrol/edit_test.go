@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -31,7 +32,7 @@ func assignments(line string) []assignment {
 func TestNodesOfANewReservation(t *testing.T) {
 	for line, want := range map[string]string{
 		"NodeCnt=2":                          "n[3-4]",
-		"NodeCnt=3":                          nodesBusy,
+		"NodeCnt=3":                          slurmerr.NodesBusy.Name,
 		"NodeCnt=3 Flags=ignore_jobs":        "n[1,3-4]",
 		"TRES=node=2 Start=14:30":            "n[1,4]",
 		"NodeCnt=1 Features=big":             "n4",

@@ -2,19 +2,20 @@ package scontrol
 
 import (
 	"cmp"
+	"context"
 	"net/netip"
 	"regexp"
-	"slices"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/clustercmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// powerStates has the words of "rowel node power" for each of Slurm's states.
-var powerStates = map[string][]string{
-	"power_up": {"up"}, "power_down": {"down"}, "power_down_asap": {"down", "--asap"}, "power_down_force": {"down", "--force"},
+// powerRequests has the request for each of Slurm's states.
+var powerRequests = map[string]core.PowerRequest{
+	"power_up": core.PowerUp, "power_down": core.PowerDown, "power_down_asap": core.PowerDownASAP,
+	"power_down_force": core.PowerDownForce,
 }
 
 // power handles "power up|down [asap|force] ALL|NODES [Reason=TEXT]".
@@ -31,55 +32,63 @@ func power(s *session, args []string) error {
 		}
 	}
 	state, list := strings.ToLower(strings.Join(words[:len(words)-1], "_")), words[len(words)-1]
-	if powerStates[state] == nil || state == "power_up" && reason != "" {
+	if powerRequests[state] == "" || state == "power_up" && reason != "" {
 		return usagef(`invalid power request: use "power up NODES" or "power down [asap|force] NODES [Reason=TEXT]"`)
 	}
-	return s.power(state, list, reason)
+	return s.edit(func(e *Editor) error { return e.power(s.ctx(), state, list, reason) })
 }
 
-func (s *session) power(state, list, reason string) error {
-	words := slices.Concat([]string{"node", "power"}, powerStates[state])
-	if reason != "" && state != "power_up" {
-		words = append(words, "--reason="+reason)
-	}
-	err := s.withInventory(func(_ *client.Client, v *inventory) error {
-		names, err := v.hosts(cmp.Or(list, "-"))
-		words = append(words, names...)
-		return err
-	})
+func (e *Editor) power(ctx context.Context, state, list, reason string) error {
+	names, err := e.hosts(ctx, list)
 	if err != nil {
 		return err
 	}
-	return s.native(words...)
+	words := strings.Fields(strings.NewReplacer("down_", "down --", "_", " ").Replace(state))
+	if state == "power_up" {
+		e.traceNodes(names, words...)
+		return e.note(clustercmd.PowerUp(ctx, e.Client, names))
+	}
+	if reason != "" {
+		words = append(words, "--reason="+reason)
+	}
+	e.traceNodes(names, words...)
+	return e.Client.PowerNodes(ctx, core.PowerNodes{Names: names, Request: powerRequests[state], Reason: reason})
+}
+
+// hosts expands a host list or ALL, and refuses an empty one.
+func (e *Editor) hosts(ctx context.Context, list string) ([]string, error) {
+	v, err := e.inventory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return v.hosts(cmp.Or(list, "-"))
 }
 
 // setAddresses stores NodeAddr and NodeHostname. A cloud's ResumeProgram sets them, and must not fail because a node has
 // not registered yet or the cluster is being upgraded.
-func (s *session) setAddresses(list, addresses, hostnames string) error {
-	return s.withInventory(func(to *client.Client, v *inventory) error {
-		names, err := v.hosts(cmp.Or(list, "-"))
-		if err != nil {
-			return err
-		}
-		var change core.PowerNodes
-		if change.Addresses, err = expandAddresses("NodeAddr", addresses, len(names)); err != nil {
-			return err
-		}
-		if change.Hostnames, err = expandAddresses("NodeHostname", hostnames, len(names)); err != nil {
-			return err
-		}
-		if addresses+hostnames == "" {
-			return usagef("NodeAddr and NodeHostname cannot be empty: give the node's name to reset them")
-		}
-		change.Names = names
-		err = to.PowerNodes(s.ctx(), change)
-		unknownRequest := core.KindOf(err) == core.Invalid && core.CodeOf(err) != "node_addresses_invalid" // an older controller's answer
-		if unknownRequest || core.CodeOf(err) == "feature_level_too_low" || core.KindOf(err) == core.NotFound {
-			command.WarnAll(s.App.ErrWriter, []string{"NodeAddr and NodeHostname are not stored: " + err.Error()})
-			return nil
-		}
+func (e *Editor) setAddresses(ctx context.Context, list, addresses, hostnames string) error {
+	names, err := e.hosts(ctx, list)
+	if err != nil {
 		return err
-	})
+	}
+	var change core.PowerNodes
+	if change.Addresses, err = expandAddresses("NodeAddr", addresses, len(names)); err != nil {
+		return err
+	}
+	if change.Hostnames, err = expandAddresses("NodeHostname", hostnames, len(names)); err != nil {
+		return err
+	}
+	if addresses+hostnames == "" {
+		return usagef("NodeAddr and NodeHostname cannot be empty: give the node's name to reset them")
+	}
+	change.Names = names
+	err = e.Client.PowerNodes(ctx, change)
+	unknownRequest := core.KindOf(err) == core.Invalid && core.CodeOf(err) != "node_addresses_invalid" // an older controller's answer
+	if unknownRequest || core.CodeOf(err) == "feature_level_too_low" || core.KindOf(err) == core.NotFound {
+		e.Notes = append(e.Notes, "NodeAddr and NodeHostname are not stored: "+err.Error())
+		return nil
+	}
+	return err
 }
 
 // hostPattern matches one item of a host list.
@@ -99,7 +108,7 @@ func expandAddresses(key, list string, nodes int) (all []string, _ error) {
 		}
 	}
 	if list != "" && len(all) != nodes {
-		return nil, refusal("Invalid node name specified", "%s must have one item for each of the %d nodes", key, nodes)
+		return nil, refusal(slurmerr.InvalidNode, "%s must have one item for each of the %d nodes", key, nodes)
 	}
 	return all, nil
 }

@@ -1,10 +1,10 @@
 package scontrol
 
 import (
+	"context"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // reboot handles "reboot [ASAP] [nextstate=RESUME|DOWN] [reason=TEXT] ALL|NODES".
@@ -35,24 +35,29 @@ func cancelReboot(s *session, args []string) error {
 	return s.reboot(core.RebootNodes{Cancel: true}, args)
 }
 
-// reboot sends a request for the nodes of one host list. ALL leaves out those that are off or rebooting.
 func (s *session) reboot(request core.RebootNodes, lists []string) error {
 	if len(lists) != 1 {
 		return usagef("Missing node list. Specify ALL or one list of nodes")
 	}
-	all := strings.EqualFold(lists[0], "all")
-	if !all {
-		var err error
-		if request.Names, err = core.ExpandHosts(lists[0]); err != nil {
+	return s.edit(func(e *Editor) error { return e.Reboot(s.ctx(), lists[0], request) })
+}
+
+// Reboot sends a request for the nodes of one host list. ALL leaves out those that are off or rebooting.
+func (e *Editor) Reboot(ctx context.Context, list string, request core.RebootNodes) (err error) {
+	if !strings.EqualFold(list, core.AllNodes) {
+		if request.Names, err = core.ExpandHosts(list); err != nil {
 			return usagef("%w", err)
 		}
+		return e.Client.RebootNodes(ctx, request)
 	}
-	return s.withInventory(func(from *client.Client, v *inventory) error {
-		for _, n := range v.nodes {
-			if all && n.Power.State == "" {
-				request.Names = append(request.Names, n.Name)
-			}
+	v, err := e.inventory(ctx)
+	if err != nil {
+		return err
+	}
+	for _, n := range v.nodes {
+		if n.Power.State == "" {
+			request.Names = append(request.Names, n.Name)
 		}
-		return from.RebootNodes(s.Context.Context, request)
-	})
+	}
+	return e.Client.RebootNodes(ctx, request)
 }

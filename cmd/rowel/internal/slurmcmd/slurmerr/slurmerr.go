@@ -31,9 +31,35 @@ var (
 	Unparsable    = Code{9001, "Failure during parsing"}
 )
 
+// The errors of a change of nodes, partitions, reservations or accounting.
 var (
-	invalidPartition = Code{2000, "Invalid partition name specified"}
-	invalidNode      = Code{2018, "Invalid node name specified"}
+	InvalidPartition     = Code{2000, "Invalid partition name specified"}
+	NodesBusy            = Code{2016, "Requested nodes are busy"}
+	InvalidNode          = Code{2018, "Invalid node name specified"}
+	InvalidNodeState     = Code{2028, "Invalid node state specified"}
+	NotSupported         = Code{2036, "Requested operation not supported on this system"}
+	InvalidLicenses      = Code{2048, "Invalid license specification"}
+	InvalidReservation   = Code{2053, "Requested reservation is invalid"}
+	InvalidTime          = Code{2054, "Invalid time specified"}
+	ReservationOverlap   = Code{2058, "Requested reservation overlaps with another reservation"}
+	DuplicateReservation = Code{2082, "Duplicate reservation name"}
+	ReservationStarted   = Code{2104, "Reservation already started"}
+	AmbiguousChange      = Code{9210, "Request matched more than one object to modify"}
+	AmbiguousQuery       = Code{9211, "Request matched more than one object to query"}
+)
+
+// Refusal is an error that a client finds itself. Its text begins with Slurm's, which scripts match.
+type Refusal struct {
+	Code Code
+	Err  error
+}
+
+func (r Refusal) Error() string { return r.Code.Name + ": " + r.Err.Error() }
+
+// Unwrap returns Err.
+func (r Refusal) Unwrap() error { return r.Err }
+
+var (
 	partitionInUse   = Code{2075, "Partition is in use"}
 	reservationInUse = Code{2055, "Requested reservation is in use"}
 )
@@ -41,7 +67,7 @@ var (
 // refusals has the codes for which Slurm has an error. testdata/none.txt lists the others.
 var refusals = map[Code][]core.Code{
 	{11, "Resource temporarily unavailable"}: {core.CodeQueueFull},
-	invalidPartition:                         {"partition_not_found", "partition_not_specified", "partition_unknown"},
+	InvalidPartition:                         {"partition_not_found", "partition_not_specified", "partition_unknown"},
 	AccessDenied: {
 		"admin_comment_denied", "agent_certificate_mismatch", "attend_denied", "call_for_controllers", "call_has_no_rule",
 		"call_not_for_agents", "edit_denied", "feed_denied", "feed_writer_needed", "grant_missing", "job_held_by_operator",
@@ -66,7 +92,7 @@ var refusals = map[Code][]core.Code{
 		"array_element_not_found", "job_has_no_steps", "job_not_array", "job_not_found", "job_private", "step_not_running",
 		"steps_need_upgrade", "component_not_found",
 	},
-	invalidNode:                             {"infeasible_node_name", "node_not_found"},
+	InvalidNode:                             {"infeasible_node_name", "node_not_found"},
 	AlreadyDone:                             {"job_ended_pending"},
 	{2029, "Invalid feature specification"}: {"constraint_invalid", "infeasible_feature"},
 	{2038, "Job dependency problem"}:        {"dependency_invalid", "dependency_job_missing"},
@@ -74,7 +100,7 @@ var refusals = map[Code][]core.Code{
 		"account_not_found", "account_not_in_partition", "partition_denies_account", "partition_lacks_account", "user_has_no_account",
 		"user_not_in_account",
 	},
-	{2048, "Invalid license specification"}: {"license_not_found", "licenses_in_use", "licenses_too_few"},
+	InvalidLicenses: {"license_not_found", "licenses_in_use", "licenses_too_few"},
 	{2050, "Job violates accounting/QOS policy (job submit limit, user's size and/or time limits)"}: {
 		"job_size_limit", "job_size_limit_cores", "job_size_limit_exclusive", "job_size_limit_memory", "job_time_limit", "limit_reached",
 		"components_over_limit", "qos_minimum", "submit_limit_reached", "job_minutes_limit", "job_minutes_need_time", "job_node_limit",
@@ -82,8 +108,8 @@ var refusals = map[Code][]core.Code{
 	},
 	{2051, "Requested time limit is invalid (missing or exceeds some limit)"}: {"deadline_too_early", "partition_time_limit"},
 	{2052, "Access denied to requested reservation"}:                          {"reservation_denied"},
-	{2053, "Requested reservation is invalid"}:                                {"reservation_ended", "reservation_not_found"},
-	reservationInUse: {"reservation_in_use"},
+	InvalidReservation: {"reservation_ended", "reservation_not_found"},
+	reservationInUse:   {"reservation_in_use"},
 	{2066, "Invalid qos specification"}: {
 		"partition_denies_qos", "partition_lacks_qos", "qos_denied_to_account", "qos_denied_to_user", "qos_not_found",
 		"qos_requires_reservation",
@@ -126,7 +152,7 @@ func OfUpdate(err error) Code {
 	switch code := Of(err); code {
 	case AccessDenied:
 		return InvalidUser
-	case invalidPartition, invalidNode, partitionInUse, reservationInUse:
+	case InvalidPartition, InvalidNode, partitionInUse, reservationInUse:
 		return code
 	}
 	return Code{}
