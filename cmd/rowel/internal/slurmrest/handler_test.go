@@ -154,7 +154,7 @@ func testErrors(s site) {
 	s.in(40).get(controller + "ping").want(404)
 	s.in(41).get(database + "ping").want(404)
 	s.get("/slurm/" + anyVersion + "x/ping").want(404)
-	s.send("DELETE", controller+"node/n1", "").want(405)
+	s.send("DELETE", controller+"ping", "").want(405)
 	s.get(controller+"job/999").fails(404, 2017)
 	s.get(controller+"job/x").fails(422, 9000)
 	s.get(controller+"jobs?colour=red").fails(422, 9000)

@@ -3,7 +3,6 @@ package slurmrest
 import (
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
@@ -53,13 +52,6 @@ func record(name string, fields []parameter) object {
 		properties[f.name] = f.kind.schema
 	}
 	return object{"title": name, "type": "object", "properties": properties}
-}
-
-func updateParameters() (all []parameter) {
-	for _, f := range new(update).fields(time.Time{}) {
-		all = append(all, f.parameter)
-	}
-	return all
 }
 
 func schemas() object {

@@ -107,7 +107,7 @@ func routes() []route {
 		read(database+"ping/", "pings", "openapi_slurmdbd_ping_resp", "List the controllers", getDatabasePings).since(42),
 		read(database+"jobs/", "jobs", "openapi_slurmdbd_jobs_resp", "Search the job history", getHistory, historyParameters()...),
 		read(database+"job/{job_id}", "jobs", "openapi_slurmdbd_jobs_resp", "Get a job's history and steps", getHistory),
-	}, accountingRoutes()...)
+	}, slices.Concat(changeRoutes(), accountingRoutes(), databaseRoutes())...)
 }
 
 // findRoute returns the first route for a request, if any, and the methods that the path has.
@@ -147,8 +147,10 @@ func (r route) emptyResult() any {
 	switch r.key {
 	case "", "job_id":
 		return nil
-	case "statistics", "shares":
+	case "statistics", "shares", "slurm_conf", "slurmdbd_conf":
 		return object{}
+	case "added_accounts", "added_users":
+		return ""
 	}
 	return []object{}
 }

@@ -105,9 +105,7 @@ func TestManualListsFieldsAndParameters(t *testing.T) {
 	for _, f := range submitFields() {
 		all = append(all, f.parameter)
 	}
-	for _, f := range new(update).fields(testTime) {
-		all = append(all, f.parameter)
-	}
+	all = append(all, updateParameters()...)
 	for _, p := range all {
 		if !bytes.Contains(page, []byte("`"+p.name+"`")) {
 			t.Errorf("docs/rest-api.md lacks %s", p.name)
@@ -129,11 +127,6 @@ func FuzzJobFields(f *testing.F) {
 		if job, err := submissionOf(fields); err == nil {
 			if s := job.Spec; s.Validate() != nil || s.User != ann.User || s.UID != ann.UID || s.GID != ann.GID || !filepath.IsAbs(s.WorkDir) {
 				t.Errorf("accepted %+v", s)
-			}
-		}
-		if body, err := parseBody([]byte("{" + fields + "}")); err == nil {
-			if u, err := parseUpdate(body, testTime); err == nil && u.Empty() && u.hold == nil {
-				t.Error("accepted an update without effect")
 			}
 		}
 	})

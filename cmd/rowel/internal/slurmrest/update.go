@@ -4,15 +4,39 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
-	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/core"
 )
+
+// jobForm has the options of "rowel update", which scontrol uses too, as keys.
+func jobForm() form {
+	return form{
+		attributes: slices.Concat(
+			attributes(text, `name:job-name comment:comment admin_comment:admin-comment partition:partition account:account
+				qos:qos constraints:constraint reservation:reservation standard_output:output standard_error:error
+				mail_user:mail-user dependency:dependency tres_per_node:gres tres_per_job:gres-per-job
+				tres_per_task:gres-per-task licenses:licenses`),
+			clearing(attributes(hosts, "required_nodes:nodelist excluded_nodes:exclude")),
+			attributes(point, "begin_time:begin deadline:deadline"),
+			attributes(bound, "time_limit:time time_minimum:time-min priority:priority"),
+			attributes(span, "nodes:nodes"),
+			attributes(number, `nice:nice minimum_nodes:nodes maximum_nodes:nodes tasks:ntasks tasks_per_node:ntasks-per-node
+				minimum_cpus:cpus cpus_per_task:cpus-per-task minimum_cpus_per_node:mincpus`),
+			attributes(memory, "memory_per_node:mem memory_per_cpu:mem-per-cpu"),
+			attributes(boolean, "hold requeue:requeue"),
+		),
+		marker: "job_state",
+	}
+}
+
+func updateParameters() []parameter { return jobForm().fields() }
 
 // update is a parsed change of a job.
 type update struct {
@@ -20,119 +44,63 @@ type update struct {
 	hold *bool
 }
 
-// change is a field that an update can have.
-type change struct {
-	parameter
-	set func(string) error
-}
-
-func into[T any](name string, k kind, target **T, parse func(string) (T, error)) change {
-	return change{parameter{name, k}, func(s string) error {
-		value, err := parse(s)
-		*target = &value
-		return err
-	}}
-}
-
-func (u *update) fields(now time.Time) []change {
-	same := func(s string) (string, error) { return s, nil }
-	gres := func(s string) (core.Gres, error) { return core.ParseGres(plainGres(s)) }
-	when := func(s string) (time.Time, error) {
-		if s == "" {
-			return time.Time{}, nil
+func (p *posted) jobUpdate(now time.Time) (u update, failed error) {
+	p.eachChange(func(a attribute, value string) {
+		var err error
+		switch {
+		case a.name == "priority" && (value == "0" || value == infinite): // Slurm's way to hold and release
+			u.hold = new(value == "0")
+		case a.name == "maximum_nodes": // the option has it only beside the minimum
+			var other core.JobChanges
+			err = jobcmd.SetChange(&other, a.key, value, now)
+			u.Size.MaxNodes = other.Size.Nodes
+		case a.name == "requeue":
+			err = jobcmd.SetChange(&u.JobChanges, a.key, map[string]string{"false": "0", "true": "1"}[value], now)
+		default:
+			err = jobcmd.SetChange(&u.JobChanges, a.key, value, now)
 		}
-		return notation.ParseNext(s, now)
+		if err != nil && failed == nil {
+			failed = fmt.Errorf("invalid field %s: %w", a.name, err)
+		}
+	})
+	if p.changed.has("hold") {
+		u.hold = new(p.changed.isTrue("hold"))
 	}
-	size := &u.Size
-	return []change{
-		into("name", text, &u.Name, same), into("comment", text, &u.Comment, same),
-		into("admin_comment", text, &u.AdminComment, same), into("partition", text, &u.Partition, same),
-		into("account", text, &u.Account, same), into("qos", text, &u.QOS, same),
-		into("constraints", text, &u.Constraint, same), into("reservation", text, &u.Reservation, same),
-		into("required_nodes", hosts, &u.NodeList, same), into("excluded_nodes", hosts, &u.Exclude, same),
-		into("standard_output", text, &u.Output, same), into("standard_error", text, &u.Error, same),
-		into("mail_user", text, &u.MailTo, same), into("nice", number, &u.Nice, parseUint32),
-		into("begin_time", point, &u.Begin, when), into("deadline", point, &u.End, when),
-		into("time_limit", bound, &u.TimeLimit, notation.ParseTimeLimit),
-		into("time_minimum", bound, &u.MinTimeSeconds, func(s string) (uint32, error) {
-			limit, err := notation.ParseTimeLimit(s)
-			return uint32(limit / time.Second), err
-		}),
-		into("dependency", text, &u.Dependencies, func(s string) (d core.Dependencies, err error) {
-			d.List, d.AnyOf, err = batch.ParseDependencies(s)
-			return d, err
-		}),
-		{parameter{"priority", bound}, u.setPriority},
-		{parameter{"nodes", span}, u.setNodes},
-		into("hold", boolean, &u.hold, strconv.ParseBool), into("requeue", boolean, &u.Requeue, strconv.ParseBool),
-		into("minimum_nodes", number, &size.Nodes, parseCount), into("maximum_nodes", number, &size.MaxNodes, parseCount),
-		into("tasks", number, &size.Tasks, parseCount), into("tasks_per_node", number, &size.TasksPerNode, parseCount),
-		into("minimum_cpus", number, &size.CPUs, parseCount), into("cpus_per_task", number, &size.CPUsPerTask, parseCount),
-		into("minimum_cpus_per_node", number, &size.CPUsPerNode, parseCount),
-		into("memory_per_node", memory, &size.MemoryMiB, notation.ParseMemory),
-		into("memory_per_cpu", memory, &size.MemPerCPU, notation.ParseMemory),
-		into("tres_per_node", text, &size.Gres, gres), into("tres_per_job", text, &size.GresPerJob, gres),
-		into("tres_per_task", text, &size.GresPerTask, gres), into("licenses", text, &size.Licenses, core.ParseGres),
-	}
+	return u, failed
 }
 
-func parseUint32(s string) (uint32, error) {
-	n, err := strconv.ParseUint(s, 10, 32)
-	return uint32(n), err
-}
-
-func parseCount(s string) (uint32, error) {
-	n, err := parseUint32(s)
-	if err != nil || n == 0 {
-		return 0, fmt.Errorf("expected a positive whole number, got %.80q", s)
+// parseJobUpdate compares a whole record with the job's. Any other body is applied as it is, to all that ref names.
+func (c *call) parseJobUpdate(ref core.JobRef, body object) (*posted, error) {
+	f := jobForm()
+	if body[f.marker] == nil {
+		p, err := c.parseRecord(f, body, nil)
+		if err == nil && len(p.changed) == 0 {
+			err = invalidf("nothing to change: give a field such as time_limit")
+		}
+		return p, err
 	}
-	return n, nil
-}
-
-// setPriority holds the job for 0, and releases it for infinite.
-func (u *update) setPriority(s string) error {
-	if s == "0" || s == infinite {
-		u.hold = new(s == "0")
-		return nil
-	}
-	n, err := parseCount(s)
-	u.Priority = &n
-	return err
-}
-
-func (u *update) setNodes(s string) error {
-	first, last, isRange := strings.Cut(s, "-")
-	least, err := parseCount(first)
-	if u.Size.Nodes = &least; err != nil || !isRange {
-		return err
-	}
-	most, err := parseCount(last)
-	u.Size.MaxNodes = &most
-	return err
-}
-
-func parseUpdate(body object, now time.Time) (*update, error) {
-	u := &update{}
-	fields := u.fields(now)
-	var known []parameter
-	for _, f := range fields {
-		known = append(known, f.parameter)
-	}
-	given, err := parseValues(body, known, "field")
+	jobs, _, err := slurmjob.Fetch(c.Context(), c.client, []core.JobRef{ref})
 	if err != nil {
 		return nil, err
 	}
-	if len(given) == 0 {
-		return nil, errors.New("nothing to change: give a field such as time_limit")
+	records, err := slurmjob.JSON(c.Context(), c.client, slurmjob.Wrap(jobs, c.settings.Name()))
+	if err != nil {
+		return nil, err
 	}
-	for _, f := range fields {
-		if given.has(f.name) {
-			if err := f.set(given.text(f.name)); err != nil {
-				return nil, fmt.Errorf("invalid field %s: %w", f.name, err)
-			}
-		}
+	idOf := func(job object) string { return textOf(job, "job_id") }
+	current, err := c.shown("job_info", records, idOf)
+	if err != nil {
+		return nil, err
 	}
-	return u, nil
+	if current[idOf(body)] == nil {
+		return nil, failf(slurmerr.InvalidJob, "job %s has no record with job_id %.20q: send only the fields to change", ref, idOf(body))
+	}
+	var lacks []string
+	for _, submitted := range submitFields() {
+		lacks = append(lacks, submitted.name)
+	}
+	f.lacks, f.readOnly = strings.Join(except(lacks, "flags"), " "), "*" // a record's flags include its progress
+	return c.parseRecord(f, body, current[idOf(body)])
 }
 
 // updateJob holds the job before the other changes, or releases it after them, so that it cannot start in between.
@@ -148,23 +116,65 @@ func updateJob(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	u, err := parseUpdate(body, c.now)
+	p, err := c.parseJobUpdate(ref.Job, body)
 	if err != nil {
-		return nil, failure{err, slurmerr.InvalidQuery}
+		return nil, err
+	}
+	u, err := p.jobUpdate(c.now)
+	if err != nil {
+		return nil, invalidf("%w", err)
 	}
 	job := core.JobSelection{Refs: []core.JobRef{ref.Job}}
-	outcome := func(done core.Controlled, err error) error {
-		c.warnings = append(c.warnings, done.Notes...)
-		return cmp.Or(err, errors.Join(done.Errors...))
-	}
 	if u.hold != nil && *u.hold {
-		err = outcome(c.client.Hold(c.Context(), job, false))
+		err = c.outcome(c.client.Hold(c.Context(), job, false))
 	}
 	if err == nil && !u.Empty() {
-		err = outcome(c.client.Update(c.Context(), job, u.JobChanges))
+		err = c.outcome(c.client.Update(c.Context(), job, u.JobChanges))
 	}
 	if err == nil && u.hold != nil && !*u.hold {
-		err = outcome(c.client.Release(c.Context(), job))
+		err = c.outcome(c.client.Release(c.Context(), job))
 	}
 	return []object{}, err
+}
+
+// outcome keeps the warnings of a request about jobs, and returns its errors.
+func (c *call) outcome(done core.Controlled, err error) error {
+	c.warnings = append(c.warnings, done.Notes...)
+	return cmp.Or(err, errors.Join(done.Errors...))
+}
+
+// commentFields are the body of a change of the job history. As in sacctmgr, only the admin comment can change.
+func commentFields() []parameter {
+	return []parameter{{"comment", kind{schema: record("", parameters(text, "administrator"))}}}
+}
+
+func commentJobsFields() []parameter {
+	return []parameter{{"job_id_list", list}, {"job_rec", kind{schema: record("job_modify", commentFields())}}}
+}
+
+// commentJobs serves job/ID and jobs of slurmdb.
+func commentJobs(c *call) (any, error) {
+	body, err := c.readBody()
+	if err != nil {
+		return nil, err
+	}
+	if c.name != "" {
+		body = object{"job_id_list": c.name, "job_rec": body}
+	}
+	p, err := c.parseRecord(form{
+		attributes: slices.Concat(attributes(list, "job_id_list"), attributes(text, "job_rec/comment/administrator")),
+		lacks:      "job_rec/comment/job job_rec/comment/system job_rec/derived_exit_code job_rec/extra job_rec/tres job_rec/wckey",
+	}, body, nil)
+	if err != nil {
+		return nil, err
+	}
+	refs, err := jobflag.ParseRefs(p.given["job_id_list"])
+	if err != nil {
+		return nil, invalidf("invalid job ID: %w", err)
+	}
+	if len(refs) == 0 || !p.given.has("job_rec/comment/administrator") {
+		return nil, invalidf("nothing to change: give job IDs and comment/administrator")
+	}
+	changes := core.JobChanges{AdminComment: new(p.given.text("job_rec/comment/administrator"))}
+	return p.given["job_id_list"], c.outcome(c.client.Update(c.Context(), core.JobSelection{Refs: refs}, changes))
 }

@@ -97,12 +97,12 @@ func fetch(ctx context.Context, from *client.Client, r *request) (*database, err
 		return nil, err
 	}
 	status, err := from.Status(ctx)
-	d.host, d.port = leaderAddress(status)
+	d.host, d.port = LeaderAddress(status)
 	return d, err
 }
 
-// leaderAddress returns the leader's API address. The port is "0" if it is unknown.
-func leaderAddress(status *wire.StatusResponse) (host, port string) {
+// LeaderAddress returns the leader's API address. The port is "0" if it is unknown.
+func LeaderAddress(status *wire.StatusResponse) (host, port string) {
 	for _, m := range status.GetMembers() {
 		if m.GetName() == status.GetLeader() {
 			host, port, _ = net.SplitHostPort(m.GetApiAddress())
@@ -120,7 +120,7 @@ func showConfig(c *cli.Context, from *client.Client, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	host, port := leaderAddress(status)
+	host, port := LeaderAddress(status)
 	private := "none"
 	if spec.Rights.OthersJobs != "" {
 		private = "jobs"

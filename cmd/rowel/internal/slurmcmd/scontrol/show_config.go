@@ -2,6 +2,7 @@ package scontrol
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -116,6 +117,16 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		settings[fmt.Sprintf("SlurmctldHost[%d]", i)] = member.GetName()
 	}
 	return settings
+}
+
+// Settings returns the keys and values that "scontrol show config" prints, and the leader's status.
+func Settings(ctx context.Context, from *client.Client, now time.Time) (map[string]string, *wire.StatusResponse, error) {
+	v, err := fetchInventory(ctx, from, client.SpecFilter{OnlyUsers: true}, now)
+	if err != nil {
+		return nil, nil, err
+	}
+	status, err := from.Statistics(ctx)
+	return v.settings(status), status, err
 }
 
 // preemption returns PreemptType and PreemptMode. The mode is that of the first partition or QOS that has one.

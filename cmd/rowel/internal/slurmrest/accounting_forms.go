@@ -1,0 +1,148 @@
+package slurmrest
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+)
+
+// The forms of accounting records have sacctmgr's fields as keys. It refuses those that Rowel lacks, with a remedy.
+
+func accountForm() form {
+	return form{
+		attributes: slices.Concat(
+			attributes(text, "name description:Descr organization:Org"), clearing(attributes(coordinators, "coordinators")),
+		),
+		lacks: "flags", readOnly: "associations",
+	}
+}
+
+func userForm() form {
+	return form{
+		attributes: slices.Concat(
+			attributes(text, "name default/account:DefaultAccount"), attributes(list, "administrator_level:Admin"),
+		),
+		lacks: "old_name flags wckeys default/wckey default/qos", readOnly: "associations coordinators",
+	}
+}
+
+func associationForm() form {
+	return form{
+		attributes: slices.Concat(
+			attributes(text, "account user partition cluster parent_account:ParentName default/qos:DefaultQOS"),
+			attributes(boolean, "is_default"), attributes(nameSet, "qos:QOS"),
+			attributes(bound, `shares_raw:Share priority:Priority min/priority_threshold:MinPrioThres max/jobs/active:MaxJobs
+				max/jobs/total:MaxSubmit max/jobs/accruing:MaxJobsAccrue max/jobs/per/count:GrpJobs
+				max/jobs/per/submitted:GrpSubmit max/jobs/per/accruing:GrpJobsAccrue max/jobs/per/wall_clock:MaxWall
+				max/per/account/wall_clock:GrpWall`),
+			clearing(attributes(amounts, `max/tres/total:GrpTRES max/tres/per/job:MaxTRES max/tres/per/node:MaxTRESPerNode
+				max/tres/group/minutes:GrpTRESMins max/tres/group/active:GrpTRESRunMins max/tres/minutes/per/job:MaxTRESMins
+				max/tres/minutes/total:MaxTRESRunMins`)),
+		),
+		lacks: "comment flags", readOnly: "id lineage accounting", marker: "lineage",
+	}
+}
+
+func qosForm() form {
+	return form{
+		attributes: slices.Concat(
+			attributes(text, "name description:Descr"), attributes(flagSet, "flags preempt/mode:PreemptMode"),
+			clearing(attributes(nameSet, "preempt/list:Preempt")),
+			attributes(decimal, "usage_factor:UsageFactor usage_threshold:UsageThres limits/factor:LimitFactor"),
+			attributes(bound, `priority:Priority preempt/exempt_time:PreemptExemptTime limits/grace_time:GraceTime
+				limits/min/priority_threshold:MinPrioThres limits/max/active_jobs/count:GrpJobs limits/max/jobs/count:GrpSubmit
+				limits/max/active_jobs/accruing:GrpJobsAccrue limits/max/wall_clock/per/qos:GrpWall
+				limits/max/wall_clock/per/job:MaxWall limits/max/jobs/active_jobs/per/account:MaxJobsPA
+				limits/max/jobs/active_jobs/per/user:MaxJobsPU limits/max/jobs/per/account:MaxSubmitPA
+				limits/max/jobs/per/user:MaxSubmitPU limits/max/accruing/per/account:MaxJobsAccruePA
+				limits/max/accruing/per/user:MaxJobsAccruePU`),
+			attributes(amounts, `limits/max/tres/total:GrpTRES limits/max/tres/per/account:MaxTRESPA limits/max/tres/per/job:MaxTRES
+				limits/max/tres/per/node:MaxTRESPerNode limits/max/tres/per/user:MaxTRESPU limits/min/tres/per/job:MinTRES
+				limits/max/tres/minutes/total:GrpTRESMins limits/max/tres/minutes/per/qos:GrpTRESRunMins
+				limits/max/tres/minutes/per/job:MaxTRESMins limits/max/tres/minutes/per/account:MaxTRESRunMinsPA
+				limits/max/tres/minutes/per/user:MaxTRESRunMinsPU`),
+		),
+		readOnly: "id", marker: "id",
+	}
+}
+
+// newAssociationForm is association_condition/association of a request that adds accounts or users.
+func newAssociationForm() form {
+	return form{
+		attributes: slices.Concat(
+			attributes(text, "parent:ParentName defaultqos:DefaultQOS"), attributes(list, "qoslevel:QOS"),
+			attributes(bound, `fairshare:Share priority:Priority minpriothresh:MinPrioThres grpjobs:GrpJobs
+				grpjobsaccrue:GrpJobsAccrue grpsubmitjobs:GrpSubmit grpwall:GrpWall maxjobs:MaxJobs maxjobsaccrue:MaxJobsAccrue
+				maxsubmitjobs:MaxSubmit maxwalldurationperjob:MaxWall`),
+			attributes(amounts, `grptres:GrpTRES grptresmins:GrpTRESMins grptresrunmins:GrpTRESRunMins maxtresperjob:MaxTRES
+				maxtrespernode:MaxTRESPerNode maxtresminsperjob:MaxTRESMins maxtresrunmins:MaxTRESRunMins`),
+		),
+		lacks: "comment",
+	}
+}
+
+// qosFlags has sacctmgr's name for each of the flags in JSON.
+var qosFlags = map[string]string{
+	"DENY_LIMIT": "DenyOnLimit", "OVERRIDE_PARTITION_QOS": "OverPartQOS", "REQUIRED_RESERVATION": "RequiresReservation",
+	"PARTITION_TIME_LIMIT": "PartitionTimeLimit", "PARTITION_MINIMUM_NODE": "PartitionMinNodes", "NO_DECAY": "NoDecay",
+	"PARTITION_MAXIMUM_NODE": "PartitionMaxNodes", "ENFORCE_USAGE_THRESHOLD": "EnforceUsageThreshold",
+	"NO_RESERVE": "NoReserve", "USAGE_FACTOR_SAFE": "UsageFactorSafe",
+}
+
+func setting(path, key, value string) acctedit.Setting {
+	return acctedit.Setting{Key: key, Value: value, Text: "invalid field " + path, KeepsCase: true}
+}
+
+// settings returns sacctmgr's setting for each changed attribute that has a key.
+func (p *posted) settings() (list []acctedit.Setting) {
+	p.eachChange(func(a attribute, value string) {
+		switch {
+		case strings.Contains(a.key, "TRES"):
+			value = p.changedAmounts(a)
+		case a.key == "PreemptExemptTime" && value != infinite:
+			value = notation.Duration(time.Duration(p.changed.number(a.name)) * time.Second)
+		case a.key == "PreemptMode" && (value == "DISABLED" || value == ""):
+			value = "cluster"
+		}
+		if value != "" && value != "Not Set" || isListed(a.key, "Descr Org") ||
+			isListed(a.key, "QOS DefaultQOS Preempt") && p.current.text(a.name) != "" {
+			list = append(list, setting(a.name, a.key, value))
+		}
+	})
+	return list
+}
+
+// changedAmounts returns only the amounts that differ, so that the others stay inherited. A list that replaces the
+// current one also clears those that it lacks.
+func (p *posted) changedAmounts(a attribute) string {
+	items, removed := p.difference(a.name)
+	for i := 0; (p.whole || a.clears) && i < len(removed); i++ {
+		name, _, _ := strings.Cut(removed[i], "=")
+		items = slices.Insert(items, 0, name+"=-1") // a new amount follows
+	}
+	return strings.Join(items, ",")
+}
+
+// qosSettings adds the flags, which replace the current ones unless they include ADD or REMOVE.
+func (p *posted) qosSettings() []acctedit.Setting {
+	added, removed := p.difference("flags")
+	switch given := p.changed["flags"]; {
+	case slices.Contains(given, "NOT_SET"):
+		added, removed = nil, nil
+	case slices.Contains(given, "ADD"):
+		added, removed = except(added, "ADD"), nil
+	case slices.Contains(given, "REMOVE"):
+		added, removed = nil, except(given, "REMOVE")
+	}
+	list := p.settings()
+	for i, flag := range slices.Concat(added, removed) {
+		s := setting("flags", "Flags", cmp.Or(qosFlags[flag], flag))
+		s.Sign = map[bool]string{true: "+", false: "-"}[i < len(added)]
+		list = append(list, s)
+	}
+	return list
+}

@@ -1,0 +1,155 @@
+package slurmrest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
+)
+
+// partitionMemory has the members for memory. Those of one group replace each other.
+const partitionMemory = `defaults/memory_per_cpu:DefMemPerCPU defaults/partition_memory_per_cpu:DefMemPerCPU
+	defaults/partition_memory_per_node:DefMemPerNode maximums/memory_per_cpu:MaxMemPerCPU
+	maximums/partition_memory_per_cpu:MaxMemPerCPU maximums/partition_memory_per_node:MaxMemPerNode`
+
+// partitionFlags has scontrol's key for each of Slurm's flags.
+var partitionFlags = map[string]string{
+	"DEFAULT": "Default", "HIDDEN": "Hidden", "NO_ROOT": "DisableRootJobs", "ROOT_ONLY": "RootOnly", "REQ_RESV": "ReqResv",
+	"LLN": "LLN", "EXCLUSIVE_USER": "ExclusiveUser", "EXC_USER": "ExclusiveUser",
+}
+
+func partitionForm() form {
+	return form{
+		attributes: slices.Concat(
+			attributes(text, `name nodes/configured:Nodes nodes/allowed_allocation:AllocNodes alternate:Alternate
+				accounts/allowed:AllowAccounts accounts/deny:DenyAccounts groups/allowed:AllowGroups qos/allowed:AllowQOS
+				qos/deny:DenyQOS qos/assigned:QOS tres/billing_weights:TRESBillingWeights defaults/job:JobDefaults
+				partition/oversubscribe partition/exclusive`),
+			attributes(bound, `defaults/time:DefaultTime maximums/time:MaxTime maximums/nodes:MaxNodes minimums/nodes:MinNodes
+				maximums/cpus_per_node:MaxCPUsPerNode maximums/over_time_limit:OverTimeLimit grace_time:GraceTime
+				priority/tier:PriorityTier priority/job_factor:PriorityJobFactor`),
+			attributes(number, "maximums/shares maximums/oversubscribe/jobs"),
+			attributes(flagSet, "partition/state:State flags preempt_mode maximums/oversubscribe/flags"),
+			attributes(scalar(memory.schema, parsePartitionMemory), partitionMemory),
+		),
+		lacks:    "node_sets select_type topology cpus/task_binding maximums/cpus_per_socket timeouts suspend_time",
+		readOnly: "cluster cpus/total nodes/total tres/configured", marker: "cpus/total",
+	}
+}
+
+// parsePartitionMemory returns MiB, without the highest bit, by which Slurm marks an amount per CPU.
+func parsePartitionMemory(s string) (string, error) {
+	if s == infinite {
+		return "0", nil
+	}
+	if n, err := strconv.ParseInt(s, 10, 64); err == nil && n < -1 {
+		return strconv.FormatUint(uint64(n)&^(1<<63), 10), nil
+	}
+	if n, err := strconv.ParseUint(s, 10, 64); err == nil {
+		return strconv.FormatUint(n&^(1<<63), 10), nil
+	}
+	return parseMemory(s)
+}
+
+func postPartitions(c *call) (any, error) {
+	lists, err := c.readRecords("partitions")
+	if err != nil {
+		return nil, err
+	}
+	existing, err := scontrol.Partitions(c.Context(), c.client, "", c.now)
+	if err != nil {
+		return nil, err
+	}
+	current, err := c.shown("partition_info", slices.Values(existing), ownName)
+	if err != nil {
+		return nil, err
+	}
+	changes, err := c.changesOf("partitions", lists["partitions"], current, partitionForm(), (*posted).partition, slurmerr.InvalidPartition)
+	if err != nil {
+		return nil, err
+	}
+	// A new default comes before the change that takes the flag from the old one.
+	loses := func(c scontrol.Change) bool {
+		return slices.Contains(c.Assignments, scontrol.Assign("Default", "", "NO"))
+	}
+	changes = slices.Concat(slices.DeleteFunc(slices.Clone(changes), loses),
+		slices.DeleteFunc(changes, func(c scontrol.Change) bool { return !loses(c) }))
+	return nil, c.control(func(e *scontrol.Editor) error { return e.SetPartitions(c.Context(), changes...) })
+}
+
+func (p *posted) partition() (list []scontrol.Assignment, _ error) {
+	set := func(key, value string) { list = append(list, scontrol.Assign(key, "", value)) }
+	p.eachChange(func(a attribute, value string) {
+		switch {
+		case !strings.Contains(a.name, "memory") || value != "0":
+			set(a.key, value)
+		case p.current.number(a.name) > 0: // first, because it also clears the other form
+			list = slices.Insert(list, 0, scontrol.Assign(a.key, "", value))
+		}
+	})
+	if p.changed.has("preempt_mode") {
+		mode := p.changed.text("preempt_mode")
+		if mode == "" || isListed(mode, "DISABLED CLUSTER_GLOBAL") {
+			mode = "OFF"
+		}
+		set("PreemptMode", mode)
+	}
+	added, removed := p.difference("flags")
+	for i := 0; p.whole && i < len(removed); i++ {
+		added = append(added, removed[i]+"_CLEAR")
+	}
+	for _, flag := range added {
+		name, clears := strings.CutSuffix(flag, "_CLEAR")
+		if partitionFlags[name] == "" {
+			return nil, invalidf("invalid field flags: %.80q is not supported: use DEFAULT, HIDDEN, NO_ROOT, ROOT_ONLY or REQ_RESV", flag)
+		}
+		set(partitionFlags[name], map[bool]string{false: "YES", true: "NO"}[clears])
+	}
+	sharing := p.oversubscribe()
+	if exclusive := strings.ToUpper(p.changed.text("partition/exclusive")); exclusive != "" {
+		if !isListed(exclusive, "NO NODE USER") {
+			return nil, invalidf("invalid field partition/exclusive: %.80q is not supported: use NO, NODE or USER", exclusive)
+		}
+		set("ExclusiveUser", map[bool]string{false: "NO", true: "YES"}[exclusive == "USER"])
+		if exclusive == "NODE" {
+			sharing = "EXCLUSIVE"
+		} else if sharing == "" && p.current.text("partition/exclusive") == "NODE" {
+			sharing = "NO"
+		}
+	}
+	if sharing != "" {
+		set("OverSubscribe", sharing)
+	}
+	return list, nil
+}
+
+// oversubscribe returns scontrol's value from whichever of Slurm's three forms has changed, or "".
+func (p *posted) oversubscribe() string {
+	const jobsPath, flagsPath, forceBit = "maximums/oversubscribe/jobs", "maximums/oversubscribe/flags", 1 << 15
+	latest := maps.Clone(p.current)
+	maps.Copy(latest, p.changed)
+	jobs, force := latest.number(jobsPath), slices.Contains(latest[flagsPath], "FORCE")
+	switch {
+	case p.changed.text("partition/oversubscribe") != "":
+		return p.changed.text("partition/oversubscribe")
+	case p.changed.has(jobsPath), p.changed.has(flagsPath) && latest.has(jobsPath):
+	case p.changed.has("maximums/shares"):
+		shares := p.changed.number("maximums/shares")
+		jobs, force = shares&^forceBit, shares&forceBit != 0
+	default:
+		return ""
+	}
+	switch {
+	case jobs == 0:
+		return "EXCLUSIVE"
+	case force:
+		return fmt.Sprint("FORCE:", jobs)
+	case jobs == 1:
+		return "NO"
+	}
+	return fmt.Sprint("YES:", jobs)
+}

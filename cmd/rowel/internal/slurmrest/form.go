@@ -1,0 +1,275 @@
+package slurmrest
+
+import (
+	"encoding/json"
+	"fmt"
+	"iter"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// form describes a record that a request changes. Clients send either the members to change, or all that GET returned,
+// so only the members that differ from the current record count.
+type form struct {
+	attributes []attribute
+	schemas    map[string]string // Slurm's names for nested objects
+
+	// These are space-separated paths.
+	lacks    string // settings that Rowel does not have: accepted only if empty or unchanged
+	readOnly string // ignored with a warning; "*" stands for the other members of the current record
+	marker   string // one member that only a whole record has
+}
+
+// attribute is a member that can be set. Its name is a path, such as max/jobs/active.
+type attribute struct {
+	parameter
+	key    string // of the command; empty if the operation translates the member itself
+	clears bool   // an empty list is a value, and not only in a whole record
+}
+
+// attributes returns those of one kind, from a list of PATH:KEY or PATH.
+func attributes(k kind, pairs string) (all []attribute) {
+	for pair := range strings.FieldsSeq(pairs) {
+		path, key, _ := strings.Cut(pair, ":")
+		all = append(all, attribute{parameter: parameter{path, k}, key: key})
+	}
+	return all
+}
+
+func clearing(all []attribute) []attribute {
+	for i := range all {
+		all[i].clears = true
+	}
+	return all
+}
+
+// fields returns the members of the form, for the API description.
+func (f form) fields() []parameter { return f.fieldsBelow("") }
+
+func (f form) fieldsBelow(prefix string) (all []parameter) {
+	for _, a := range f.attributes {
+		rest, below := strings.CutPrefix(a.name, prefix)
+		name, _, nested := strings.Cut(rest, "/")
+		if !below || slices.ContainsFunc(all, func(p parameter) bool { return p.name == name }) {
+			continue
+		}
+		if nested {
+			a.kind = kind{schema: record(f.schemas[name], f.fieldsBelow(prefix+name+"/"))}
+		}
+		all = append(all, parameter{name, a.kind})
+	}
+	return all
+}
+
+// posted is a parsed record. Its values are by path.
+type posted struct {
+	form
+	given, current, changed values
+	whole                   bool     // it came from GET, so what a list lacks has been removed
+	ignored                 []string // read-only members that differ
+}
+
+// parse compares a record with the current one, which is nil if there is none.
+func (f form) parse(body, current object) (*posted, error) {
+	p := &posted{form: f, given: values{}, current: values{}, changed: values{}, whole: lookUp(body, f.marker) != nil}
+	for _, a := range f.attributes {
+		if old := unwrapNumber(lookUp(current, a.name)); old != nil {
+			if items, err := a.kind.parse(old); err == nil { // GET may use another type
+				p.current[a.name] = append([]string{}, items...)
+			}
+		}
+	}
+	return p, p.walk("", body, current)
+}
+
+// parseRecord is parse with the status of an invalid request, and with warnings.
+func (c *call) parseRecord(f form, body, current object) (*posted, error) {
+	p, err := f.parse(body, current)
+	if err != nil {
+		return nil, invalidf("%w", err)
+	}
+	if len(p.ignored) > 0 {
+		if text := "ignored read-only fields: " + strings.Join(p.ignored, ", "); !slices.Contains(c.warnings, text) {
+			c.warn(text)
+		}
+	}
+	return p, nil
+}
+
+func (p *posted) walk(prefix string, body, current object) error {
+	for _, name := range slices.Sorted(maps.Keys(body)) {
+		path, value, old := prefix+name, unwrapNumber(body[name]), unwrapNumber(current[name])
+		nested, isObject := value.(object)
+		_, isShown := current[name]
+		at := slices.IndexFunc(p.attributes, func(a attribute) bool { return a.name == path })
+		var err error
+		switch {
+		case value == nil, isObject && len(nested) == 0:
+		case reflect.DeepEqual(value, old) && !isObject:
+			if p.current.has(path) {
+				p.given[path] = p.current[path]
+			}
+		case at >= 0:
+			err = p.set(p.attributes[at], value)
+		case isObject && p.hasGroup(path):
+			below, _ := old.(object)
+			err = p.walk(path+"/", nested, below)
+		case isListed(path, p.lacks):
+			if !reflect.DeepEqual(value, old) && (!isBlank(value) || p.whole && !isBlank(old)) {
+				err = fmt.Errorf("unsupported field %q: it cannot be changed in Rowel; leave it out", path)
+			}
+		case isListed(path, p.readOnly), isShown && p.readOnly == "*":
+			if !reflect.DeepEqual(value, old) && !isBlank(value) {
+				p.ignored = append(p.ignored, path)
+			}
+		case !isEmptyList(value):
+			err = fmt.Errorf("unsupported field %.80q: /openapi/v3 lists the supported ones", path)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *posted) set(a attribute, value any) error {
+	if isEmptyList(value) && !p.whole && !a.clears { // generated clients send one for each list that is not set
+		return nil
+	}
+	items, err := a.kind.parse(value)
+	if err != nil {
+		return fmt.Errorf("invalid field %s: %w", a.name, err)
+	}
+	p.given[a.name] = append([]string{}, items...)
+	if !p.current.has(a.name) || !slices.Equal(items, p.current[a.name]) {
+		p.changed[a.name] = p.given[a.name]
+	}
+	return nil
+}
+
+func (f form) hasGroup(path string) bool {
+	return strings.Contains(" "+f.lacks+" "+f.readOnly, " "+path+"/") ||
+		slices.ContainsFunc(f.attributes, func(a attribute) bool { return strings.HasPrefix(a.name, path+"/") })
+}
+
+// eachChange calls use for the changed attributes that have a key, in the order of the form.
+func (p *posted) eachChange(use func(a attribute, value string)) {
+	for _, a := range p.attributes {
+		if a.key != "" && p.changed.has(a.name) {
+			use(a, p.changed.text(a.name))
+		}
+	}
+}
+
+// difference returns the items that a changed list has gained and lost.
+func (p *posted) difference(path string) (added, removed []string) {
+	if !p.changed.has(path) {
+		return nil, nil
+	}
+	return except(p.changed[path], p.current[path]...), except(p.current[path], p.changed[path]...)
+}
+
+func except(list []string, items ...string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(item string) bool { return slices.Contains(items, item) })
+}
+
+func isListed(word, words string) bool { return slices.Contains(strings.Fields(words), word) }
+
+func lookUp(value any, path string) any {
+	for name := range strings.SplitSeq(path, "/") {
+		o, _ := value.(object)
+		value = o[name]
+	}
+	return value
+}
+
+func isEmptyList(value any) bool {
+	items, isList := value.([]any)
+	return isList && len(items) == 0
+}
+
+// isBlank reports whether a value asks for nothing.
+func isBlank(value any) bool {
+	switch v := unwrapNumber(value).(type) {
+	case object:
+		return !slices.ContainsFunc(slices.Collect(maps.Values(v)), func(member any) bool { return !isBlank(member) })
+	case []any:
+		return len(v) == 0
+	case json.Number:
+		n, _ := v.Float64() // infinity if it is out of range
+		return n == 0
+	default:
+		return v == nil || v == "" || v == false || v == infinite
+	}
+}
+
+// recordsIn returns the records of a body that has only those lists, and the members of any response.
+func recordsIn(body object, keys ...string) (map[string][]object, error) {
+	lists := map[string][]object{}
+	for _, key := range slices.Sorted(maps.Keys(body)) {
+		items, isList := body[key].([]any)
+		switch {
+		case body[key] == nil, isListed(key, "meta errors warnings last_update"):
+			continue
+		case !slices.Contains(keys, key):
+			return nil, invalidf("unsupported field %.80q: give %s", key, strings.Join(keys, ", "))
+		case !isList:
+			return nil, invalidf("invalid field %s: expected a list of objects", key)
+		}
+		lists[key] = []object{}
+		for i, item := range items {
+			o, isObject := item.(object)
+			if !isObject {
+				return nil, invalidf("invalid field %s[%d]: expected an object", key, i)
+			}
+			lists[key] = append(lists[key], o)
+		}
+	}
+	if len(lists) == 0 {
+		return nil, invalidf("missing field %s: give a list of objects", keys[0])
+	}
+	return lists, nil
+}
+
+// readRecords is recordsIn for the request's body.
+func (c *call) readRecords(keys ...string) (map[string][]object, error) {
+	body, err := c.readBody()
+	if err != nil {
+		return nil, err
+	}
+	return recordsIn(body, keys...)
+}
+
+// inRecord adds a record's place in the request to an error.
+func inRecord(key string, i int, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s[%d]: %w", key, i, err)
+}
+
+// textOf returns a member that identifies a record, or "".
+func textOf(record object, name string) string {
+	s, _ := scalarText(record[name]) // the form reports an invalid one
+	return s
+}
+
+// shown returns records of a type as a client reads them, by the name that nameOf gives to each.
+func (c *call) shown(_ string, records iter.Seq[object], nameOf func(object) string) (map[string]object, error) {
+	byName := map[string]object{}
+	for record := range records {
+		encoded, err := json.Marshal(record)
+		if err != nil {
+			return nil, err
+		}
+		if record, err = parseBody(encoded); err != nil {
+			return nil, err
+		}
+		byName[nameOf(record)] = record
+	}
+	return byName, nil
+}
+
+func ownName(record object) string { return textOf(record, "name") }
