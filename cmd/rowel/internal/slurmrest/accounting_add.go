@@ -49,6 +49,13 @@ func (c *call) readAddition(f form) (*posted, error) {
 
 // add commits an addition, and returns sacctmgr's summary. Records that exist stay as they are.
 func (c *call) add(p *posted, change func(sacctmgr.Changes) error) (summary string, _ error) {
+	count := 1
+	for name := range strings.FieldsSeq("users accounts partitions") {
+		count *= max(len(p.given[condition+name]), 1)
+		if err := checkCount(count, maxRecords, "associations"); err != nil {
+			return "", err
+		}
+	}
 	filter := client.SpecFilter{OnlyUsers: true, Users: p.given[condition+"users"]}
 	err := c.editAccounting(filter, func(t sacctmgr.Changes) error {
 		err := cmp.Or(t.CheckCluster(p.given[condition+"clusters"]...), change(t))

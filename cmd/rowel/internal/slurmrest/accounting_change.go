@@ -107,8 +107,8 @@ func recordName(r object) string {
 }
 
 func (c *call) stepsOf(key string, records []object) (steps []step, _ error) {
-	if len(records) == 0 {
-		return nil, nil
+	if err := checkCount(len(records), maxRecords, key); err != nil || len(records) == 0 {
+		return nil, err
 	}
 	request, users := []string{key}, strings.Join(usersIn(map[string][]object{key: records}), ",")
 	switch key {
@@ -125,9 +125,10 @@ func (c *call) stepsOf(key string, records []object) (steps []step, _ error) {
 	if err != nil {
 		return nil, err
 	}
+	f := entities[key].form()
 	for i, record := range records {
 		old := current[recordName(record)]
-		p, err := c.parseRecord(entities[key].form(), record, old)
+		p, err := c.parseRecord(f, record, old)
 		if err != nil {
 			return nil, inRecord(key, i, err)
 		}

@@ -21,6 +21,8 @@ func changeAccounts(s site) {
 		want(200, "added_accounts= Adding Account(s)\n  sub\n")
 	s.post(newestDB+"users_association", `{"user": {}, "association_condition": {"users": ["ann"], "accounts": ["lab", "sub"],
 		"association": {"grptres": [{"type": "cpu", "count": 4}, {"type": "gres", "name": "gpu", "count": 1}], "qoslevel": []}}}`).want(200)
+	s.post(newestDB+"users_association", `{"association_condition": {"users": %q, "accounts": %q}}`,
+		strings.Repeat("ann,", 200), strings.Repeat("lab,", 200)).fails(422, 9000)
 	s.post(newestDB+"users", `{"users": [{"name": "bob", "default": {"account": "physics"}}]}`).want(200)
 	s.post(newestDB+"associations", `{"associations": [{"user": "bob", "account": "sub", "is_default": true, "shares_raw": 3}]}`).want(200)
 	s.get(newestDB+"user/bob").want(200, "users.0.default.account=sub")

@@ -101,7 +101,7 @@ func cancelSelection(given values) (s scancel.Selection, err error) {
 	if len(s.Refs)+len(s.WCKeys)+len(given["job_state"]) == 0 && s.Filter.Empty() {
 		return s, invalidf("no job selected: give jobs, or a filter such as user_name")
 	}
-	return s, nil
+	return s, checkCount(len(s.Refs), maxRecords, "jobs")
 }
 
 // cancellation translates signal and flags. KILL, the default, cancels, unless it is only for a job's steps.

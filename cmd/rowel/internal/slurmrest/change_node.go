@@ -83,6 +83,10 @@ func (p *posted) nodeState() (string, error) {
 	if p.whole {
 		added, removed := p.difference("state")
 		flags = except(added, strings.Fields(use+" RESERVED MAINTENANCE NOT_RESPONDING")...)
+		if slices.Contains(added, "NOT_RESPONDING") { // the node has come back since, and must not lose its jobs
+			flags = except(flags, "DOWN")
+			delete(p.changed, "reason")
+		}
 		if len(flags) == 0 && (slices.Contains(removed, "DRAIN") || slices.Contains(removed, "DOWN")) {
 			return "RESUME", nil
 		}

@@ -111,6 +111,9 @@ func reconfigure(c *call) (any, error) {
 func (c *call) changesOf(
 	key string, records []object, current map[string]object, f form, translate func(*posted) ([]scontrol.Assignment, error), unnamed slurmerr.Code,
 ) (changes []scontrol.Change, _ error) {
+	if err := checkCount(len(records), maxBlocks, key); err != nil {
+		return nil, err
+	}
 	for i, record := range records {
 		change := scontrol.Change{Name: ownName(record), Creates: current[ownName(record)] == nil}
 		if change.Name == "" {

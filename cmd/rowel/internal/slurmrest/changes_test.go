@@ -69,6 +69,8 @@ func changeNodes(s site) {
 	s.get(node).want(200, "nodes.0.state=[DOWN]")
 	s.post(node, `{"state": "undrain"}`).want(200)
 	s.get(node).want(200, "nodes.0.state=[IDLE]")
+	s.post(node, "%s", drained.edited("nodes.0", `state=["DOWN", "NOT_RESPONDING"]`)).want(200) // an outdated record
+	s.get(node).want(200, "nodes.0.state=[IDLE]")
 	s.post(node, `{"state": ["DRAIN"]}`).fails(422, 9000)
 	s.post(node, `{"weight": 1, "gres": "gpu:9"}`).fails(422, 9000)
 	s.post(node, `{"wieght": 0}`).fails(422, 9000)
@@ -98,6 +100,7 @@ func changeJobs(s site) {
 	s.post(first, `{"comment": %q, "maximum_nodes": 2, "requeue": true, "environment": [], "nice": {"set": false}}`, awkward).want(200)
 	record := s.get(first).want(200, "jobs.0.comment="+awkward, "jobs.0.max_nodes.number=2", "jobs.0.requeue=true")
 	s.post(first, "%s", record.edited("jobs.0", `time_limit={"set": true, "number": 3}`)).want(200, "warnings=[]")
+	s.post(first, "%s", record.edited("jobs.0", "priority=7", `time_limit=3`, "nice=1")).want(200, "warnings.*.source=[slurm_v0045_post_job]")
 	s.post(first, "%s", record.edited("jobs.0", `wckey="other"`)).fails(422, 9000)
 	s.post(newestDB+"job/"+jobs[0], `{"comment": {"administrator": %q}}`, awkward).want(200, "results=["+jobs[0]+"]")
 	s.post(newestDB+"jobs", `{"job_id_list": [%q], "job_rec": {"wckey": "x"}}`, jobs[0]).fails(422, 9000)

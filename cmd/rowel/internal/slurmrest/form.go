@@ -205,6 +205,19 @@ func isBlank(value any) bool {
 	}
 }
 
+// These bound a request, whose changes are computed before the controller checks the caller's role.
+const (
+	maxRecords = 20_000 // accounting records or jobs
+	maxBlocks  = 500    // partitions or reservations
+)
+
+func checkCount(n, most int, noun string) error {
+	if n > most {
+		return invalidf("too many %s (%d): send at most %d in one request", noun, n, most)
+	}
+	return nil
+}
+
 // recordsIn returns the records of a body that has only those lists, and the members of any response.
 func recordsIn(body object, keys ...string) (map[string][]object, error) {
 	lists := map[string][]object{}

@@ -100,7 +100,12 @@ func (c *call) parseJobUpdate(ref core.JobRef, body object) (*posted, error) {
 		lacks = append(lacks, submitted.name)
 	}
 	f.lacks, f.readOnly = strings.Join(except(lacks, "flags"), " "), "*" // a record's flags include its progress
-	return c.parseRecord(f, body, current[idOf(body)])
+	p, err := c.parseRecord(f, body, current[idOf(body)])
+	if err == nil && p.changed.has("priority") && len(p.changed) > 1 {
+		delete(p.changed, "priority")
+		c.warn("ignored field priority, which changes as a job waits: send it alone to set it")
+	}
+	return p, err
 }
 
 // updateJob holds the job before the other changes, or releases it after them, so that it cannot start in between.
