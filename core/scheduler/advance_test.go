@@ -102,6 +102,11 @@ func TestReservedLicenses(t *testing.T) {
 	c.schedulesAll(s)
 	c.wantNodes("[[n1] [] [n1] []]", a, b, short, own)
 	c.waitsFor(b, core.ReasonLicenses, "by reservation r")
+	free, _ := c.job(a).ExpectedEnd() // of the one license that is not reserved
+	listed := slices.ContainsFunc(s.Estimates(), func(e core.ExpectedStart) bool { return e.Job == b && e.At.Equal(free) })
+	if got := s.Explain(c.job(b)).Expected.At; !listed || !got.Equal(free) {
+		t.Errorf("want a start at %v, got %v and %v", free, got, s.Estimates())
+	}
 	c.end(short)
 	c.pass(30 * time.Minute)
 	c.schedulesAll(s)

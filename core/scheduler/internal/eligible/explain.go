@@ -47,7 +47,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 		e.Expected = a.forecast(job.ID, r)
 		e.Expected.Partition = (&Candidate{Request: *r, Job: job}).OtherPartition()
 	}
-	if r.Count == 0 && waitsForReservation(e.Reason) {
+	if r.Count == 0 && waitsForReservation(e.Reason, e.Coded) {
 		e.Expected = a.afterReservations(job)
 	}
 	return e

@@ -238,7 +238,7 @@ func AfterReservations(scope Scope) (starts []core.ExpectedStart) {
 	a.resetCaches()
 	known, jobs := map[*cohort]core.ExpectedStart{}, 0
 	for job := range scope.Source.Pending() {
-		if !waitsForReservation(job.Reason) || job.Startable() == 0 {
+		if !waitsForReservation(job.Reason, job.Coded) || job.Startable() == 0 {
 			continue
 		}
 		c := alike.of(job.Spec)
@@ -258,16 +258,17 @@ func AfterReservations(scope Scope) (starts []core.ExpectedStart) {
 	return starts
 }
 
-func waitsForReservation(reason core.Reason) bool {
-	return reason == core.ReasonNodesNotAvailable || reason == core.ReasonReservation
+func waitsForReservation(reason core.Reason, message core.Message) bool {
+	return reason == core.ReasonNodesNotAvailable || reason == core.ReasonReservation ||
+		reason == core.ReasonLicenses && message.Code() == "licenses_reserved"
 }
 
-// afterReservations tries a job at the starts and ends of reservations.
+// afterReservations tries a job at the starts and ends of reservations, and when other jobs return its licenses.
 func (a *Assessor) afterReservations(job *core.Job) core.ExpectedStart {
-	defer func(now time.Time) { a.Now = now }(a.Now)
-	next := a.Limits.Rules.NextReservationChange(a.Now)
+	defer func(now time.Time, held cluster.Holdings) { a.Now, a.holdings = now, held }(a.Now, a.Holdings())
+	next := a.advanceTo(a.Now, job)
 	for tries := 0; tries < maxForecastTimes && !next.IsZero(); tries++ {
-		a.Now, next = next, a.Limits.Rules.NextReservationChange(next)
+		next = a.advanceTo(next, job)
 		requests, _ := a.assess(job.Spec)
 		if r := a.earliest(requests); r.Count > 0 {
 			start := a.forecast(job.ID, &r)
@@ -279,4 +280,28 @@ func (a *Assessor) afterReservations(job *core.Job) core.ExpectedStart {
 		}
 	}
 	return core.ExpectedStart{}
+}
+
+// advanceTo sets the time of a forecast, and returns the next one to try. For a job with licenses, holdings end by then.
+func (a *Assessor) advanceTo(now time.Time, job *core.Job) (next time.Time) {
+	a.Now, next = now, a.Limits.Rules.NextReservationChange(now)
+	licenses := job.Spec.On().Licenses.Items()
+	if len(licenses) == 0 {
+		return next
+	}
+	left := cluster.Holdings{}
+	for node, holdings := range a.Holdings() {
+		for _, h := range holdings {
+			if !h.End.IsZero() && !h.End.After(now) {
+				continue
+			}
+			left[node] = append(left[node], h)
+			wanted := slices.ContainsFunc(licenses, func(l core.GresItem) bool { return h.Gres.Count(l.Name) > 0 })
+			if wanted && !h.End.IsZero() && (next.IsZero() || h.End.Before(next)) {
+				next = h.End
+			}
+		}
+	}
+	a.holdings = left
+	return next
 }
