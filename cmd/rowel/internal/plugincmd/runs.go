@@ -36,8 +36,6 @@ type runOutput struct {
 	Input      *string       `json:"input"`      // its standard input; null without --input
 }
 
-var runStates = []core.RunState{core.RunWaiting, core.RunRunning, core.RunRetrying, core.RunFailed, core.RunSkipped}
-
 func pluginRunsCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "runs",
@@ -69,7 +67,7 @@ runs again, and repeats failing ones at once. Both require --id or --state, and 
 
 func pluginRuns(c *cli.Context) error {
 	states, controls := c.StringSlice("state"), c.Bool("skip") || c.Bool("replay")
-	unknown := slices.IndexFunc(states, func(s string) bool { return !slices.Contains(runStates, core.RunState(s)) })
+	unknown := slices.IndexFunc(states, func(s string) bool { return !slices.Contains(view.RunStates(), core.RunState(s)) })
 	switch {
 	case unknown >= 0:
 		return command.UsageErrorf("%s: unknown state %.40q: use waiting, running, retrying, failed or skipped", command.Name(c), states[unknown])
@@ -116,15 +114,12 @@ func selectRuns(c *cli.Context, from *client.Client) ([]core.Run, error) {
 
 // controlRuns skips or replays runs, and returns those to which that applies.
 func controlRuns(c *cli.Context, to *client.Client, runs []core.Run) ([]core.Run, error) {
-	verb, inapplicable := core.SkipRuns, func(run core.Run) bool { return run.Ended != "" }
+	verb := core.SkipRuns
 	if c.Bool("replay") {
-		verb, inapplicable = core.ReplayRuns, func(run core.Run) bool {
-			outdated := run.Power != "" && !c.IsSet("id") // naming one gets the reason
-			return run.State == core.RunWaiting || run.State == core.RunRunning || outdated
-		}
+		verb = core.ReplayRuns
 	}
 	var ids []string
-	runs = slices.DeleteFunc(runs, inapplicable)
+	runs = slices.DeleteFunc(runs, func(run core.Run) bool { return !view.RunAccepts(run, verb, c.IsSet("id")) })
 	for _, run := range runs {
 		ids = append(ids, run.ID)
 	}
