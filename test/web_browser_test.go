@@ -95,6 +95,7 @@ func TestConsoleInChromium(t *testing.T) {
 	w := c.startWeb("", "")
 	_, token := w.token(client.TokenRequest{Name: "admin"})
 	variables := []string{"TOKEN=" + token, "MARKUP=" + markup, "WORK=" + c.dir, "SCREENSHOTS=" + *screenshots}
+	w.prepareClusterPages(token)
 	w.browse("busy.js", variables...)
 	c.replicas[0].kill()
 	c.replicas[1].kill()
@@ -116,7 +117,8 @@ func (w *webServer) pagesWithoutQuorum(token string) (overview string) {
 	for path, pattern := range map[string]string{
 		"/jobs": "lattice-", "/jobs/3": "sweep", "/nodes": "power supply", "/usage": "physics",
 		"/nodes/n1": `Verdicts appear|>healthy<`, // the latter if the survivor was the leader
-		"/plugins":  "not available without a leader",
+		"/timeline": `Planned starts: not available[\s\S]*lattice-`, "/limits": "QOS capped", "/automations": "Runs: not available",
+		"/plugins": "not available without a leader",
 	} {
 		await(path, banner, pattern)
 	}
@@ -144,6 +146,7 @@ func BenchmarkConsole(b *testing.B) {
 	})
 	w := c.startWeb("", "")
 	paths := []string{"/", "/jobs", "/jobs?q=job-%d", "/jobs/2%04d", "/nodes", "/nodes?by=rack", "/nodes/s%04d", "/plugins", "/usage", "/jobs?user=user%d"}
+	paths = append(paths, "/timeline", "/partitions", "/reservations", "/limits", "/automations")
 	open, tokens := make([]string, pages), make([]string, pages)
 	for i := range open {
 		open[i], _, _ = strings.Cut(fmt.Sprintf(paths[i%len(paths)], i), "%!")

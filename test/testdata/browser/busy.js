@@ -31,6 +31,8 @@ const whole = await page.request.get("/jobs/1/output");
 assert.match(whole.headers()["content-type"], /^text\/plain/);
 assert.match(await whole.text(), /^1\n2\n/m);
 
+await import("./cluster.js");
+
 // An update keeps the focus and the typed text.
 await page.keyboard.type("gj");
 await page.waitForURL("/jobs");

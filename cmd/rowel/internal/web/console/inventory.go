@@ -30,6 +30,14 @@ type amount struct{ Used, Total float64 }
 
 func (a *amount) add(b amount) { a.Used, a.Total = a.Used+b.Used, a.Total+b.Total }
 
+// share returns the used part, or -1 if there is nothing to use.
+func (a amount) share() float64 {
+	if a.Total == 0 {
+		return -1
+	}
+	return a.Used / a.Total
+}
+
 func (t *totals) add(n *node) {
 	t.Count, t.Unavailable = t.Count+1, t.Unavailable+n.Unavailable
 	t.CPUs.add(n.CPUs)
@@ -101,6 +109,14 @@ type inventory struct {
 	Partitions []*group
 	Labels     map[string]bool
 	States     map[string]int
+}
+
+// partition returns the nodes of a partition, which may be none.
+func (all *inventory) partition(name string) *group {
+	if at := slices.IndexFunc(all.Partitions, func(g *group) bool { return g.Name == name }); at >= 0 {
+		return all.Partitions[at]
+	}
+	return &group{Name: name}
 }
 
 func (r *request) nodes() (*inventory, error) {

@@ -30,6 +30,8 @@ type nodesPage struct {
 	Map    []mapGroup
 	Named  bool
 	Hidden int // groups
+
+	Reservations reservations
 }
 
 type mapGroup struct {
@@ -46,12 +48,23 @@ func nodeList(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	reserved, err := r.reservations()
+	if err != nil {
+		return nil, err
+	}
+	var only *reservation
+	if name := r.Param("reservation"); name != "" {
+		if only, err = reserved.named(name); err != nil {
+			return nil, err
+		}
+	}
 	state, label, within, matches := r.Param("state"), r.Param("by"), r.Param("in"), r.search()
 	found := slices.DeleteFunc(slices.Clone(all.nodes), func(n *node) bool {
 		hasState := state == "" || state == n.Status || state == "unavailable" && n.Unavailable > 0
-		return !hasState || !matches(n.text) || within != "" && !slices.Contains(n.groupsOf(label), within)
+		outside := within != "" && !slices.Contains(n.groupsOf(label), within) || only != nil && !only.has(n.Name)
+		return !hasState || !matches(n.text) || outside
 	})
-	page, cells := &nodesPage{All: all, Named: len(found) <= maxNamed}, 0
+	page, cells := &nodesPage{All: all, Named: len(found) <= maxNamed, Reservations: reserved}, 0
 	for _, g := range groupBy(found, label) {
 		switch {
 		case within != "" && g.Name != within:
@@ -64,8 +77,20 @@ func nodeList(r *request) (any, error) {
 		}
 	}
 	slices.SortStableFunc(found, func(a, b *node) int { return b.Unavailable - a.Unavailable })
-	page.Nodes, page.Pager = paginate(r, found)
-	return page, nil
+	page.Nodes, page.Pager, err = sortedPage(r, found, nodeKeys)
+	return page, err
+}
+
+var nodeKeys = sortKeys[*node]{
+	"name": func(nodes []*node) func(a, b int) int {
+		return func(a, b int) int { return core.CompareHosts(nodes[a].Name, nodes[b].Name) }
+	},
+	"state":      by(func(n *node) string { return n.Status }),
+	"partitions": by(func(n *node) string { return strings.Join(n.Partitions, ",") }),
+	"cpus":       by(func(n *node) float64 { return n.CPUs.share() }),
+	"gpus":       by(func(n *node) float64 { return n.GPUs.share() }),
+	"memory":     by(func(n *node) float64 { return n.Memory.share() }),
+	"reason":     by(func(n *node) string { return n.Why() }),
 }
 
 // fill returns the measure that shades the cells.
@@ -109,6 +134,8 @@ type nodePage struct {
 	Node   *node
 	Detail *client.NodeDetail
 	Jobs   []*core.Job
+
+	Reservations reservations
 }
 
 func nodeDetail(r *request) (any, error) {
@@ -126,7 +153,11 @@ func nodeDetail(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := &nodePage{Node: newNode(detail.Node, cluster.New(spec)), Detail: detail}
+	reserved, err := r.reservations()
+	if err != nil {
+		return nil, err
+	}
+	page := &nodePage{Node: newNode(detail.Node, cluster.New(spec)), Detail: detail, Reservations: reserved.On(name)}
 	page.Jobs, page.Pager = paginate(r, detail.Jobs)
 	return page, nil
 }

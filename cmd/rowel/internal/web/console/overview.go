@@ -22,7 +22,7 @@ type overviewPage struct {
 	Period string
 	Plots  []plot
 
-	Reservations []core.Reservation // their present or next occurrences, by start
+	Reservations reservations
 }
 
 type controllers struct {
@@ -53,9 +53,7 @@ func overview(r *request) (any, error) {
 		r.Notes = append(r.Notes, "Nodes: "+err.Error())
 		return page, nil
 	}
-	if spec, err := r.spec(); err == nil { // r.nodes has read it
-		page.Reservations = upcoming(spec.Reservations, r.Now)
-	}
+	page.Reservations, _ = r.reservations() // r.nodes has read the specification
 	report, period, err := r.report("1h")
 	if core.KindOf(err) == core.Invalid {
 		return nil, err
@@ -68,16 +66,6 @@ func overview(r *request) (any, error) {
 		newPlot("Pending jobs", "warn", report.GetWaiting(), 0),
 	}
 	return page, nil
-}
-
-func upcoming(all []core.Reservation, now time.Time) (list []core.Reservation) {
-	for _, r := range all {
-		if r = r.At(now); r.End.After(now) {
-			list = append(list, r)
-		}
-	}
-	slices.SortStableFunc(list, func(a, b core.Reservation) int { return a.Start.Compare(b.Start) })
-	return list
 }
 
 func (r *request) controllers() (controllers, error) {
@@ -166,6 +154,16 @@ func (c *console) clusterRoutes() routes {
 		"GET /plugins":      c.page("plugins", pluginList),
 		"GET /usage":        c.page("usage", usage),
 
+		"GET /timeline":            c.page("timeline", timeline),
+		"GET /partitions":          c.page("partitions", partitionList),
+		"GET /partitions/{name}":   c.page("partition", partitionDetail),
+		"GET /reservations":        c.page("reservations", reservationList),
+		"GET /reservations/{name}": c.page("reservation", reservationDetail),
+		"GET /limits":              c.page("limits", limitList),
+		"GET /automations":         c.page("runs", runList),
+		"GET /automations/actions": c.page("actions", actionList),
+
+		"POST /automations/{action}":  c.action(changeRuns),
 		"POST /nodes/{name}/{action}": c.action(changeNode),
 		"POST /plugins/{action}":      c.action(changePlugin),
 	}

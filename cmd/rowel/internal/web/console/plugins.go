@@ -37,14 +37,8 @@ func pluginList(r *request) (any, error) {
 		page.Shadow, errs[0] = c.ShadowReport(ctx)
 		page.Findings, errs[1] = c.ShadowFindings(ctx)
 		page.History, errs[2] = c.PluginEvents(ctx, "", maxPluginEvents)
-		actions := client.AuditFilter{Limit: maxPluginEvents}
-		for _, p := range list.Plugins {
-			if p.Kind == core.PluginAutomation {
-				actions.Users = append(actions.Users, "plugin:"+p.Name)
-			}
-		}
-		if r.Caller.Role >= core.RoleAdmin && len(actions.Users) > 0 {
-			page.Actions, errs[3] = c.Audit(ctx, actions)
+		if r.Caller.Role >= core.RoleAdmin {
+			page.Actions, errs[3] = latestActions(ctx, c, list, maxPluginEvents)
 		}
 		return page, cmp.Or(errs[:]...)
 	}), nil

@@ -65,10 +65,27 @@ func usage(r *request) (any, error) {
 		rows = append(rows, usageRow{FairShare: cluster.FairShare{Payer: cluster.Payer{Account: name}}, Sum: sums[name]})
 	}
 	page := &usagePage{Period: period, Total: report.GetAll()}
-	page.Rows, page.Pager = paginate(r, slices.DeleteFunc(rows, func(row usageRow) bool {
+	rows = slices.DeleteFunc(rows, func(row usageRow) bool {
 		return account != "" && row.Account != account || !matches(strings.ToLower(row.Account+" "+row.User))
-	}))
-	return page, nil
+	})
+	page.Rows, page.Pager, err = sortedPage(r, rows, usageKeys)
+	return page, err
+}
+
+var usageKeys = sortKeys[usageRow]{
+	"account": by(func(row usageRow) string { return row.Account + " " + row.User }),
+	"jobs":    by(func(row usageRow) float64 { return float64(row.Sum.GetJobs()) }),
+	"cpus":    by(func(row usageRow) float64 { return float64(row.Sum.GetCpuSeconds()) }),
+	"gpus":    by(func(row usageRow) float64 { return float64(row.Sum.GetGpuSeconds()) }),
+	"share":   by(func(row usageRow) float64 { return row.Part }),
+	"usage":   by(func(row usageRow) float64 { return row.PartUsed }),
+	"budget": by(func(row usageRow) float64 {
+		fullest := -1.0
+		for _, b := range row.Budgets {
+			fullest = max(fullest, b.share())
+		}
+		return fullest
+	}),
 }
 
 func (r *request) budgets() (map[string][]budget, error) {

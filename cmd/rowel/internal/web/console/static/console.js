@@ -19,10 +19,13 @@ const outputState = document.getElementById("output-state");
 if (output && outputState) followOutput(output, outputState);
 
 /** @type {Record<string, string>} */
-const shortcuts = { go: "/", gj: "/jobs", gn: "/nodes", gp: "/plugins", gu: "/usage" };
+const shortcuts = {
+  go: "/", gj: "/jobs", gt: "/timeline", gn: "/nodes", gq: "/partitions", gr: "/reservations", gl: "/limits", gu: "/usage",
+  gp: "/plugins", ga: "/automations",
+};
 let lastKey = "";
 addEventListener("keydown", (event) => {
-  if (event.ctrlKey || event.metaKey || event.altKey || document.activeElement?.matches("input, select")) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || document.activeElement?.matches("input, select, textarea")) return;
   const search = document.querySelector("input[type=search]");
   if (event.key === "/" && search instanceof HTMLInputElement) {
     event.preventDefault();
