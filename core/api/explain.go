@@ -54,11 +54,7 @@ func (s jobService) Expected(ctx context.Context, request *connect.Request[wire.
 	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Expected,
 		func(ctx context.Context, _ identity, _ *wire.ExpectedRequest) (*wire.ExpectedResponse, error) {
 			answer, view, sight := &wire.ExpectedResponse{}, s.server.config.View(), s.server.sightOf(ctx)
-			expected := s.server.config.Forecast.Expected
-			if estimator, ok := s.server.config.Forecast.(interface{ Estimates() []core.ExpectedStart }); ok {
-				expected = estimator.Estimates
-			}
-			for _, start := range expected() {
+			for _, start := range s.server.expectedStarts() {
 				if job := view.Job(start.Job); job == nil || sight.look([]*core.Job{job}) != nil {
 					continue
 				}
@@ -66,4 +62,11 @@ func (s jobService) Expected(ctx context.Context, request *connect.Request[wire.
 			}
 			return answer, nil
 		})
+}
+
+func (s *Server) expectedStarts() []core.ExpectedStart {
+	if estimator, ok := s.config.Forecast.(interface{ Estimates() []core.ExpectedStart }); ok {
+		return estimator.Estimates()
+	}
+	return s.config.Forecast.Expected()
 }

@@ -29,7 +29,7 @@ import (
 
 // noWrites matches the methods that change nothing for a user: reads, streams, and messages whose senders retransmit
 // them and whose receivers deduplicate.
-var noWrites = regexp.MustCompile(`QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|Priorities|Logs|Status|Events|` +
+var noWrites = regexp.MustCompile(`QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
 	`Limits|Shares|Show|Fetch|Save|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents)$|HistoryService/`)
 
 // What populate creates.

@@ -78,10 +78,12 @@ var rights = map[string]right{
 	wireconnect.QueueImportServiceTestProcedure: {does: "import pending jobs", takes: core.RoleAdmin},
 	wireconnect.QueueImportServiceMoveProcedure: {does: "import pending jobs", takes: core.RoleAdmin},
 
-	wireconnect.NodeServiceListProcedure:        {does: "list nodes", takes: core.RoleViewer},
-	wireconnect.NodeServiceGetProcedure:         {does: "show a node", takes: core.RoleViewer},
-	wireconnect.NodeServiceDrainProcedure:       {does: "drain nodes", takes: core.RoleOperator},
-	wireconnect.NodeServiceResumeProcedure:      {does: "resume nodes", takes: core.RoleOperator},
+	wireconnect.NodeServiceListProcedure:            {does: "list nodes", takes: core.RoleViewer},
+	wireconnect.NodeServiceGetProcedure:             {does: "show a node", takes: core.RoleViewer},
+	wireconnect.NodeServiceDrainProcedure:           {does: "drain nodes", takes: core.RoleOperator},
+	wireconnect.NodeServiceResumeProcedure:          {does: "resume nodes", takes: core.RoleOperator},
+	wireconnect.JobChangeServiceLastChangeProcedure: {does: "show when the job list changed", takes: core.RoleViewer},
+
 	wireconnect.NodePowerServiceRebootProcedure: {does: "reboot nodes", takes: core.RoleOperator},
 
 	wireconnect.AutomationServicePowerProcedure:       {does: "power nodes up and down", takes: core.RoleOperator},

@@ -166,6 +166,7 @@ type Server struct {
 
 	forwarders  forwarders
 	checkIns    checkIns
+	changes     changeClock
 	refusals    refusalLog
 	revocations revocationWatch
 	upgraded    upgradedStreams
@@ -220,6 +221,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewJobServiceHandler(jobService{s}, options...))
 	mux.Handle(wireconnect.NewNodeServiceHandler(nodeService{s}, options...))
 	mux.Handle(wireconnect.NewSpecEditServiceHandler(specEditService{s}, options...))
+	mux.Handle(wireconnect.NewJobChangeServiceHandler(jobChangeService{s}, options...))
 	mux.Handle(wireconnect.NewNodePowerServiceHandler(nodePowerService{s}, options...))
 	mux.Handle(wireconnect.NewAutomationServiceHandler(automationService{s}, options...))
 	mux.Handle(wireconnect.NewQueueImportServiceHandler(queueImportService{s, new(importLease)}, options...))

@@ -2685,6 +2685,110 @@ func (x *RuleCount) GetExamples() []string {
 	return nil
 }
 
+type LastChangeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LastChangeRequest) Reset() {
+	*x = LastChangeRequest{}
+	mi := &file_core_wire_api_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LastChangeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LastChangeRequest) ProtoMessage() {}
+
+func (x *LastChangeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LastChangeRequest.ProtoReflect.Descriptor instead.
+func (*LastChangeRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
+}
+
+type LastChangeResponse struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	UnchangedSince int64                  `protobuf:"varint,1,opt,name=unchanged_since,json=unchangedSince,proto3" json:"unchanged_since,omitempty"` // Unix seconds on the leader's clock; the last change was before it
+	Cursor         int64                  `protobuf:"varint,2,opt,name=cursor,proto3" json:"cursor,omitempty"`                                       // a list that is read after this call is current while its cursor is at least unchanged_since
+	Edition        string                 `protobuf:"bytes,3,opt,name=edition,proto3" json:"edition,omitempty"`                                      // opaque; lists with the same edition and viewer are equal
+	Viewer         string                 `protobuf:"bytes,4,opt,name=viewer,proto3" json:"viewer,omitempty"`                                        // opaque; the caller's identity and role
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *LastChangeResponse) Reset() {
+	*x = LastChangeResponse{}
+	mi := &file_core_wire_api_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LastChangeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LastChangeResponse) ProtoMessage() {}
+
+func (x *LastChangeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LastChangeResponse.ProtoReflect.Descriptor instead.
+func (*LastChangeResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *LastChangeResponse) GetUnchangedSince() int64 {
+	if x != nil {
+		return x.UnchangedSince
+	}
+	return 0
+}
+
+func (x *LastChangeResponse) GetCursor() int64 {
+	if x != nil {
+		return x.Cursor
+	}
+	return 0
+}
+
+func (x *LastChangeResponse) GetEdition() string {
+	if x != nil {
+		return x.Edition
+	}
+	return ""
+}
+
+func (x *LastChangeResponse) GetViewer() string {
+	if x != nil {
+		return x.Viewer
+	}
+	return ""
+}
+
 type ExpectedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2693,7 +2797,7 @@ type ExpectedRequest struct {
 
 func (x *ExpectedRequest) Reset() {
 	*x = ExpectedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2809,7 @@ func (x *ExpectedRequest) String() string {
 func (*ExpectedRequest) ProtoMessage() {}
 
 func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2822,7 @@ func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedRequest.ProtoReflect.Descriptor instead.
 func (*ExpectedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
 }
 
 type ExpectedResponse struct {
@@ -2730,7 +2834,7 @@ type ExpectedResponse struct {
 
 func (x *ExpectedResponse) Reset() {
 	*x = ExpectedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2742,7 +2846,7 @@ func (x *ExpectedResponse) String() string {
 func (*ExpectedResponse) ProtoMessage() {}
 
 func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2755,7 +2859,7 @@ func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedResponse.ProtoReflect.Descriptor instead.
 func (*ExpectedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ExpectedResponse) GetStarts() []*ExpectedStart {
@@ -2777,7 +2881,7 @@ type ExpectedStart struct {
 
 func (x *ExpectedStart) Reset() {
 	*x = ExpectedStart{}
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2789,7 +2893,7 @@ func (x *ExpectedStart) String() string {
 func (*ExpectedStart) ProtoMessage() {}
 
 func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +2906,7 @@ func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedStart.ProtoReflect.Descriptor instead.
 func (*ExpectedStart) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExpectedStart) GetJob() uint64 {
@@ -2845,7 +2949,7 @@ type PrioritiesRequest struct {
 
 func (x *PrioritiesRequest) Reset() {
 	*x = PrioritiesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2857,7 +2961,7 @@ func (x *PrioritiesRequest) String() string {
 func (*PrioritiesRequest) ProtoMessage() {}
 
 func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2870,7 +2974,7 @@ func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesRequest.ProtoReflect.Descriptor instead.
 func (*PrioritiesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PrioritiesRequest) GetIds() []uint64 {
@@ -2912,7 +3016,7 @@ type PrioritiesResponse struct {
 
 func (x *PrioritiesResponse) Reset() {
 	*x = PrioritiesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2924,7 +3028,7 @@ func (x *PrioritiesResponse) String() string {
 func (*PrioritiesResponse) ProtoMessage() {}
 
 func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2937,7 +3041,7 @@ func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesResponse.ProtoReflect.Descriptor instead.
 func (*PrioritiesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PrioritiesResponse) GetJobs() []*JobPriority {
@@ -2971,7 +3075,7 @@ type JobPriority struct {
 
 func (x *JobPriority) Reset() {
 	*x = JobPriority{}
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2983,7 +3087,7 @@ func (x *JobPriority) String() string {
 func (*JobPriority) ProtoMessage() {}
 
 func (x *JobPriority) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2996,7 +3100,7 @@ func (x *JobPriority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobPriority.ProtoReflect.Descriptor instead.
 func (*JobPriority) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *JobPriority) GetJob() *Job {
@@ -3029,7 +3133,7 @@ type Factors struct {
 
 func (x *Factors) Reset() {
 	*x = Factors{}
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3041,7 +3145,7 @@ func (x *Factors) String() string {
 func (*Factors) ProtoMessage() {}
 
 func (x *Factors) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3054,7 +3158,7 @@ func (x *Factors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Factors.ProtoReflect.Descriptor instead.
 func (*Factors) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Factors) GetBase() uint32 {
@@ -3120,7 +3224,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3132,7 +3236,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3145,7 +3249,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListNodesRequest) GetStale() bool {
@@ -3203,7 +3307,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3215,7 +3319,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3228,7 +3332,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -3277,7 +3381,7 @@ type NodeLoad struct {
 
 func (x *NodeLoad) Reset() {
 	*x = NodeLoad{}
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3393,7 @@ func (x *NodeLoad) String() string {
 func (*NodeLoad) ProtoMessage() {}
 
 func (x *NodeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3406,7 @@ func (x *NodeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
 func (*NodeLoad) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *NodeLoad) GetLoadAverage() float64 {
@@ -3329,7 +3433,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3445,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3458,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -3387,7 +3491,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3503,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3516,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -3485,7 +3589,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3497,7 +3601,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3614,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DrainRequest) GetNames() []string {
@@ -3556,7 +3660,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3672,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3685,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 type RebootNodesRequest struct {
@@ -3597,7 +3701,7 @@ type RebootNodesRequest struct {
 
 func (x *RebootNodesRequest) Reset() {
 	*x = RebootNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3609,7 +3713,7 @@ func (x *RebootNodesRequest) String() string {
 func (*RebootNodesRequest) ProtoMessage() {}
 
 func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3622,7 +3726,7 @@ func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesRequest.ProtoReflect.Descriptor instead.
 func (*RebootNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RebootNodesRequest) GetNames() []string {
@@ -3668,7 +3772,7 @@ type RebootNodesResponse struct {
 
 func (x *RebootNodesResponse) Reset() {
 	*x = RebootNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3680,7 +3784,7 @@ func (x *RebootNodesResponse) String() string {
 func (*RebootNodesResponse) ProtoMessage() {}
 
 func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3693,7 +3797,7 @@ func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesResponse.ProtoReflect.Descriptor instead.
 func (*RebootNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 type PowerNodesRequest struct {
@@ -3709,7 +3813,7 @@ type PowerNodesRequest struct {
 
 func (x *PowerNodesRequest) Reset() {
 	*x = PowerNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3721,7 +3825,7 @@ func (x *PowerNodesRequest) String() string {
 func (*PowerNodesRequest) ProtoMessage() {}
 
 func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3734,7 +3838,7 @@ func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodesRequest.ProtoReflect.Descriptor instead.
 func (*PowerNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PowerNodesRequest) GetNames() []string {
@@ -3780,7 +3884,7 @@ type PowerNodesResponse struct {
 
 func (x *PowerNodesResponse) Reset() {
 	*x = PowerNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3792,7 +3896,7 @@ func (x *PowerNodesResponse) String() string {
 func (*PowerNodesResponse) ProtoMessage() {}
 
 func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3805,7 +3909,7 @@ func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodesResponse.ProtoReflect.Descriptor instead.
 func (*PowerNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 type ListRunsRequest struct {
@@ -3819,7 +3923,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3831,7 +3935,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3844,7 +3948,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ListRunsRequest) GetAutomation() string {
@@ -3877,7 +3981,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3889,7 +3993,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3902,7 +4006,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListRunsResponse) GetRuns() []*CommandRun {
@@ -3923,7 +4027,7 @@ type CommandRun struct {
 
 func (x *CommandRun) Reset() {
 	*x = CommandRun{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3935,7 +4039,7 @@ func (x *CommandRun) String() string {
 func (*CommandRun) ProtoMessage() {}
 
 func (x *CommandRun) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3948,7 +4052,7 @@ func (x *CommandRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandRun.ProtoReflect.Descriptor instead.
 func (*CommandRun) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CommandRun) GetCall() *CommandCall {
@@ -3982,7 +4086,7 @@ type ControlRunsRequest struct {
 
 func (x *ControlRunsRequest) Reset() {
 	*x = ControlRunsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3994,7 +4098,7 @@ func (x *ControlRunsRequest) String() string {
 func (*ControlRunsRequest) ProtoMessage() {}
 
 func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4007,7 +4111,7 @@ func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRunsRequest.ProtoReflect.Descriptor instead.
 func (*ControlRunsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ControlRunsRequest) GetVerb() string {
@@ -4032,7 +4136,7 @@ type ControlRunsResponse struct {
 
 func (x *ControlRunsResponse) Reset() {
 	*x = ControlRunsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4044,7 +4148,7 @@ func (x *ControlRunsResponse) String() string {
 func (*ControlRunsResponse) ProtoMessage() {}
 
 func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4057,7 +4161,7 @@ func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRunsResponse.ProtoReflect.Descriptor instead.
 func (*ControlRunsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 type ResumeRequest struct {
@@ -4069,7 +4173,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4081,7 +4185,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4094,7 +4198,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -4113,7 +4217,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4125,7 +4229,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4138,7 +4242,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -4158,7 +4262,7 @@ type RemoveNodesRequest struct {
 
 func (x *RemoveNodesRequest) Reset() {
 	*x = RemoveNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4170,7 +4274,7 @@ func (x *RemoveNodesRequest) String() string {
 func (*RemoveNodesRequest) ProtoMessage() {}
 
 func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4183,7 +4287,7 @@ func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RemoveNodesRequest) GetNames() []string {
@@ -4209,7 +4313,7 @@ type RemoveNodesResponse struct {
 
 func (x *RemoveNodesResponse) Reset() {
 	*x = RemoveNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4221,7 +4325,7 @@ func (x *RemoveNodesResponse) String() string {
 func (*RemoveNodesResponse) ProtoMessage() {}
 
 func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4234,7 +4338,7 @@ func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RemoveNodesResponse) GetNotes() []string {
@@ -4254,7 +4358,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4266,7 +4370,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4279,7 +4383,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -4309,7 +4413,7 @@ type CallerStatus struct {
 
 func (x *CallerStatus) Reset() {
 	*x = CallerStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4321,7 +4425,7 @@ func (x *CallerStatus) String() string {
 func (*CallerStatus) ProtoMessage() {}
 
 func (x *CallerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4334,7 +4438,7 @@ func (x *CallerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallerStatus.ProtoReflect.Descriptor instead.
 func (*CallerStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CallerStatus) GetUid() uint32 {
@@ -4408,7 +4512,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4420,7 +4524,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4433,7 +4537,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -4640,7 +4744,7 @@ type ResetStatisticsRequest struct {
 
 func (x *ResetStatisticsRequest) Reset() {
 	*x = ResetStatisticsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[71]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4652,7 +4756,7 @@ func (x *ResetStatisticsRequest) String() string {
 func (*ResetStatisticsRequest) ProtoMessage() {}
 
 func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[71]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4665,7 +4769,7 @@ func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsRequest.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
 }
 
 type ResetStatisticsResponse struct {
@@ -4676,7 +4780,7 @@ type ResetStatisticsResponse struct {
 
 func (x *ResetStatisticsResponse) Reset() {
 	*x = ResetStatisticsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[72]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4688,7 +4792,7 @@ func (x *ResetStatisticsResponse) String() string {
 func (*ResetStatisticsResponse) ProtoMessage() {}
 
 func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[72]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4701,7 +4805,7 @@ func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsResponse.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
 }
 
 // ControllerStatistics holds one controller's counters since its process started, or since they were reset.
@@ -4726,7 +4830,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[73]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4738,7 +4842,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[73]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4751,7 +4855,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -4856,7 +4960,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[74]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +4972,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[74]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +4985,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -4915,7 +5019,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[75]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4927,7 +5031,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[75]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4940,7 +5044,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -4966,7 +5070,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[76]
+	mi := &file_core_wire_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4978,7 +5082,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[76]
+	mi := &file_core_wire_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4991,7 +5095,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -5016,7 +5120,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[77]
+	mi := &file_core_wire_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5028,7 +5132,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[77]
+	mi := &file_core_wire_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5041,7 +5145,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -5112,7 +5216,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[78]
+	mi := &file_core_wire_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5124,7 +5228,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[78]
+	mi := &file_core_wire_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5137,7 +5241,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{78}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -5430,7 +5534,13 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\tRuleCount\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x14\n" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12\x1a\n" +
-	"\bexamples\x18\x03 \x03(\tR\bexamples\"\x11\n" +
+	"\bexamples\x18\x03 \x03(\tR\bexamples\"\x13\n" +
+	"\x11LastChangeRequest\"\x87\x01\n" +
+	"\x12LastChangeResponse\x12'\n" +
+	"\x0funchanged_since\x18\x01 \x01(\x03R\x0eunchangedSince\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\x03R\x06cursor\x12\x18\n" +
+	"\aedition\x18\x03 \x01(\tR\aedition\x12\x16\n" +
+	"\x06viewer\x18\x04 \x01(\tR\x06viewer\"\x11\n" +
 	"\x0fExpectedRequest\"C\n" +
 	"\x10ExpectedResponse\x12/\n" +
 	"\x06starts\x18\x01 \x03(\v2\x17.rowel.v1.ExpectedStartR\x06starts\"\x81\x01\n" +
@@ -5679,7 +5789,10 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\aExplain\x12\x18.rowel.v1.ExplainRequest\x1a\x19.rowel.v1.ExplainResponse\x12A\n" +
 	"\bExpected\x12\x19.rowel.v1.ExpectedRequest\x1a\x1a.rowel.v1.ExpectedResponse\x12G\n" +
 	"\n" +
-	"Priorities\x12\x1b.rowel.v1.PrioritiesRequest\x1a\x1c.rowel.v1.PrioritiesResponse2\x81\x02\n" +
+	"Priorities\x12\x1b.rowel.v1.PrioritiesRequest\x1a\x1c.rowel.v1.PrioritiesResponse2[\n" +
+	"\x10JobChangeService\x12G\n" +
+	"\n" +
+	"LastChange\x12\x1b.rowel.v1.LastChangeRequest\x1a\x1c.rowel.v1.LastChangeResponse2\x81\x02\n" +
 	"\vNodeService\x12?\n" +
 	"\x04List\x12\x1a.rowel.v1.ListNodesRequest\x1a\x1b.rowel.v1.ListNodesResponse\x12:\n" +
 	"\x03Get\x12\x18.rowel.v1.GetNodeRequest\x1a\x19.rowel.v1.GetNodeResponse\x128\n" +
@@ -5712,7 +5825,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),           // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),            // 1: rowel.v1.GivenOptions
@@ -5755,172 +5868,174 @@ var (
 		(*ExplainRequest)(nil),          // 38: rowel.v1.ExplainRequest
 		(*ExplainResponse)(nil),         // 39: rowel.v1.ExplainResponse
 		(*RuleCount)(nil),               // 40: rowel.v1.RuleCount
-		(*ExpectedRequest)(nil),         // 41: rowel.v1.ExpectedRequest
-		(*ExpectedResponse)(nil),        // 42: rowel.v1.ExpectedResponse
-		(*ExpectedStart)(nil),           // 43: rowel.v1.ExpectedStart
-		(*PrioritiesRequest)(nil),       // 44: rowel.v1.PrioritiesRequest
-		(*PrioritiesResponse)(nil),      // 45: rowel.v1.PrioritiesResponse
-		(*JobPriority)(nil),             // 46: rowel.v1.JobPriority
-		(*Factors)(nil),                 // 47: rowel.v1.Factors
-		(*ListNodesRequest)(nil),        // 48: rowel.v1.ListNodesRequest
-		(*ListNodesResponse)(nil),       // 49: rowel.v1.ListNodesResponse
-		(*NodeLoad)(nil),                // 50: rowel.v1.NodeLoad
-		(*GetNodeRequest)(nil),          // 51: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),         // 52: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),            // 53: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),           // 54: rowel.v1.DrainResponse
-		(*RebootNodesRequest)(nil),      // 55: rowel.v1.RebootNodesRequest
-		(*RebootNodesResponse)(nil),     // 56: rowel.v1.RebootNodesResponse
-		(*PowerNodesRequest)(nil),       // 57: rowel.v1.PowerNodesRequest
-		(*PowerNodesResponse)(nil),      // 58: rowel.v1.PowerNodesResponse
-		(*ListRunsRequest)(nil),         // 59: rowel.v1.ListRunsRequest
-		(*ListRunsResponse)(nil),        // 60: rowel.v1.ListRunsResponse
-		(*CommandRun)(nil),              // 61: rowel.v1.CommandRun
-		(*ControlRunsRequest)(nil),      // 62: rowel.v1.ControlRunsRequest
-		(*ControlRunsResponse)(nil),     // 63: rowel.v1.ControlRunsResponse
-		(*ResumeRequest)(nil),           // 64: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),          // 65: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),      // 66: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),     // 67: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),           // 68: rowel.v1.StatusRequest
-		(*CallerStatus)(nil),            // 69: rowel.v1.CallerStatus
-		(*StatusResponse)(nil),          // 70: rowel.v1.StatusResponse
-		(*ResetStatisticsRequest)(nil),  // 71: rowel.v1.ResetStatisticsRequest
-		(*ResetStatisticsResponse)(nil), // 72: rowel.v1.ResetStatisticsResponse
-		(*ControllerStatistics)(nil),    // 73: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),          // 74: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),           // 75: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),          // 76: rowel.v1.EventsResponse
-		(*Event)(nil),                   // 77: rowel.v1.Event
-		(*PolicyStatus)(nil),            // 78: rowel.v1.PolicyStatus
-		nil,                             // 79: rowel.v1.AssociationUsage.SecondsEntry
-		nil,                             // 80: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                             // 81: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                             // 82: rowel.v1.StatusResponse.JobsEntry
-		nil,                             // 83: rowel.v1.StatusResponse.NodesEntry
-		nil,                             // 84: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),              // 85: rowel.v1.Submission
-		(*CodedMessage)(nil),            // 86: rowel.v1.CodedMessage
-		JobState(0),                     // 87: rowel.v1.JobState
-		(*Job)(nil),                     // 88: rowel.v1.Job
-		(*JobRef)(nil),                  // 89: rowel.v1.JobRef
-		(*Payload)(nil),                 // 90: rowel.v1.Payload
-		(*JobFilter)(nil),               // 91: rowel.v1.JobFilter
-		(*JobSelection)(nil),            // 92: rowel.v1.JobSelection
-		(*JobChanges)(nil),              // 93: rowel.v1.JobChanges
-		SignalScope(0),                  // 94: rowel.v1.SignalScope
-		OutputStream(0),                 // 95: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 96: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 97: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 98: google.protobuf.Duration
-		(*Resources)(nil),               // 99: rowel.v1.Resources
-		(*Node)(nil),                    // 100: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 101: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 102: rowel.v1.Outage
-		(*CheckReport)(nil),             // 103: rowel.v1.CheckReport
-		(*CommandCall)(nil),             // 104: rowel.v1.CommandCall
-		(*MemberStatus)(nil),            // 105: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 106: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 107: rowel.v1.CertificateSummary
+		(*LastChangeRequest)(nil),       // 41: rowel.v1.LastChangeRequest
+		(*LastChangeResponse)(nil),      // 42: rowel.v1.LastChangeResponse
+		(*ExpectedRequest)(nil),         // 43: rowel.v1.ExpectedRequest
+		(*ExpectedResponse)(nil),        // 44: rowel.v1.ExpectedResponse
+		(*ExpectedStart)(nil),           // 45: rowel.v1.ExpectedStart
+		(*PrioritiesRequest)(nil),       // 46: rowel.v1.PrioritiesRequest
+		(*PrioritiesResponse)(nil),      // 47: rowel.v1.PrioritiesResponse
+		(*JobPriority)(nil),             // 48: rowel.v1.JobPriority
+		(*Factors)(nil),                 // 49: rowel.v1.Factors
+		(*ListNodesRequest)(nil),        // 50: rowel.v1.ListNodesRequest
+		(*ListNodesResponse)(nil),       // 51: rowel.v1.ListNodesResponse
+		(*NodeLoad)(nil),                // 52: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),          // 53: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),         // 54: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),            // 55: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),           // 56: rowel.v1.DrainResponse
+		(*RebootNodesRequest)(nil),      // 57: rowel.v1.RebootNodesRequest
+		(*RebootNodesResponse)(nil),     // 58: rowel.v1.RebootNodesResponse
+		(*PowerNodesRequest)(nil),       // 59: rowel.v1.PowerNodesRequest
+		(*PowerNodesResponse)(nil),      // 60: rowel.v1.PowerNodesResponse
+		(*ListRunsRequest)(nil),         // 61: rowel.v1.ListRunsRequest
+		(*ListRunsResponse)(nil),        // 62: rowel.v1.ListRunsResponse
+		(*CommandRun)(nil),              // 63: rowel.v1.CommandRun
+		(*ControlRunsRequest)(nil),      // 64: rowel.v1.ControlRunsRequest
+		(*ControlRunsResponse)(nil),     // 65: rowel.v1.ControlRunsResponse
+		(*ResumeRequest)(nil),           // 66: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),          // 67: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),      // 68: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),     // 69: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),           // 70: rowel.v1.StatusRequest
+		(*CallerStatus)(nil),            // 71: rowel.v1.CallerStatus
+		(*StatusResponse)(nil),          // 72: rowel.v1.StatusResponse
+		(*ResetStatisticsRequest)(nil),  // 73: rowel.v1.ResetStatisticsRequest
+		(*ResetStatisticsResponse)(nil), // 74: rowel.v1.ResetStatisticsResponse
+		(*ControllerStatistics)(nil),    // 75: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),          // 76: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),           // 77: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),          // 78: rowel.v1.EventsResponse
+		(*Event)(nil),                   // 79: rowel.v1.Event
+		(*PolicyStatus)(nil),            // 80: rowel.v1.PolicyStatus
+		nil,                             // 81: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                             // 82: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                             // 83: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                             // 84: rowel.v1.StatusResponse.JobsEntry
+		nil,                             // 85: rowel.v1.StatusResponse.NodesEntry
+		nil,                             // 86: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),              // 87: rowel.v1.Submission
+		(*CodedMessage)(nil),            // 88: rowel.v1.CodedMessage
+		JobState(0),                     // 89: rowel.v1.JobState
+		(*Job)(nil),                     // 90: rowel.v1.Job
+		(*JobRef)(nil),                  // 91: rowel.v1.JobRef
+		(*Payload)(nil),                 // 92: rowel.v1.Payload
+		(*JobFilter)(nil),               // 93: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 94: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 95: rowel.v1.JobChanges
+		SignalScope(0),                  // 96: rowel.v1.SignalScope
+		OutputStream(0),                 // 97: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 98: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 99: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 100: google.protobuf.Duration
+		(*Resources)(nil),               // 101: rowel.v1.Resources
+		(*Node)(nil),                    // 102: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 103: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 104: rowel.v1.Outage
+		(*CheckReport)(nil),             // 105: rowel.v1.CheckReport
+		(*CommandCall)(nil),             // 106: rowel.v1.CommandCall
+		(*MemberStatus)(nil),            // 107: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 108: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 109: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	85,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	87,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	39,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	86,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
-	87,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	88,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	88,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
+	89,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	90,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 9: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	89,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	88,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	90,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	89,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	91,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	91,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	90,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	92,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	91,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	93,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 15: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	92,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	92,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	92,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	92,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	93,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	92,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	92,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	92,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	94,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	94,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	94,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	94,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	94,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	95,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	94,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	94,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	94,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	96,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 25: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	86,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
-	89,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	88,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	89,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	95,  // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	95,  // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	96,  // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	87,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	97,  // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	97,  // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	97,  // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
+	88,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
+	91,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	90,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	91,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	97,  // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	97,  // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	98,  // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	89,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	99,  // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	99,  // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	99,  // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
 	30,  // 37: rowel.v1.HistoryRequest.from:type_name -> rowel.v1.HistoryPosition
-	97,  // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
-	88,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	99,  // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
+	90,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
 	30,  // 40: rowel.v1.HistoryResponse.next:type_name -> rowel.v1.HistoryPosition
-	88,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	97,  // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	97,  // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	97,  // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	97,  // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	90,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	99,  // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	99,  // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	99,  // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	99,  // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	37,  // 46: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	37,  // 47: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	37,  // 48: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	37,  // 49: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	88,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	98,  // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	90,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	100, // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
 	36,  // 52: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
-	79,  // 53: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	89,  // 54: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	88,  // 55: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	99,  // 56: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	81,  // 53: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	91,  // 54: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	90,  // 55: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	101, // 56: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
 	40,  // 57: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	43,  // 58: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	86,  // 59: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
-	43,  // 60: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	97,  // 61: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	46,  // 62: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	47,  // 63: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	88,  // 64: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	47,  // 65: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	100, // 66: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	80,  // 67: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	101, // 68: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	81,  // 69: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	102, // 70: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	100, // 71: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	88,  // 72: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	97,  // 73: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	98,  // 74: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	103, // 75: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	101, // 76: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	61,  // 77: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
-	104, // 78: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
-	105, // 79: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	82,  // 80: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	83,  // 81: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	78,  // 82: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	97,  // 83: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	69,  // 84: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
-	73,  // 85: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	106, // 86: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	107, // 87: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	84,  // 88: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	74,  // 89: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	97,  // 90: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	97,  // 91: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	77,  // 92: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	97,  // 93: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	50,  // 94: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	45,  // 58: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	88,  // 59: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
+	45,  // 60: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	99,  // 61: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	48,  // 62: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	49,  // 63: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	90,  // 64: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	49,  // 65: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	102, // 66: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	82,  // 67: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	103, // 68: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	83,  // 69: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	104, // 70: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	102, // 71: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	90,  // 72: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	99,  // 73: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	100, // 74: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	105, // 75: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	103, // 76: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	63,  // 77: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
+	106, // 78: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
+	107, // 79: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	84,  // 80: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	85,  // 81: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	80,  // 82: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	99,  // 83: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	71,  // 84: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	75,  // 85: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	108, // 86: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	109, // 87: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	86,  // 88: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	76,  // 89: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	99,  // 90: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	99,  // 91: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	79,  // 92: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	99,  // 93: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	52,  // 94: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
 	0,   // 95: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
 	3,   // 96: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
 	6,   // 97: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
@@ -5941,56 +6056,58 @@ var file_core_wire_api_proto_depIdxs = []int32{
 	32,  // 112: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
 	34,  // 113: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
 	38,  // 114: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	41,  // 115: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	44,  // 116: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	48,  // 117: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	51,  // 118: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	53,  // 119: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	64,  // 120: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	66,  // 121: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	55,  // 122: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	57,  // 123: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
-	59,  // 124: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
-	62,  // 125: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
-	68,  // 126: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	75,  // 127: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	71,  // 128: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 129: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 130: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 131: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 132: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 133: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 134: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 135: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 136: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 137: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 138: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 139: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 140: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 141: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 142: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 143: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	96,  // 144: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	31,  // 145: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	33,  // 146: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	35,  // 147: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	39,  // 148: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	42,  // 149: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	45,  // 150: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	49,  // 151: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	52,  // 152: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	54,  // 153: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	65,  // 154: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	67,  // 155: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	56,  // 156: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	58,  // 157: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
-	60,  // 158: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
-	63,  // 159: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
-	70,  // 160: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	76,  // 161: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	72,  // 162: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	129, // [129:163] is the sub-list for method output_type
-	95,  // [95:129] is the sub-list for method input_type
+	43,  // 115: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	46,  // 116: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	41,  // 117: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
+	50,  // 118: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	53,  // 119: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	55,  // 120: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	66,  // 121: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	68,  // 122: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	57,  // 123: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	59,  // 124: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
+	61,  // 125: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
+	64,  // 126: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
+	70,  // 127: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	77,  // 128: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	73,  // 129: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 130: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 131: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 132: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 133: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 134: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 135: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 136: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 137: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 138: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 139: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 140: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 141: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 142: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 143: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 144: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	98,  // 145: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	31,  // 146: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	33,  // 147: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	35,  // 148: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	39,  // 149: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	44,  // 150: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	47,  // 151: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	42,  // 152: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
+	51,  // 153: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	54,  // 154: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	56,  // 155: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	67,  // 156: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	69,  // 157: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	58,  // 158: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	60,  // 159: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
+	62,  // 160: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
+	65,  // 161: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
+	72,  // 162: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	78,  // 163: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	74,  // 164: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	130, // [130:165] is the sub-list for method output_type
+	95,  // [95:130] is the sub-list for method input_type
 	95,  // [95:95] is the sub-list for extension type_name
 	95,  // [95:95] is the sub-list for extension extendee
 	0,   // [0:95] is the sub-list for field type_name
@@ -6015,9 +6132,9 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   85,
+			NumMessages:   87,
 			NumExtensions: 0,
-			NumServices:   7,
+			NumServices:   8,
 		},
 		GoTypes:           file_core_wire_api_proto_goTypes,
 		DependencyIndexes: file_core_wire_api_proto_depIdxs,

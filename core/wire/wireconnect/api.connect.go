@@ -26,6 +26,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// JobServiceName is the fully-qualified name of the JobService service.
 	JobServiceName = "rowel.v1.JobService"
+	// JobChangeServiceName is the fully-qualified name of the JobChangeService service.
+	JobChangeServiceName = "rowel.v1.JobChangeService"
 	// NodeServiceName is the fully-qualified name of the NodeService service.
 	NodeServiceName = "rowel.v1.NodeService"
 	// NodeAdminServiceName is the fully-qualified name of the NodeAdminService service.
@@ -92,6 +94,9 @@ const (
 	JobServiceExpectedProcedure = "/rowel.v1.JobService/Expected"
 	// JobServicePrioritiesProcedure is the fully-qualified name of the JobService's Priorities RPC.
 	JobServicePrioritiesProcedure = "/rowel.v1.JobService/Priorities"
+	// JobChangeServiceLastChangeProcedure is the fully-qualified name of the JobChangeService's
+	// LastChange RPC.
+	JobChangeServiceLastChangeProcedure = "/rowel.v1.JobChangeService/LastChange"
 	// NodeServiceListProcedure is the fully-qualified name of the NodeService's List RPC.
 	NodeServiceListProcedure = "/rowel.v1.NodeService/List"
 	// NodeServiceGetProcedure is the fully-qualified name of the NodeService's Get RPC.
@@ -758,6 +763,80 @@ func (UnimplementedJobServiceHandler) Expected(context.Context, *connect.Request
 
 func (UnimplementedJobServiceHandler) Priorities(context.Context, *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.JobService.Priorities is not implemented"))
+}
+
+// JobChangeServiceClient is a client for the rowel.v1.JobChangeService service.
+type JobChangeServiceClient interface {
+	// LastChange tells a poller whether JobService.List, with the expected starts, has changed. Every log entry counts
+	// as a change, and priorities that move with time count once a minute.
+	LastChange(context.Context, *connect.Request[wire.LastChangeRequest]) (*connect.Response[wire.LastChangeResponse], error)
+}
+
+// NewJobChangeServiceClient constructs a client for the rowel.v1.JobChangeService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewJobChangeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) JobChangeServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	jobChangeServiceMethods := wire.File_core_wire_api_proto.Services().ByName("JobChangeService").Methods()
+	return &jobChangeServiceClient{
+		lastChange: connect.NewClient[wire.LastChangeRequest, wire.LastChangeResponse](
+			httpClient,
+			baseURL+JobChangeServiceLastChangeProcedure,
+			connect.WithSchema(jobChangeServiceMethods.ByName("LastChange")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// jobChangeServiceClient implements JobChangeServiceClient.
+type jobChangeServiceClient struct {
+	lastChange *connect.Client[wire.LastChangeRequest, wire.LastChangeResponse]
+}
+
+// LastChange calls rowel.v1.JobChangeService.LastChange.
+func (c *jobChangeServiceClient) LastChange(ctx context.Context, req *connect.Request[wire.LastChangeRequest]) (*connect.Response[wire.LastChangeResponse], error) {
+	return c.lastChange.CallUnary(ctx, req)
+}
+
+// JobChangeServiceHandler is an implementation of the rowel.v1.JobChangeService service.
+type JobChangeServiceHandler interface {
+	// LastChange tells a poller whether JobService.List, with the expected starts, has changed. Every log entry counts
+	// as a change, and priorities that move with time count once a minute.
+	LastChange(context.Context, *connect.Request[wire.LastChangeRequest]) (*connect.Response[wire.LastChangeResponse], error)
+}
+
+// NewJobChangeServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewJobChangeServiceHandler(svc JobChangeServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	jobChangeServiceMethods := wire.File_core_wire_api_proto.Services().ByName("JobChangeService").Methods()
+	jobChangeServiceLastChangeHandler := connect.NewUnaryHandler(
+		JobChangeServiceLastChangeProcedure,
+		svc.LastChange,
+		connect.WithSchema(jobChangeServiceMethods.ByName("LastChange")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.JobChangeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case JobChangeServiceLastChangeProcedure:
+			jobChangeServiceLastChangeHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedJobChangeServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedJobChangeServiceHandler struct{}
+
+func (UnimplementedJobChangeServiceHandler) LastChange(context.Context, *connect.Request[wire.LastChangeRequest]) (*connect.Response[wire.LastChangeResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.JobChangeService.LastChange is not implemented"))
 }
 
 // NodeServiceClient is a client for the rowel.v1.NodeService service.

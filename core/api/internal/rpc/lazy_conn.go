@@ -35,6 +35,7 @@ type LazyConn struct {
 	Spec         func() wireconnect.SpecServiceClient
 	Access       func() wireconnect.AccessServiceClient
 	Certificates func() wireconnect.CertificateServiceClient
+	JobChanges   func() wireconnect.JobChangeServiceClient
 	LiveJobs     func() wireconnect.LiveJobServiceClient
 	Statistics   func() wireconnect.StatisticsServiceClient
 	History      func() wireconnect.HistoryServiceClient
@@ -75,6 +76,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 		Access:      lazily(wireconnect.NewAccessServiceClient, e, options),
 
 		Certificates: lazily(wireconnect.NewCertificateServiceClient, e, options),
+		JobChanges:   lazily(wireconnect.NewJobChangeServiceClient, e, options),
 		LiveJobs:     lazily(wireconnect.NewLiveJobServiceClient, e, options),
 		Statistics:   lazily(wireconnect.NewStatisticsServiceClient, e, options),
 		History:      lazily(wireconnect.NewHistoryServiceClient, e, options),

@@ -1,0 +1,32 @@
+package client
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// LastChange describes the present state of the job list. It is zero if a controller is too old to tell.
+type LastChange struct {
+	// A list that was read after the call that returned Cursor is current while Cursor is at least UnchangedSince.
+	// Both are Unix seconds on the leader's clock.
+	UnchangedSince, Cursor int64
+
+	// Job lists with the same Edition and Viewer are equal, except that priorities can be a minute old.
+	Edition, Viewer string
+}
+
+// LastChange asks the leader when the job list last changed, without reading the jobs.
+func (c *Client) LastChange(ctx context.Context) (change LastChange, err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
+		m, err := message(e.JobChanges().LastChange(ctx, connect.NewRequest(&wire.LastChangeRequest{})))
+		if connect.CodeOf(err) == connect.CodeUnimplemented {
+			return nil
+		}
+		change = LastChange{m.GetUnchangedSince(), m.GetCursor(), m.GetEdition(), m.GetViewer()}
+		return err
+	})
+	return change, err
+}
