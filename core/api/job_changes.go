@@ -46,8 +46,9 @@ func (s jobChangeService) lastChange(ctx context.Context, _ *wire.LastChangeRequ
 	}
 	since, cursor := s.server.changes.observe(edition, view.Time(), now)
 	return &wire.LastChangeResponse{
-		UnchangedSince: since, Cursor: cursor, Edition: fmt.Sprintf("%d.%x", edition.index, edition.forecast[:12]),
-		Viewer: fmt.Sprintf("%q %d %d %q", caller.User, caller.UID, caller.Role, caller.Node),
+		UnchangedSince: since, Cursor: cursor,
+		Edition: fmt.Sprintf("%d.%d.%x", edition.index, view.Time().UnixNano(), edition.forecast[:12]), // the time tells clusters apart
+		Viewer:  fmt.Sprintf("%q %d %d %q", caller.User, caller.UID, caller.Role, caller.Node),
 	}, nil
 }
 

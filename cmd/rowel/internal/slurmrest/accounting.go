@@ -121,14 +121,8 @@ func getConfig(c *call) (_ any, err error) {
 	return nil, nil
 }
 
-// responses has the type of the response that lists each entity.
-var responses = map[string]string{
-	"accounts": "openapi_accounts_resp", "users": "openapi_users_resp", "associations": "openapi_assocs_resp",
-	"qos": "openapi_slurmdbd_qos_resp", "clusters": "openapi_clusters_resp", "TRES": "openapi_tres_resp", "wckeys": "openapi_wckey_resp",
-}
-
 func accountingRoute(path, entity, summary string, words map[string]string) route {
-	r := route{method: http.MethodGet, path: database + path, key: entity, summary: summary, response: responses[entity]}
+	r := route{method: http.MethodGet, path: database + path, key: entity, summary: summary, response: sacctmgr.ResponseType(entity)}
 	for _, name := range slices.Sorted(maps.Keys(words)) {
 		p := parameter{name, boolean}
 		if strings.HasSuffix(words[name], "=") {

@@ -2,6 +2,7 @@ package slurmrest
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -23,6 +24,15 @@ func inventory(
 		}
 		return slices.Values(records), err
 	}
+}
+
+func getPartitions(c *call) (any, error) {
+	records, err := inventory(scontrol.Partitions, slurmerr.InvalidQuery, "Unable to find partition")(c)
+	if _, unknown := errors.AsType[failure](err); unknown && c.version >= 45 { // Slurm 26.05 only warns
+		c.warn(err.Error())
+		return records, nil
+	}
+	return records, err
 }
 
 func getPings(c *call) (any, error) { return scontrol.Pings(c.Context(), c.client) }

@@ -1,6 +1,7 @@
 package slurmrest
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"iter"
@@ -270,17 +271,18 @@ func textOf(record object, name string) string {
 }
 
 // shown returns records of a type as a client reads them, by the name that nameOf gives to each.
-func (c *call) shown(_ string, records iter.Seq[object], nameOf func(object) string) (map[string]object, error) {
+func (c *call) shown(schema string, records iter.Seq[object], nameOf func(object) string) (map[string]object, error) {
 	byName := map[string]object{}
 	for record := range records {
-		encoded, err := json.Marshal(record)
+		var encoded bytes.Buffer
+		if err := c.version.Layout().Type(schema).Encode(&encoded, record); err != nil {
+			return nil, err
+		}
+		decoded, err := parseBody(encoded.Bytes())
 		if err != nil {
 			return nil, err
 		}
-		if record, err = parseBody(encoded); err != nil {
-			return nil, err
-		}
-		byName[nameOf(record)] = record
+		byName[nameOf(decoded)] = decoded
 	}
 	return byName, nil
 }

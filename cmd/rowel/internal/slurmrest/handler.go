@@ -1,5 +1,5 @@
 // Package slurmrest serves Slurm's REST API for "rowel web". Its records come from the same code as
-// the Slurm commands' --json. It keeps no state, and reaches the cluster only through the caller's client.
+// the Slurm commands' --json. It reaches the cluster only through the caller's client, and keeps only recent job lists.
 package slurmrest
 
 import (
@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
@@ -25,10 +26,10 @@ type object = slurmfmt.Object
 // with 429 if it is Exhausted, and otherwise with 502. The caller bounds request bodies and owns the clients.
 func Handler(authenticate func(*http.Request) (*client.Client, client.Identity, error)) http.Handler {
 	all := routes()
-	description := describe(all)
+	description, lists := sync.OnceValue(func() object { return describe(all) }), new(listCache)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		from, caller, err := authenticate(r)
-		c := &call{Request: r, client: from, caller: caller, now: time.Now(), body: object{}}
+		c := &call{Request: r, client: from, caller: caller, now: time.Now(), body: object{}, lists: lists}
 		path := strings.TrimSuffix(r.URL.Path, "/")
 		pattern, v := splitVersion(path)
 		c.version = cmp.Or(v, slurmschema.Newest)
@@ -51,7 +52,7 @@ func Handler(authenticate func(*http.Request) (*client.Client, client.Identity, 
 			w.Header().Set("Allow", strings.Join(methods, ", "))
 			writeText(w, http.StatusMethodNotAllowed, "method not allowed: use "+strings.Join(methods, " or "))
 		case found.serve == nil:
-			writeJSON(w, http.StatusOK, description)
+			writeJSON(w, http.StatusOK, nil, description())
 		default:
 			c.name, _ = found.match(pattern)
 			c.respond(w, found, c.run(found))
@@ -69,6 +70,7 @@ type call struct {
 	version  version
 	name     string // the variable part of the path
 	query    values
+	lists    *listCache
 
 	body     object
 	warnings []string
@@ -83,15 +85,15 @@ func (c *call) run(r route) (err error) {
 	if c.query, err = parseQuery(c.URL.RawQuery, r.parameters); err != nil {
 		return failure{err, slurmerr.InvalidQuery}
 	}
-	if r.method != http.MethodPost && r.request == "" {
+	if r.request == "" && r.method != http.MethodPost {
 		if body, err := io.ReadAll(c.Body); err != nil {
 			return failure{err, slurmerr.Unparsable}
 		} else if text := string(bytes.TrimSpace(body)); text != "" && text != "{}" {
 			return invalidf("unexpected request body: give the parameters of %s in the URL", r.method)
 		}
 	}
-	if c.query.has("update_time") {
-		c.warn("update_time: Rowel records no time of the last change, so the response is complete")
+	if c.query.has("update_time") && r.path != jobsPath {
+		c.warn("update_time: Rowel records the last change only for the list of jobs, so the response is complete")
 	}
 	result, err := r.serve(c)
 	if err == nil && r.key != "" {

@@ -36,6 +36,7 @@ func TestAPI(t *testing.T) {
 	for name, test := range map[string]func(site){
 		"run": testRun, "update": testUpdate, "signal": testSignal, "records": testRecords, "errors": testErrors,
 		"privacy": testPrivacy, "token": testToken, "components": testComponents,
+		"versions": testVersions, "changes since": testChangesSince,
 	} {
 		t.Run(name, func(t *testing.T) { test(site{t, s.dir, s.address, s.token, s.version}) })
 	}
@@ -137,7 +138,7 @@ func testRecords(s site) {
 		database + "qos/normal":                            "qos.*.name=[normal]",
 		database + "clusters":                              "clusters.*.nodes=[n1]",
 		database + "tres":                                  "TRES.0.type=cpu",
-		"/openapi/v3":                                      "components.schemas.job.properties.tasks.description=Like sbatch --ntasks",
+		"/openapi/v3":                                      "tags.*.name=[slurm slurmdb]",
 	} {
 		s.get(path).want(200, want)
 	}
@@ -178,6 +179,10 @@ func testErrors(s site) {
 func testPrivacy(s site) {
 	id := s.submit("", `"hold": true`).want(200).at("job_id")
 	other := s.withToken("username=no-such-account")
+	if !strings.Contains(s.get(controller+"jobs").at("jobs.*.job_id"), id) { // which the cache now has
+		s.Errorf("the owner does not see job %s", id)
+	}
+	other.get(controller+"jobs/state").want(200, "jobs=[]")
 	other.get(controller+"jobs").want(200, "jobs=[]", "meta.client.user=no-such-account")
 	other.get(database+"jobs").want(200, "jobs=[]")
 	other.get(database+"job/"+id).want(200, "jobs=[]")

@@ -46,20 +46,22 @@ func getJob(c *call) (any, error) {
 	return slurmjob.JSON(c.Context(), c.client, slurmjob.Wrap(jobs, c.settings.Name()))
 }
 
-func getJobs(c *call) (any, error) {
-	ids, err := jobflag.ParseIDs(c.query["job_id"])
-	if err != nil {
-		return nil, invalidf("job_id: %w", err)
+// refusalsAsErrors adapts the cancellation of one job to v0.0.41, whose response has no list of results.
+func refusalsAsErrors(serve func(*call) (any, error)) func(*call) (any, error) {
+	return func(c *call) (any, error) {
+		result, err := serve(c)
+		results, _ := result.([]object)
+		if err != nil || c.version > 41 || len(results) == 0 {
+			return result, err
+		}
+		refusal := results[0]["error"].(object)
+		code := slurmerr.Code{Number: refusal["code"].(int), Name: refusal["string"].(string)}
+		if code == slurmerr.NoError || code == slurmerr.AlreadyDone {
+			return result, nil
+		}
+		c.warnings = nil
+		return nil, failf(code, "%s", refusal["message"])
 	}
-	jobs, _, err := slurmjob.Fetch(c.Context(), c.client, nil) // the controller's filter refuses IDs that have left the queue
-	if err != nil {
-		return nil, err
-	}
-	accounts := c.query["account"]
-	jobs = slices.DeleteFunc(ids.Select(jobs), func(j *core.Job) bool {
-		return len(accounts) > 0 && !slices.Contains(accounts, j.Spec.Account)
-	})
-	return slurmjob.JSON(c.Context(), c.client, slurmjob.Wrap(jobs, c.settings.Name()))
 }
 
 func historyParameters() []parameter {

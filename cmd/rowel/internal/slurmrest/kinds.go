@@ -30,10 +30,10 @@ const infinite = "INFINITE"
 var (
 	text    = scalar(typed("string"), func(s string) (string, error) { return s, nil })
 	boolean = scalar(typed("boolean"), parseBoolean)
-	number  = scalar(reference("number"), parseNumber)
-	bound   = scalar(reference("number"), parseBound)
-	memory  = scalar(reference("number"), parseMemory)
-	point   = scalar(object{"anyOf": []object{reference("number"), typed("string")}}, parsePoint)
+	number  = scalar(object{"type": "integer", "format": "int32"}, parseNumber)
+	bound   = scalar(reference("uint32_no_val_struct"), parseBound)
+	memory  = scalar(reference("uint64_no_val_struct"), parseMemory)
+	point   = scalar(reference("uint64_no_val_struct"), parsePoint)
 	signal  = scalar(typed("string"), parseSignal)
 
 	span        = kind{typed("string"), parseSpan}

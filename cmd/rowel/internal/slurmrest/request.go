@@ -2,6 +2,7 @@ package slurmrest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -87,6 +88,13 @@ func unwrapNumber(value any) any {
 	return value
 }
 
+// parameterNames has the usual names of the parameters that Slurm lists under their descriptions since v0.0.42.
+var parameterNames = map[string]string{
+	"Include deleted QOS": "with_deleted", "Include deleted associations": "with_deleted",
+	"Filter to only defaults": "only_defaults", "Include sub acct information": "with_sub_accts",
+	"Exclude limits from parents": "without_parent_limits",
+}
+
 func parseQuery(raw string, known []parameter) (values, error) {
 	query, err := url.ParseQuery(raw)
 	if err != nil {
@@ -98,7 +106,7 @@ func parseQuery(raw string, known []parameter) (values, error) {
 		if name == "job_id" || name == "step" {
 			value = restorePlus(value)
 		}
-		given[name] = value
+		given[cmp.Or(parameterNames[name], name)] = value
 	}
 	return parseValues(given, known, "parameter")
 }

@@ -1,21 +1,17 @@
 package slurmrest
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
-	"maps"
 	"math"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -73,16 +69,18 @@ func (c *call) respond(w http.ResponseWriter, r route, err error) {
 			c.body[r.key] = empty
 		}
 	}
-	if r.hasLastUpdate() {
-		if c.body["last_update"] = slurmfmt.Timestamp(c.now); r.key == "jobs" {
-			c.body["last_backfill"] = slurmfmt.Number(0)
-		}
+	response := r.responseType(c.version)
+	if response.Member("last_update") != nil && c.body["last_update"] == nil {
+		c.body["last_update"] = slurmfmt.Timestamp(c.now)
+	}
+	if response.Member("last_backfill") != nil {
+		c.body["last_backfill"] = slurmfmt.Number(0)
 	}
 	c.body["meta"], c.body["errors"] = c.meta(r), failures
 	c.body["warnings"] = slurmfmt.Objects(c.warnings, func(text string) object {
 		return object{"description": text, "source": r.operationID(c.version)}
 	})
-	writeJSON(w, status, c.body)
+	writeJSON(w, status, response, c.body)
 }
 
 func (c *call) meta(r route) object {
@@ -99,7 +97,7 @@ func (c *call) meta(r route) object {
 			"accounting_storage": "accounting_storage/slurmdbd",
 		},
 		"client":  object{"source": c.RemoteAddr, "user": c.caller.User, "group": group},
-		"command": []string{}, "slurm": slurmfmt.Release(c.settings.Name()),
+		"command": []string{}, "slurm": slurmfmt.Release(c.version.Release(), c.settings.Name()),
 	}
 }
 
@@ -109,35 +107,10 @@ func writeText(w http.ResponseWriter, status int, text string) {
 	fmt.Fprintln(w, text)
 }
 
-// writeJSON streams the members that are sequences, so that a long queue is never in memory as JSON.
-func writeJSON(w http.ResponseWriter, status int, body object) {
+func writeJSON(w http.ResponseWriter, status int, t *slurmschema.Type, body object) {
 	w.Header().Set("Content-Type", "application/json") // Slurm-web refuses a charset
 	w.WriteHeader(status)
-	out := bufio.NewWriterSize(w, 32<<10)
-	defer out.Flush()
-	encoder, separator := json.NewEncoder(out), "{"
-	for _, key := range slices.Sorted(maps.Keys(body)) {
-		fmt.Fprintf(out, "%s%q:", separator, key)
-		if separator = ","; writeMember(out, encoder, body[key]) != nil {
-			return // the client has gone
-		}
+	if t.Encode(w, body) == nil { // otherwise the client has gone
+		fmt.Fprintln(w)
 	}
-	out.WriteString("}\n")
-}
-
-func writeMember(out *bufio.Writer, encoder *json.Encoder, member any) error {
-	items, isSequence := member.(iter.Seq[object])
-	if !isSequence {
-		return encoder.Encode(member)
-	}
-	out.WriteByte('[')
-	separator := ""
-	for item := range items {
-		out.WriteString(separator)
-		if err := encoder.Encode(item); err != nil {
-			return err
-		}
-		separator = ","
-	}
-	return out.WriteByte(']')
 }

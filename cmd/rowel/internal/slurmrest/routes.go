@@ -1,6 +1,7 @@
 package slurmrest
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ const (
 	anyVersion = "VERSION"
 	controller = "/slurm/" + anyVersion + "/"
 	database   = "/slurmdb/" + anyVersion + "/"
+	jobsPath   = controller + "jobs/"
 )
 
 type version = slurmschema.Version
@@ -75,7 +77,6 @@ func routes() []route {
 	queue := slices.Concat(show, parameters(list, "job_id account"))
 	// Slurm-web recognizes an unknown node by this text, with status 200.
 	nodes := inventory(scontrol.Nodes, slurmerr.NoError, "Failure to query node")
-	partitions := inventory(scontrol.Partitions, slurmerr.InvalidQuery, "Unable to find partition")
 	reservations := inventory(scontrol.Reservations, slurmerr.InvalidQuery, "Unable to find reservation")
 	return append([]route{
 		read(controller+"ping/", "pings", "openapi_ping_array_resp", "List the controllers", getPings),
@@ -83,7 +84,9 @@ func routes() []route {
 		read(controller+"licenses/", "licenses", "openapi_licenses_resp", "List licenses", getLicenses),
 		read(controller+"shares", "shares", "openapi_shares_resp", "List fair-share values", getShares,
 			parameters(list, "accounts users")...),
-		read(controller+"jobs/", "jobs", "openapi_job_info_resp", "List queued and recently finished jobs", getJobs, queue...),
+		read(jobsPath, "jobs", "openapi_job_info_resp", "List queued and recently finished jobs", getJobs, queue...),
+		read(jobsPath+"state/", "jobs", "openapi_job_state_resp", "List only the states of jobs", getJobStates,
+			parameter{"job_id", list}),
 		{
 			method: http.MethodPost, path: controller + "job/submit", key: "job_id", summary: "Submit a batch job",
 			serve: submitJob, request: "job_submit_req", response: "openapi_job_submit_response",
@@ -95,12 +98,13 @@ func routes() []route {
 		},
 		{
 			method: http.MethodDelete, path: controller + "job/{job_id}", key: "status", summary: "Cancel or signal a job or step",
-			serve: cancelJob, parameters: cancelParameters(), response: "openapi_kill_job_resp",
+			serve: refusalsAsErrors(cancelJob), parameters: cancelParameters(), response: "openapi_kill_job_resp",
 		},
 		read(controller+"nodes/", "nodes", "openapi_nodes_resp", "List nodes", nodes, show...),
 		read(controller+"node/{node_name}", "nodes", "openapi_nodes_resp", "Get a node", nodes, show...),
-		read(controller+"partitions/", "partitions", "openapi_partition_resp", "List partitions", partitions, show...),
-		read(controller+"partition/{partition_name}", "partitions", "openapi_partition_resp", "Get a partition", partitions, show...),
+		read(controller+"partitions/", "partitions", "openapi_partition_resp", "List partitions", getPartitions, show...),
+		read(controller+"partition/{partition_name}", "partitions", "openapi_partition_resp", "Get a partition",
+			getPartitions, show...),
 		read(controller+"reservations/", "reservations", "openapi_reservation_resp", "List reservations", reservations, since...),
 		read(controller+"reservation/{reservation_name}", "reservations", "openapi_reservation_resp", "Get a reservation",
 			reservations, since...),
@@ -155,7 +159,6 @@ func (r route) emptyResult() any {
 	return []object{}
 }
 
-func (r route) hasLastUpdate() bool {
-	return strings.HasPrefix(r.path, controller) &&
-		slices.Contains([]string{"jobs", "nodes", "partitions", "reservations", "licenses"}, r.key)
+func (r route) responseType(v version) *slurmschema.Type {
+	return v.Layout().Type(cmp.Or(r.response, "openapi_resp"))
 }

@@ -2,6 +2,7 @@ package slurmrest
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +12,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -98,6 +100,17 @@ func (s site) withToken(args ...string) site {
 	return s
 }
 
+type clientKey struct{}
+
+// testHandler is shared by all users, and so is its cache.
+var testHandler = sync.OnceValue(func() http.Handler {
+	return http.MaxBytesHandler(Handler(func(r *http.Request) (*client.Client, client.Identity, error) {
+		from := r.Context().Value(clientKey{}).(*client.Client)
+		id, err := from.Identity(r.Context())
+		return from, id, err
+	}), maxTestBody)
+})
+
 type reply struct {
 	*testing.T
 	request string
@@ -113,21 +126,19 @@ func (s site) get(path string) reply { return s.send("GET", path, "") }
 
 func (s site) send(method, path, body string) reply {
 	path = versioned(path, s.version)
-	from, err := client.New([]string{s.address}, client.WithDelegatedToken(slurmjwt.Unwrap(s.token)))
-	s.check(err)
-	defer from.Close()
 	request, w := httptest.NewRequest(method, path, strings.NewReader(body)), httptest.NewRecorder()
 	if body != "" {
 		request.Header.Set("Content-Type", "application/json")
 	}
-	http.MaxBytesHandler(Handler(func(r *http.Request) (*client.Client, client.Identity, error) {
-		id, err := from.Identity(r.Context())
-		return from, id, err
-	}), maxTestBody).ServeHTTP(w, request)
+	from, err := client.New([]string{s.address}, client.WithDelegatedToken(slurmjwt.Unwrap(s.token)))
+	s.check(err)
+	defer from.Close()
+	testHandler().ServeHTTP(w, request.WithContext(context.WithValue(s.Context(), clientKey{}, from)))
 	r := reply{s.T, fmt.Sprintf("%s %s %.200s", method, path, body), object{}}
 	if w.Header().Get("Content-Type") == "application/json" {
 		r.body, err = parseBody(w.Body.Bytes())
 		s.check(err)
+		r.matchesDescription(method, request.URL.Path)
 	}
 	r.body["http"] = w.Code
 	return r

@@ -33,12 +33,16 @@ func submitJob(c *call) (any, error) {
 		return nil, err
 	}
 	c.body["step_id"], c.body["job_submit_user_msg"] = "batch", strings.Join(submitted.Notes, "\n")
+	c.body["result"] = object{
+		"job_id": submitted.Jobs[0], "step_id": c.body["step_id"], "job_submit_user_msg": c.body["job_submit_user_msg"],
+		"error": slurmerr.NoError.Name,
+	}
 	return submitted.Jobs[0], nil
 }
 
 // submissions builds a job's components from nothing but the request and the caller's identity.
 func (c *call) submissions(body object) ([]core.Submission, error) {
-	fields := submitFields()
+	fields := submitFields(c.version)
 	jobs, err := parseJobs(body, fields)
 	if err != nil {
 		return nil, failure{err, slurmerr.InvalidQuery}

@@ -20,8 +20,23 @@ type field struct {
 	options func(job values) ([]string, error)
 }
 
-func submitFields() []field {
+// versionFields returns the fields that only some versions have.
+func versionFields(v version) []field {
+	switch {
+	case v == 41:
+		return []field{
+			choice("exclusive", "true:exclusive=true false:oversubscribe user:exclusive=user"),
+			toggle("oversubscribe", "oversubscribe", ""),
+		}
+	case v >= 45:
+		return plain(number, "cores_per_socket:cores-per-socket")
+	}
+	return nil
+}
+
+func submitFields(v version) []field {
 	return slices.Concat(
+		versionFields(v),
 		plain(text, `account array comment constraints:constraint dependency distribution licenses mail_user:mail-user
 			name:job-name partition prefer qos reservation standard_error:error standard_input:input
 			standard_output:output tres_bind:tres-bind wckey`),

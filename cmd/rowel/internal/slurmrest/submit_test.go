@@ -102,7 +102,7 @@ func TestManualListsFieldsAndParameters(t *testing.T) {
 	for _, r := range routes() {
 		all = append(all, r.parameters...)
 	}
-	for _, f := range submitFields() {
+	for _, f := range append(submitFields(41), versionFields(45)...) {
 		all = append(all, f.parameter)
 	}
 	all = append(all, updateParameters()...)
@@ -117,7 +117,7 @@ func FuzzJobFields(f *testing.F) {
 	for _, pair := range equivalents {
 		f.Add(pair[0])
 	}
-	for _, field := range submitFields() { // these reach every option that the table names
+	for _, field := range submitFields(42) { // these reach every option that the table names
 		names, _ := member(field.kind.schema, "items.enum").([]string)
 		for _, value := range append(names, "0", "1", "gres/gpu:1") {
 			f.Add(fmt.Sprintf("%q: %q", field.name, value))

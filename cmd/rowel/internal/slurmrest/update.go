@@ -96,7 +96,7 @@ func (c *call) parseJobUpdate(ref core.JobRef, body object) (*posted, error) {
 		return nil, failf(slurmerr.InvalidJob, "job %s has no record with job_id %.20q: send only the fields to change", ref, idOf(body))
 	}
 	var lacks []string
-	for _, submitted := range submitFields() {
+	for _, submitted := range submitFields(c.version) {
 		lacks = append(lacks, submitted.name)
 	}
 	f.lacks, f.readOnly = strings.Join(except(lacks, "flags"), " "), "*" // a record's flags include its progress

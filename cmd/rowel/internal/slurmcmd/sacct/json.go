@@ -3,7 +3,6 @@ package sacct
 import (
 	"iter"
 	"maps"
-	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
@@ -66,14 +65,11 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 		"derived_exit_code": slurmfmt.ExitCode(core.JobCompleted, code, signal),
 		"kill_request_user": j.CancelledBy, "restart_cnt": slurmjob.Of(j).Restarts(), "flags": flags, "time": times,
 		"reservation": object{"id": 0, "name": on.Reservation}, "wckey": object{"wckey": on.WCKey, "flags": []string{}},
-		"het": hetJSON(j), "mcs": object{"label": ""},
-		"working_directory": s.WorkDir,
+		"het": hetJSON(j), "working_directory": s.WorkDir, "segment_size": slurmjob.Of(j).Hint(core.HintSegment),
+		"exclusive": slurmfmt.Exclusive(s.Exclusive, on.ExclusiveUser), "oversubscribe": slurmfmt.YesNo(on.Oversubscribe),
 	}
 	for key, file := range map[string]string{"stdin": on.Input, "stdout": s.Output, "stderr": s.Error} {
 		job[key], job[key+"_expanded"] = file, slurmjob.Of(j).File(file, true)
-	}
-	for key := range strings.FieldsSeq("block container extra failed_node script submit_line used_gres") {
-		job[key] = ""
 	}
 	return job
 }
@@ -101,7 +97,8 @@ func arrayJSON(j *core.Job) object {
 func stepJSON(r view.Record, o *acctfields.Options) object {
 	s := r.Step
 	times := timesJSON(r, o)
-	times["start"], times["end"], times["suspended"] = slurmfmt.Timestamp(s.StartedAt), slurmfmt.Timestamp(s.EndedAt), 0
+	times["start"], times["end"] = slurmfmt.Timestamp(s.StartedAt), slurmfmt.Timestamp(s.EndedAt)
+	times["limit"] = slurmfmt.Limit(s.TimeLimit)
 	nodes, _ := core.ExpandHosts(s.Nodes) // the list is empty if the record has none
 	return object{
 		"step":  object{"id": r.Job.ID.String() + "." + s.ID.String(), "name": s.Name},

@@ -118,7 +118,8 @@ func run(c *cli.Context, now time.Time) error {
 		case err != nil:
 			return err
 		case slurmcli.WantsDocument(c):
-			return slurmcli.WriteDocument(c, options.Cluster, object{"jobs": slices.AppendSeq([]object{}, jobsJSON(records, options))})
+			return slurmcli.WriteDocument(c, options.Cluster, "openapi_slurmdbd_jobs_resp",
+				object{"jobs": jobsJSON(records, options)})
 		}
 		return jobflag.WriteRecords(c, layout, records)
 	})

@@ -32,6 +32,15 @@ func Show(ctx context.Context, from *client.Client, caller string, words []strin
 	return rowsJSON(r.entity, r.rows(d)), nil
 }
 
+// ResponseType returns the type in package slurmschema of the document that lists records under key, or "".
+func ResponseType(key string) string {
+	return map[string]string{
+		"accounts": "openapi_accounts_resp", "users": "openapi_users_resp", "associations": "openapi_assocs_resp",
+		"qos": "openapi_slurmdbd_qos_resp", "clusters": "openapi_clusters_resp", "TRES": "openapi_tres_resp",
+		"wckeys": "openapi_wckey_resp",
+	}[key]
+}
+
 // rowsJSON returns one object for each record, which may have several rows.
 func rowsJSON(e entity, rows []row) []object {
 	list := []object{}

@@ -77,7 +77,8 @@ func show(c *cli.Context, args []string, now time.Time) error {
 		}
 		rows := r.rows(d)
 		if slurmcli.WantsDocument(c) {
-			return slurmcli.WriteDocument(c, d.cluster, object{r.entity.key: rowsJSON(r.entity, rows)})
+			return slurmcli.WriteDocument(c, d.cluster, ResponseType(r.entity.key),
+				object{r.entity.key: rowsJSON(r.entity, rows)})
 		}
 		return jobflag.WriteRecords(c, layout, rows)
 	})

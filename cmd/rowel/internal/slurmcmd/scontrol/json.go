@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -54,16 +55,16 @@ func Pings(ctx context.Context, from *client.Client) ([]slurmfmt.Object, error) 
 	members, _, err := from.Members(ctx, false)
 	var pings []slurmfmt.Object
 	for i, member := range members {
-		mode, state := "primary", "UP"
+		mode, state, status := "primary", "UP", slurmerr.NoError
 		if i > 0 {
 			mode = "backup" + map[bool]string{true: strconv.Itoa(i)}[len(members) > 2]
 		}
 		if member.GetHealth() == "unreachable" {
-			state = "DOWN"
+			state, status = "DOWN", slurmerr.Unreachable
 		}
 		pings = append(pings, slurmfmt.Object{
 			"hostname": member.GetName(), "mode": mode, "primary": i == 0, "pinged": state, "responding": state == "UP",
-			"latency": time.Since(start).Microseconds(),
+			"latency": time.Since(start).Microseconds(), "status": status.Name,
 		})
 	}
 	return pings, err

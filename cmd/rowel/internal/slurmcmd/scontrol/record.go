@@ -123,7 +123,11 @@ func writeList[T any](
 	s *session, cluster, key string, items []T, toRecord func(T) record, toJSON func(T) slurmfmt.Object,
 ) error {
 	if slurmcli.WantsDocument(s.Context) {
-		return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{
+		response := map[string]string{
+			"nodes": "openapi_nodes_resp", "partitions": "openapi_partition_resp", "reservations": "openapi_reservation_resp",
+			"licenses": "openapi_licenses_resp",
+		}[key]
+		return slurmcli.WriteDocument(s.Context, cluster, response, slurmfmt.Object{
 			key:           slurmfmt.Objects(items, toJSON),
 			"last_update": slurmfmt.Timestamp(s.now()),
 		})

@@ -157,7 +157,7 @@ func showConfig(s *session, args []string) error {
 		}
 		settings := v.settings(status)
 		if slurmcli.WantsDocument(s.Context) {
-			return slurmcli.WriteDocument(s.Context, v.cluster, slurmfmt.Object{"config": settings})
+			return slurmcli.WriteDocument(s.Context, v.cluster, "", slurmfmt.Object{"config": settings})
 		}
 		var b strings.Builder
 		byName := func(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) }
@@ -208,7 +208,7 @@ func ping(s *session, _ []string) error {
 			return err
 		}
 		if slurmcli.WantsDocument(s.Context) {
-			return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{"pings": pings})
+			return slurmcli.WriteDocument(s.Context, cluster, "openapi_ping_array_resp", slurmfmt.Object{"pings": pings})
 		}
 		for _, p := range pings {
 			err = cmp.Or(err, s.printf("Slurmctld(%s) at %s is %s\n", p["mode"], p["hostname"], p["pinged"]))

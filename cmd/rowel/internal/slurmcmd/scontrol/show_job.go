@@ -190,7 +190,7 @@ func showSteps(s *session, args []string) error {
 		case err != nil:
 			return err
 		case slurmcli.WantsDocument(s.Context):
-			return slurmcli.WriteDocument(s.Context, cluster, slurmfmt.Object{"steps": slurmjob.StepsJSON(steps, cluster,
+			return slurmcli.WriteDocument(s.Context, cluster, "", slurmfmt.Object{"steps": slurmjob.StepsJSON(steps, cluster,
 				s.now())})
 		case len(steps) == 0 && len(refs) > 0:
 			return s.notFound("Job step", refs[0].String())

@@ -262,15 +262,6 @@ func (n node) json() slurmfmt.Object {
 		"tres": configured, "tres_used": allocated, "tres_weighted": n.BusyCPUs(),
 		"reason": n.Why(), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
 		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": slurmfmt.Timestamp(n.lastBusy()),
-		"resume_after": never,
-
-		"burstbuffer_network_address": "", "cluster_name": "", "comment": "", "extra": "", "gpu_spec": "", "instance_id": "",
-		"instance_type": "", "mcs_label": "", "owner": "", "specialized_cpus": "", "specialized_cores": 0,
-		"specialized_memory": 0, "cpu_binding": 0, "res_cores_per_gpu": 0, "next_state_after_reboot": []string{"INVALID"},
-		"external_sensors": slurmfmt.Object{}, "power": slurmfmt.Object{},
-		"energy": slurmfmt.Object{
-			"average_watts": 0, "base_consumed_energy": 0, "consumed_energy": 0, "current_watts": slurmfmt.Unset(),
-			"previous_consumed_energy": 0, "last_collected": 0,
-		},
+		"resume_after": never, "tls_cert_last_renewal": never, "next_state_after_reboot": []string{"INVALID"},
 	}
 }

@@ -177,8 +177,6 @@ func (v *inventory) reservationJSON(r core.Reservation) slurmfmt.Object {
 		"node_list": shown.list, "node_count": shown.nodes, "core_count": shown.cores, "tres": shown.tres,
 		"users": shown.users, "accounts": shown.accounts, "groups": join(r.Groups), "partition": shown.partition,
 		"features": r.Select, "licenses": string(r.Licenses),
-		"burst_buffer": "", "core_specializations": []string{}, "max_start_delay": 0, "watts": slurmfmt.Unset(),
-		"purge_completed": slurmfmt.Object{"time": slurmfmt.Unset()},
 	}
 }
 
@@ -208,7 +206,6 @@ func licenseRecord(l client.LimitUsage) record {
 
 func licenseJSON(l client.LimitUsage) slurmfmt.Object {
 	return slurmfmt.Object{
-		"LicenseName": l.Name, "Total": l.Most, "Used": l.Used, "Free": freeLicenses(l), "Reserved": 0, "Remote": false,
-		"LastConsumed": 0, "LastDeficit": 0, "LastUpdate": 0, // of remote licenses
+		"LicenseName": l.Name, "Total": l.Most, "Used": l.Used, "Free": freeLicenses(l),
 	}
 }

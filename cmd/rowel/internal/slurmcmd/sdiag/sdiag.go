@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -63,7 +62,8 @@ func run(c *cli.Context, from *client.Client, now time.Time) error {
 	}
 	lines, calls := report(status, now), sortedCalls(c, status.GetStatistics().GetCalls())
 	if slurmcli.WantsDocument(c) {
-		return slurmcli.WriteDocument(c, name, slurmfmt.Object{"statistics": statisticsJSON(status.GetStatistics(), lines, calls)})
+		return slurmcli.WriteDocument(c, name, "openapi_diag_resp",
+			slurmfmt.Object{"statistics": statisticsJSON(status.GetStatistics(), lines, calls)})
 	}
 	return writeText(c.App.Writer, lines, calls)
 }
@@ -138,19 +138,14 @@ func statisticsJSON(s *wire.ControllerStatistics, lines []line, calls []call) sl
 	byType := []slurmfmt.Object{}
 	for _, c := range calls {
 		byType = append(byType, slurmfmt.Object{
-			"type_id": 0, "message_type": callName(c), "count": c.GetCount(),
+			"message_type": callName(c), "count": c.GetCount(),
 			"total_time": c.GetTotalMicroseconds(), "average_time": slurmfmt.Number(meanTime(c)),
-			"queued": 0, "dropped": 0, "cycle_last": 0, "cycle_max": 0, // of Slurm's RPC queues
 		})
 	}
 	statistics := slurmfmt.Object{
-		"parts_packed": 1, "bf_active": false, "rpcs_by_message_type": byType,
-		"rpcs_by_user": []any{}, "pending_rpcs": []any{}, "pending_rpcs_by_hostlist": []any{},
+		"parts_packed": 1, "rpcs_by_message_type": byType,
 		"schedule_cycle_sum": s.GetTotalCycleMicroseconds(), "schedule_cycle_depth": s.GetTotalCycleJobs(),
-		"schedule_exit": zeros("end_job_queue default_queue_depth max_job_start max_rpc_cnt max_sched_time licenses"),
-		"bf_exit":       zeros("end_job_queue bf_max_job_start bf_max_job_test bf_max_time bf_node_space_size state_changed"),
 	}
-	maps.Copy(statistics, zeros("gettimeofday_latency bf_cycle_sum bf_depth_sum bf_depth_try_sum bf_queue_len_sum bf_table_size_sum"))
 	for _, l := range lines {
 		if t, isTime := l.value.(time.Time); isTime {
 			l.value = slurmfmt.Timestamp(t)
@@ -163,10 +158,3 @@ func statisticsJSON(s *wire.ControllerStatistics, lines []line, calls []call) sl
 }
 
 // zeros returns counters that Slurm's schema requires and Rowel does not have.
-func zeros(names string) slurmfmt.Object {
-	counters := slurmfmt.Object{}
-	for name := range strings.FieldsSeq(names) {
-		counters[name] = 0
-	}
-	return counters
-}

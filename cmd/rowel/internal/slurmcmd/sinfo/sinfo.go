@@ -121,7 +121,8 @@ func run(c *cli.Context, now time.Time) error {
 		if c.Bool("reservation") {
 			return command.UsageErrorf("%s: --reservation has no JSON form: use scontrol show reservation", command.Name(c))
 		}
-		return slurmcli.WriteDocument(c, clusterName, slurmfmt.Object{"sinfo": linesJSON(r.lines(c, site), site)})
+		return slurmcli.WriteDocument(c, clusterName, "openapi_sinfo_resp",
+			slurmfmt.Object{"sinfo": linesJSON(r.lines(c, site), site)})
 	}
 	if header && (c.Bool("long") || c.Bool("verbose") || c.Uint("iterate") > 0) {
 		fmt.Fprintln(c.App.Writer, now.Local().Format("Mon Jan 02 15:04:05 2006"))

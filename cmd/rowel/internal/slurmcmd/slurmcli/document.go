@@ -15,12 +15,12 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
 )
 
 // DocumentFlags returns --json and --yaml, whose optional value names the layout.
 func DocumentFlags() []cli.Flag {
-	const usage = "`PARSER` print %s in the layout of Slurm's data parser " + slurmfmt.DataParser + " (default: text)"
+	const usage = "`PARSER` print %s in the layout of Slurm's data parser v0.0.42, or of v0.0.41 to v0.0.45 (default: text)"
 	return []cli.Flag{
 		command.OptionalValue(&cli.StringFlag{Name: "json", Usage: fmt.Sprintf(usage, "JSON")}),
 		command.OptionalValue(&cli.StringFlag{Name: "yaml", Usage: fmt.Sprintf(usage, "YAML")}),
@@ -30,53 +30,64 @@ func DocumentFlags() []cli.Flag {
 // WantsDocument reports whether --json or --yaml is given.
 func WantsDocument(c *cli.Context) bool { return c.IsSet("json") || c.IsSet("yaml") }
 
-// WriteDocument adds Slurm's meta, errors and warnings to body, and prints it as JSON or YAML.
-func WriteDocument(c *cli.Context, cluster string, body slurmfmt.Object) error {
+// WriteDocument adds Slurm's meta, errors and warnings to body, and prints it as JSON or YAML. response names its type
+// in package slurmschema; without one, body is the same in every version.
+func WriteDocument(c *cli.Context, cluster, response string, body slurmfmt.Object) error {
 	type object = slurmfmt.Object
 	syntax := "json"
 	if c.IsSet("yaml") {
 		syntax = "yaml"
 	}
-	switch parser := strings.TrimPrefix(c.String(syntax), "data_parser/"); parser {
-	case "list":
-		_, err := fmt.Fprintln(c.App.Writer, slurmfmt.DataParser)
+	parser := strings.TrimPrefix(c.String(syntax), "data_parser/")
+	version, supported := slurmschema.ParseVersion(parser)
+	switch {
+	case parser == "list":
+		var names []string
+		for _, v := range slurmschema.Versions() {
+			names = append(names, v.String())
+		}
+		_, err := fmt.Fprintln(c.App.Writer, strings.Join(names, "\n"))
 		return err
-	case "", "true", "latest", slurmfmt.DataParser: // true: "rowel --json COMMAND"
-	case "v0.0.40", "v0.0.41": // Slurm 24.11 has these too; they differ only in fields that were added since
-	default:
-		return command.UsageErrorf("%s: --%s: unsupported data parser %.80q: use %s",
-			command.Name(c), syntax, parser, slurmfmt.DataParser)
+	case slices.Contains([]string{"", "true", "latest", "v0.0.40"}, parser): // true: "rowel --json COMMAND"
+		version = slurmschema.Default
+	case !supported:
+		return command.UsageErrorf("%s: --%s: unsupported data parser %.80q: use %s to %s",
+			command.Name(c), syntax, parser, slurmschema.Oldest, slurmschema.Newest)
 	}
 	document := object{"errors": []object{}, "warnings": []object{}, "meta": object{
 		"plugin": object{
-			"type": "", "name": "", "data_parser": "data_parser/" + slurmfmt.DataParser, "accounting_storage": "",
+			"type": "", "name": "", "data_parser": "data_parser/" + version.String(), "accounting_storage": "",
 		},
 		"client": object{
 			"source": "", "user": slurmfmt.UserName(uint32(os.Getuid())), "group": slurmfmt.GroupName(uint32(os.Getgid())),
 		},
 		"command": []string{command.Name(c)},
-		"slurm":   slurmfmt.Release(cluster),
+		"slurm":   slurmfmt.Release(slurmfmt.Version, cluster),
 	}}
 	maps.Copy(document, body)
-	if syntax == "yaml" {
-		return writeYAML(c.App.Writer, document)
-	}
-	return view.WriteJSON(c.App.Writer, document)
-}
-
-// writeYAML prints the JSON form of a value in YAML's block style. Every string is quoted.
-func writeYAML(w io.Writer, value any) error {
-	encoded, err := json.Marshal(value)
-	if err != nil {
+	var compact, indented bytes.Buffer
+	if err := version.Layout().Type(response).Encode(&compact, document); err != nil {
 		return err
 	}
+	if syntax == "yaml" {
+		return writeYAML(c.App.Writer, compact.Bytes())
+	}
+	if err := json.Indent(&indented, append(compact.Bytes(), '\n'), "", "  "); err != nil {
+		return err
+	}
+	_, err := indented.WriteTo(c.App.Writer)
+	return err
+}
+
+// writeYAML prints JSON in YAML's block style. Every string is quoted.
+func writeYAML(w io.Writer, encoded []byte) error {
 	decoder := json.NewDecoder(bytes.NewReader(encoded))
 	decoder.UseNumber()
 	var plain any
 	if err := decoder.Decode(&plain); err != nil {
 		return err
 	}
-	_, err = w.Write(append(appendYAML([]byte("---"), plain, "\n"), '\n'))
+	_, err := w.Write(append(appendYAML([]byte("---"), plain, "\n"), '\n'))
 	return err
 }
 

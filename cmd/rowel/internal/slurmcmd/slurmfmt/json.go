@@ -75,8 +75,11 @@ func List(text string) []string {
 }
 
 // Release returns the member "slurm" of a document's meta.
-func Release(cluster string) Object {
-	return Object{"version": Object{"major": Major, "minor": Minor, "micro": Micro}, "release": Version, "cluster": cluster}
+func Release(release, cluster string) Object {
+	parts := strings.Split(release, ".")
+	return Object{
+		"version": Object{"major": parts[0], "minor": parts[1], "micro": parts[2]}, "release": release, "cluster": cluster,
+	}
 }
 
 // Objects converts each item. The result is never nil.

@@ -50,6 +50,10 @@ func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node
 	if rules.Oversubscribe.Force {
 		shares, flags = jobs|1<<15, []string{"force"}
 	}
+	preempt := p.Preempt
+	if preempt == "" || preempt == core.PreemptOff {
+		preempt = "disabled"
+	}
 	return Object{
 		"name": p.Name, "alternate": "", "cluster": "", "node_sets": "", "grace_time": Seconds(*rules.GraceTime), "select_type": []string{},
 		"nodes":    Object{"allowed_allocation": "", "configured": NodeList(nodes), "total": len(nodes)},
@@ -68,12 +72,37 @@ func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node
 			"nodes": NumberOr(p.MaxNodes, Infinite()), "time": Limit(time.Duration(p.MaxTime)),
 			"shares": shares, "oversubscribe": Object{"jobs": jobs, "flags": flags}, "over_time_limit": overTime,
 		},
-		"minimums":     Object{"nodes": p.MinNodes},
-		"priority":     Object{"job_factor": p.Priority, "tier": p.Tier},
-		"timeouts":     Object{"resume": Unset(), "suspend": Unset()},
-		"partition":    Object{"state": []string{strings.ToUpper(cmp.Or(p.State, core.PartitionUp))}},
-		"suspend_time": Unset(),
+		"minimums": Object{"nodes": p.MinNodes},
+		"priority": Object{"job_factor": p.Priority, "tier": p.Tier},
+		"timeouts": Object{"resume": Unset(), "suspend": Unset()},
+		"partition": Object{
+			"state":         []string{strings.ToUpper(cmp.Or(p.State, core.PartitionUp))},
+			"exclusive":     Exclusive(rules.GivesWholeNodes(), *rules.ExclusiveUser),
+			"oversubscribe": strings.Replace(OverSubscribe(rules), "EXCLUSIVE", "NO", 1),
+		},
+		"flags": partitionFlags(p), "preempt_mode": []string{strings.ToUpper(preempt)},
 	}
+}
+
+func partitionFlags(p *core.Partition) []string {
+	var flags []string
+	for i, set := range []bool{p.Default, p.Hidden, RootOnly(p), p.RequiresReservation} {
+		if set {
+			flags = append(flags, []string{"DEFAULT", "HIDDEN", "ROOT_ONLY", "REQ_RESV"}[i])
+		}
+	}
+	return flags
+}
+
+// Exclusive returns NODE, USER or NO for a job or partition.
+func Exclusive(wholeNodes, oneUser bool) string {
+	switch {
+	case wholeNodes:
+		return "NODE"
+	case oneUser:
+		return "USER"
+	}
+	return "NO"
 }
 
 // JobDefaults returns the defaults per GPU as Slurm lists them, or "".

@@ -5,6 +5,7 @@ import (
 	"context"
 	"iter"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -20,30 +21,14 @@ import (
 
 type object = slurmfmt.Object
 
-// absentFields lists the JSON fields for concepts that Rowel does not have, with their empty values.
-func absentFields() object {
-	fields := object{
-		"power": object{"flags": []string{}}, "profile": []string{"NOT_SET"}, "reboot": false, "thread_spec": 32766,
-		"tasks_per_core": slurmfmt.Infinite(),
+// fixedFields are those for concepts that Rowel does not have, unless their value is the zero of their type.
+func fixedFields() object {
+	zero := slurmfmt.Number(0)
+	return object{
+		"profile": []string{"NOT_SET"}, "thread_spec": 32766, "tasks_per_core": slurmfmt.Infinite(),
+		"delay_boot": zero, "max_cpus": zero, "preemptable_time": zero, "resize_time": zero, "tasks_per_board": zero,
+		"tasks_per_tres": zero,
 	}
-	for _, group := range []struct {
-		empty any
-		names string
-	}{
-		{"", `batch_features burst_buffer burst_buffer_state cluster_features container container_id cron
-			extra failed_node federation_origin federation_siblings_active federation_siblings_viable
-			mcs_label network resv_ports selinux_context system_comment tres_bind tres_freq tres_per_socket`},
-		{0, "association_id core_spec sockets_per_board"},
-		{[]string{}, "flags job_size_str priority_by_partition"},
-		{slurmfmt.Unset(), "cpu_frequency_minimum cpu_frequency_maximum cpu_frequency_governor"},
-		{slurmfmt.Number(0), `delay_boot max_cpus preemptable_time resize_time
-			tasks_per_board tasks_per_tres`},
-	} {
-		for name := range strings.FieldsSeq(group.names) {
-			fields[name] = group.empty
-		}
-	}
-	return fields
 }
 
 // WriteDocument prints jobs as squeue --json and scontrol --json show job do.
@@ -52,25 +37,33 @@ func WriteDocument(c *cli.Context, from *client.Client, cluster string, jobs []*
 	if err != nil {
 		return err
 	}
-	return slurmcli.WriteDocument(c, cluster, object{
-		"jobs": slices.AppendSeq([]object{}, list), "last_update": slurmfmt.Timestamp(now), "last_backfill": slurmfmt.Number(0),
+	return slurmcli.WriteDocument(c, cluster, "openapi_job_info_resp", object{
+		"jobs": list, "last_update": slurmfmt.Timestamp(now), "last_backfill": slurmfmt.Number(0),
 	})
 }
 
-// JSON loads the jobs' further data, and returns their JSON forms. These are large, so each is built on demand.
+// JSON loads the jobs' further data, and returns their records for slurmschema's job_info. These are large, so each
+// is built on demand.
 func JSON(ctx context.Context, from *client.Client, jobs []*Job) (iter.Seq[object], error) {
 	return func(yield func(object) bool) {
-		absent := absentFields()
+		record := fixedFields()
 		for _, j := range jobs {
-			job := j.identityJSON()
-			for _, part := range []object{absent, j.stateJSON(), j.requestJSON(), j.allocationJSON()} {
-				maps.Copy(job, part)
+			record = maps.Clone(record) // all have the same keys, so the copy need not grow
+			for _, part := range []object{j.identityJSON(), j.stateJSON(), j.requestJSON(), j.allocationJSON()} {
+				maps.Copy(record, part)
 			}
-			if !yield(job) {
+			if !yield(record) {
 				return
 			}
 		}
 	}, cmp.Or(LoadExpected(ctx, from, jobs), LoadNodeCounts(ctx, from, jobs), LoadDerived(ctx, from, jobs))
+}
+
+// StatesJSON returns only the ID and state of each job.
+func StatesJSON(jobs []*Job) []object {
+	return slurmfmt.Objects(jobs, func(j *Job) object {
+		return object{"job_id": j.DisplayID(), "state": []string{j.State.String()}}
+	})
 }
 
 // mailJSON returns the events of --mail-type under their names in Slurm's schema.
@@ -92,6 +85,14 @@ func mailJSON(events string) []string {
 // tresJSON respells "gres:gpu:2" as data parser v0.0.42 has it: "gres/gpu:2".
 func tresJSON(list string) string { return strings.ReplaceAll(","+list, ",gres:", ",gres/")[1:] }
 
+// signed returns -1 for an unknown UID or GID.
+func signed(id uint32) int64 {
+	if id == math.MaxUint32 {
+		return -1
+	}
+	return int64(id)
+}
+
 func (j *Job) identityJSON() object {
 	s, on := j.Spec, j.Spec.On()
 	index, pending := slurmfmt.Unset(), ""
@@ -109,8 +110,11 @@ func (j *Job) identityJSON() object {
 		"user_id":        s.UID, "user_name": s.User, "group_id": s.GID, "group_name": slurmfmt.GroupName(s.GID),
 		"account": s.Account, "qos": s.QOS, "partition": j.Partitions(), "wckey": on.WCKey, "resv_name": on.Reservation,
 		"batch_flag": j.Batch(), "command": s.From().Command, "allocating_node": s.From().Host,
-		"current_working_directory": s.WorkDir, "standard_input": j.File(j.Input(), true),
-		"standard_output": j.File(s.Output, true), "standard_error": j.File(view.ErrorFile(s), true),
+		"current_working_directory": s.WorkDir, "signed_user_id": signed(s.UID), "signed_group_id": signed(s.GID),
+		"standard_input": j.File(j.Input(), false), "stdin_expanded": j.File(j.Input(), true),
+		"standard_output": j.File(s.Output, false), "stdout_expanded": j.File(s.Output, true),
+		"standard_error": j.File(view.ErrorFile(s), false), "stderr_expanded": j.File(view.ErrorFile(s), true),
+		"step_id":   object{"job_id": slurmfmt.Number(j.ID), "step_id": "entire"},
 		"mail_type": mailJSON(on.MailOn), "mail_user": cmp.Or(on.MailTo, s.User),
 	}
 }
@@ -138,7 +142,15 @@ func (j *Job) requestJSON() object {
 	if s.MemPerCPU > 0 {
 		perNode = slurmfmt.Unset()
 	}
-	shared := map[string][]string{"OK": {}, "NO": {"none"}, "USER": {"user"}, "YES": {"oversubscribe"}}[j.OverSubscribe()]
+	var shared, exclusive []string
+	switch j.OverSubscribe() {
+	case "NO":
+		shared, exclusive = []string{"none"}, []string{"true"}
+	case "USER":
+		shared, exclusive = []string{"user"}, []string{"user"}
+	case "YES":
+		shared, exclusive = []string{"oversubscribe"}, []string{"false"}
+	}
 	return object{
 		"time_limit": slurmfmt.Limit(s.TimeLimit), "time_minimum": slurmfmt.Number(on.MinTime / time.Minute),
 		"tasks": number(s.Tasks), "cpus_per_task": number(s.CPUsPerTask), "tasks_per_node": number(on.TasksPerNode),
@@ -150,6 +162,7 @@ func (j *Job) requestJSON() object {
 		"tasks_per_socket": slurmfmt.NumberOr(on.Layout.TasksPerSocket, slurmfmt.Infinite()),
 		"features":         on.Constraint, "prefer": on.Prefer, "required_nodes": on.NodeList, "excluded_nodes": on.Exclude,
 		"contiguous": on.Contiguous, "shared": shared, "licenses": string(on.Licenses),
+		"exclusive": exclusive, "oversubscribe": j.OverSubscribe() == "YES", "segment_size": j.Hint(core.HintSegment),
 		"required_switches": j.Hint(core.HintSwitches), "maximum_switch_wait_time": j.Hint(core.HintSwitchesWait),
 		"tres_per_node": tresJSON(GresRequest(s.Gres)), "tres_per_job": tresJSON(GresRequest(on.GresPerJob)),
 		"tres_per_task": tresJSON(GresRequest(on.GresPerTask)), "cpus_per_tres": tresJSON(PerGPU(on.CPUsPerGPU)),
@@ -158,7 +171,7 @@ func (j *Job) requestJSON() object {
 }
 
 func (j *Job) allocationJSON() object {
-	total := j.TRES()
+	total, allocated := j.TRES(), slurmfmt.Allocated(j.Job)
 	var resources any // null without an allocation
 	gres, nodes := []string{}, make([]object, len(j.Placements))
 	for i, p := range j.Placements {
@@ -172,7 +185,7 @@ func (j *Job) allocationJSON() object {
 	}
 	if len(nodes) > 0 {
 		resources = object{
-			"select_type": []string{"CPU"}, "cpus": total.CPUs,
+			"select_type": []string{"CPU"}, "consumable_resources": []string{"CR_CPU"}, "cpus": total.CPUs,
 			"threads_per_core": slurmfmt.NumberOr(j.Spec.On().Layout.ThreadsPerCore, slurmfmt.Unset()),
 			"nodes": object{
 				"count": len(nodes), "select_type": []string{"ONE_ROW"}, "list": j.NodeList(),
@@ -184,7 +197,7 @@ func (j *Job) allocationJSON() object {
 		"nodes": j.NodeList(), "batch_host": j.BatchHost(), "scheduled_nodes": core.FoldHosts(j.Expected.Nodes),
 		"cpus": slurmfmt.Number(total.CPUs), "node_count": slurmfmt.Number(j.NodeCount()),
 		"billable_tres": slurmfmt.Number(total.Billing), "job_resources": resources, "gres_detail": gres,
-		"tres_alloc_str": slurmfmt.Allocated(j.Job).Format(slurmfmt.Units{}),
+		"tres_alloc_str": allocated.Format(slurmfmt.Units{}), "licenses_allocated": string(allocated.Licenses),
 	}
 }
 

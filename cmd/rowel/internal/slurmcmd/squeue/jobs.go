@@ -65,7 +65,7 @@ func listJobs(c *cli.Context, now time.Time) error {
 		case !slurmcli.WantsDocument(c):
 			return writeTable(c, layout, jobs, cluster, now)
 		case c.Bool("only-job-state"):
-			return slurmcli.WriteDocument(c, cluster, slurmfmt.Object{"jobs": statesJSON(jobs)})
+			return slurmcli.WriteDocument(c, cluster, "openapi_job_state_resp", slurmfmt.Object{"jobs": slurmjob.StatesJSON(jobs)})
 		}
 		return slurmjob.WriteDocument(c, from, cluster, jobs, now)
 	})
@@ -103,14 +103,6 @@ func sortStable(jobs []job, compare func(a, b job) int) {
 	for i, position := range positions {
 		jobs[i] = before[position]
 	}
-}
-
-func statesJSON(jobs []*slurmjob.Job) []slurmfmt.Object {
-	list := make([]slurmfmt.Object, len(jobs))
-	for i, j := range jobs {
-		list[i] = slurmfmt.Object{"job_id": j.DisplayID(), "state": []string{j.State.String()}}
-	}
-	return list
 }
 
 // rows returns one record for each line of output.

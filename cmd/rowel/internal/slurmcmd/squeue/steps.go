@@ -58,7 +58,7 @@ func listSteps(c *cli.Context, now time.Time) error {
 		})
 		slices.SortFunc(records, func(a, b view.Record) int { return cmp.Or(compare(a, b), compareSteps(a, b)) })
 		if slurmcli.WantsDocument(c) {
-			return slurmcli.WriteDocument(c, cluster, slurmfmt.Object{"steps": slurmjob.StepsJSON(records, cluster, now)})
+			return slurmcli.WriteDocument(c, cluster, "", slurmfmt.Object{"steps": slurmjob.StepsJSON(records, cluster, now)})
 		}
 		return writeTable(c, layout, records, cluster, now)
 	})

@@ -90,7 +90,7 @@ func run(c *cli.Context) error {
 			}
 		}
 		if slurmcli.WantsDocument(c) {
-			return slurmcli.WriteDocument(c, name, slurmfmt.Object{"shares": sharesJSON(shares)})
+			return slurmcli.WriteDocument(c, name, "openapi_shares_resp", slurmfmt.Object{"shares": sharesJSON(shares)})
 		}
 		if fields := layout.Fields(); len(fields) == 1 && fields[0].Name == "Account" {
 			// Tools read this as the list of valid accounts, and would take a blank line for one.
@@ -266,7 +266,7 @@ func sharesJSON(shares []Share) slurmfmt.Object {
 			}
 			minutes = append(minutes, object{"name": resource, "value": limit})
 			used = append(used, object{"name": resource, "value": s.balance.Seconds(resource)})
-			running = append(running, object{"name": resource, "value": s.balance.RunSeconds(resource)})
+			running = append(running, object{"name": resource, "value": slurmfmt.Number(s.balance.RunSeconds(resource))})
 		}
 		total += uint64(s.Shares)
 		list = append(list, object{
