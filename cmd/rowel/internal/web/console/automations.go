@@ -135,7 +135,8 @@ func actionList(r *request) (any, error) {
 	if r.Caller.Role < core.RoleAdmin {
 		return nil, nil
 	}
-	all := fromLeader(r, "Actions", public("actions"), func(ctx context.Context, c *client.Client) (*[]core.AuditEvent, error) {
+	key := public("actions")
+	all := fromLeader(r, "Actions", key, func(ctx context.Context, c *client.Client) (*[]core.AuditEvent, error) {
 		list, err := c.Plugins(ctx)
 		if err != nil {
 			return nil, err

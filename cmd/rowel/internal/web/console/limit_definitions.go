@@ -46,7 +46,8 @@ func definitionsOf(spec *core.ClusterSpec) (all []definition) {
 		if len(settings) > 0 {
 			count, _ := cluster.CountOf(holder)
 			name := holderName(count)
-			all = append(all, definition{name, description, settings, strings.ToLower(fmt.Sprintln(name, description, settings))})
+			text := strings.ToLower(fmt.Sprintln(name, description, settings))
+			all = append(all, definition{name, description, settings, text})
 		}
 	}
 	for _, q := range spec.QOS {

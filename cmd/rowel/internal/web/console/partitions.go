@@ -31,7 +31,8 @@ func (p *partition) Tone() string {
 // Effect explains a state other than up.
 func (p *partition) Effect() string {
 	return map[string]string{
-		core.PartitionDown: "It accepts jobs, but starts none.", core.PartitionDrain: "It accepts no jobs, but starts queued ones.",
+		core.PartitionDown:     "It accepts jobs, but starts none.",
+		core.PartitionDrain:    "It accepts no jobs, but starts queued ones.",
 		core.PartitionInactive: "It neither accepts nor starts jobs.",
 	}[p.State]
 }
