@@ -1,6 +1,10 @@
 package slurmrest
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
+)
 
 func (s site) wantAssociations(format, want string) {
 	s.Helper()
@@ -38,8 +42,8 @@ func changeAccounts(s site) {
 	s.post(newestDB+"accounts", "%s", account.edited("", `accounts.0.coordinators=[{"name": "ann"}]`)).want(200)
 	s.get(newestDB+"account/sub").want(200, "accounts.0.coordinators.*.name=[ann]")
 
-	s.get(newestDB + "association?user=ann").refused(9211)
-	s.send("DELETE", newestDB+"association?user=bob", "").refused(9210)
+	s.get(newestDB+"association?user=ann").fails(500, 9211)
+	s.send("DELETE", newestDB+"association?user=bob", "").fails(500, 9210)
 	for _, path := range []string{"associations", "associations?account=lab&user=", "account/lab,sub", "account/root"} {
 		s.send("DELETE", newestDB+path, "").fails(422, 9000)
 	}
@@ -65,15 +69,10 @@ func changeQOS(s site) {
 }
 
 func changeConfig(s site) {
-	before := s.run("export")
-	s.post(newestDB+"config", "%s", s.get(newestDB+"config").edited("")).want(200)
-	if after := s.run("export"); after != before {
-		s.Errorf("an unchanged config changed\n%s\nto\n%s", before, after)
-	}
 	s.post(newestDB+"config", `{"users": [{"name": "cy", "administrator_level": ["Operator"], "default": {"account": "new"}}],
 		"associations": [{"user": "cy", "account": "new", "qos": ["extra"]}], "accounts": [{"name": "new"}], "qos": [{"name": "extra"}]}`).want(200)
 	s.get(newestDB+"association?user=cy").want(200, "associations.0.qos=[extra]")
-	s.post(newestDB+"tres", `{"TRES": []}`).refused(2036)
+	s.post(newestDB+"tres", `{"TRES": []}`).fails(500, 2036)
 }
 
 // changeByRole expects bob to be a user, ann a coordinator of lab, and cy an operator.
@@ -99,11 +98,26 @@ func changeByRole(s site) {
 		{3, 2002, "POST", newestDB + "users", `{"users": [{"name": "bob", "administrator_level": ["Administrator"]}]}`},
 	} {
 		for _, denied := range roles[:test.least] {
-			denied.send(test.method, test.path, test.body).refused(test.number)
+			denied.send(test.method, test.path, test.body).fails(500, test.number)
 		}
 		roles[test.least].send(test.method, test.path, test.body).want(200, "errors=[]")
 	}
-	roles[2].post(newestDB+"associations", `{"associations": [{"account": "lab", "max": {"per": {"account": {"wall_clock": 60}}}}]}`).refused(2002)
+	roles[2].post(newestDB+"associations", `{"associations": [{"account": "lab", "max": {"per": {"account": {"wall_clock": 60}}}}]}`).fails(500, 2002)
+}
+
+// postUnchanged sends records back as each version shows them.
+func postUnchanged(s site) {
+	s.run("sacctmgr", "-i", "add", "user", s.get(newest+"ping").at("meta.client.user"), "account=physics")
+	before, job := s.run("export"), "job/"+s.submit("", `"hold": true, "array": "1-3"`).want(200).at("job_id")
+	for _, v := range slurmschema.Versions() {
+		for path, record := range map[string]string{database + "config": "", controller + "node/n1": "nodes.0", controller + job: "jobs.0"} {
+			path = versioned(path, v)
+			s.post(path, "%s", s.get(path).want(200).edited(record)).want(200, "errors=[]")
+		}
+	}
+	if after := s.run("export"); after != before {
+		s.Errorf("unchanged records changed\n%s\nto\n%s", before, after)
+	}
 }
 
 func readSettings(s site) {

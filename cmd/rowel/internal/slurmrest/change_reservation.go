@@ -23,6 +23,16 @@ func reservationForm() form {
 	}
 }
 
+// getReservations answers an unknown name with status 200 in the versions that can delete one, as slurmrestd does if
+// no reservation is left. Slinky's client reads a reservation after deleting it, and takes any other status for a failure.
+func getReservations(c *call) (any, error) {
+	code := slurmerr.InvalidQuery
+	if c.version >= 43 {
+		code = slurmerr.NoError
+	}
+	return inventory(scontrol.Reservations, code, "Unable to find reservation")(c)
+}
+
 func postReservation(c *call) (any, error) {
 	body, err := c.readBody()
 	if err != nil {

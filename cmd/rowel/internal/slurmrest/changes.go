@@ -109,7 +109,8 @@ func reconfigure(c *call) (any, error) {
 
 // changesOf translates records of partitions or reservations, each of which creates one if its name is new.
 func (c *call) changesOf(
-	key string, records []object, current map[string]object, f form, translate func(*posted) ([]scontrol.Assignment, error), unnamed slurmerr.Code,
+	key string, records []object, current map[string]object, f form,
+	translate func(*posted) ([]scontrol.Assignment, error), unnamed slurmerr.Code,
 ) (changes []scontrol.Change, _ error) {
 	if err := checkCount(len(records), maxBlocks, key); err != nil {
 		return nil, err

@@ -22,7 +22,8 @@ func TestChanges(t *testing.T) {
 	s.write("cluster.hcl", specification)
 	s.run("apply", "--yes", "cluster.hcl")
 	for _, test := range []func(site){
-		changeNodes, changeJobs, changeReservations, changePartitions, changeAccounts, changeQOS, changeConfig, changeByRole, readSettings,
+		changeNodes, changeJobs, changeReservations, changePartitions, changeAccounts, changeQOS, changeConfig, changeByRole,
+		postUnchanged, readSettings,
 	} {
 		test(s)
 	}
@@ -74,21 +75,11 @@ func changeNodes(s site) {
 	s.post(node, `{"state": ["DRAIN"]}`).fails(422, 9000)
 	s.post(node, `{"weight": 1, "gres": "gpu:9"}`).fails(422, 9000)
 	s.post(node, `{"wieght": 0}`).fails(422, 9000)
-	s.post(node, `{"state": ["FUTURE"]}`).refused(2028)
-	s.post(newest+"node/x", `{"state": ["RESUME"]}`).refused(2018)
-	s.send("DELETE", newest+"node/x", "").refused(2018)
-	s.post(newest+"new/node", `{"node_conf": "NodeName=x"}`).refused(2036)
+	s.post(node, `{"state": ["FUTURE"]}`).fails(500, 2028)
+	s.post(newest+"node/x", `{"state": ["RESUME"]}`).fails(500, 2018)
+	s.send("DELETE", newest+"node/x", "").fails(500, 2018)
+	s.post(newest+"new/node", `{"node_conf": "NodeName=x"}`).fails(500, 2036)
 	s.get(newest+"reconfigure").want(200, "errors=[]")
-}
-
-// refused checks for an error whose status depends on the version.
-func (r reply) refused(number int) {
-	r.Helper()
-	status := 500
-	if r.at("http") == "422" {
-		status = 422
-	}
-	r.fails(status, number)
 }
 
 func changeJobs(s site) {
@@ -137,13 +128,14 @@ func changeReservations(s site) {
 	s.post(one, "%s", record.edited("reservations.0", fmt.Sprint("start_time=", start+60), `flags=["MAGNETIC"]`)).want(200)
 	s.get(path).want(200, fmt.Sprint("reservations.0.end_time.number=", start+1200), "reservations.0.flags=[MAGNETIC SPEC_NODES]")
 	later := record.edited("reservations.0", `name="s"`, fmt.Sprint("start_time=", start+7200), fmt.Sprint("end_time=", start+9000))
-	s.post(newest+"reservations", `{"reservations": [%s, %s]}`, later, record.edited("reservations.0", `name="t"`)).refused(2058)
+	s.post(newest+"reservations", `{"reservations": [%s, %s]}`, later, record.edited("reservations.0", `name="t"`)).fails(500, 2058)
 	s.get(newest+"reservations").want(200, "reservations.*.name=[r]")
 	s.post(newest+"reservations", `{"reservations": [%s]}`, later).want(200, "reservations.*.name=[s]")
-	s.post(one, `{"duration": 5}`).refused(2053)
+	s.post(one, `{"duration": 5}`).fails(500, 2053)
 	s.post(one, `{"name": "r", "comment": "x"}`).fails(422, 9000)
 	s.send("DELETE", path, "").want(200)
-	s.send("DELETE", path, "").refused(2053)
+	s.send("DELETE", path, "").fails(500, 2053)
+	s.get(path).want(200, "reservations=[]")
 	s.send("DELETE", newest+"reservation/s", "").want(200)
 }
 
@@ -166,7 +158,7 @@ func changePartitions(s site) {
 	post(`{"name": "p", "timeouts": {"resume": 5}}`).fails(422, 9000)
 	s.get(newest+"partitions").want(200, "partitions.*.name=[main p]")
 	s.send("DELETE", path, "").want(200)
-	s.send("DELETE", path, "").refused(2000)
+	s.send("DELETE", path, "").fails(500, 2000)
 }
 
 func FuzzForms(f *testing.F) {

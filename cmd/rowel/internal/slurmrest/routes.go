@@ -77,7 +77,6 @@ func routes() []route {
 	queue := slices.Concat(show, parameters(list, "job_id account"))
 	// Slurm-web recognizes an unknown node by this text, with status 200.
 	nodes := inventory(scontrol.Nodes, slurmerr.NoError, "Failure to query node")
-	reservations := inventory(scontrol.Reservations, slurmerr.InvalidQuery, "Unable to find reservation")
 	return append([]route{
 		read(controller+"ping/", "pings", "openapi_ping_array_resp", "List the controllers", getPings),
 		read(controller+"diag/", "statistics", "openapi_diag_resp", "Get the leader's counters", getStatistics),
@@ -105,9 +104,9 @@ func routes() []route {
 		read(controller+"partitions/", "partitions", "openapi_partition_resp", "List partitions", getPartitions, show...),
 		read(controller+"partition/{partition_name}", "partitions", "openapi_partition_resp", "Get a partition",
 			getPartitions, show...),
-		read(controller+"reservations/", "reservations", "openapi_reservation_resp", "List reservations", reservations, since...),
+		read(controller+"reservations/", "reservations", "openapi_reservation_resp", "List reservations", getReservations, since...),
 		read(controller+"reservation/{reservation_name}", "reservations", "openapi_reservation_resp", "Get a reservation",
-			reservations, since...),
+			getReservations, since...),
 		read(database+"ping/", "pings", "openapi_slurmdbd_ping_resp", "List the controllers", getDatabasePings).since(42),
 		read(database+"jobs/", "jobs", "openapi_slurmdbd_jobs_resp", "Search the job history", getHistory, historyParameters()...),
 		read(database+"job/{job_id}", "jobs", "openapi_slurmdbd_jobs_resp", "Get a job's history and steps", getHistory),
