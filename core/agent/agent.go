@@ -60,6 +60,7 @@ type Agent struct {
 	relay    *relay
 	vitals   vitals
 	gpuMeter gpuMeter
+	series   *usageSeries
 	commands commandRuns
 
 	// unreadable holds the attempts whose record could not be read. Filled by Run before
@@ -115,6 +116,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		registry:    newRegistry(),
 		outbox:      newOutbox(),
 		records:     newStepOutbox(dir, logger),
+		series:      newUsageSeries(dir, logger),
 		unreadable:  map[spool.Attempt]bool{},
 	}
 	a.cluster.Store(cluster)
@@ -272,6 +274,9 @@ func (a *Agent) keepSwept(ctx context.Context) {
 		held := func(key spool.Attempt) bool { return a.registry.find(key) != nil || a.outbox.holds(key) }
 		if err := a.spool.Sweep(clock.Now().Add(-outputRetention), a.cfg.MaxOutput, held); err != nil {
 			a.logger.Warn("old output not removed", "error", err)
+		}
+		if err := a.spool.SweepUsageSeries(clock.Now().Add(-outputRetention), maxUsageSeries, held); err != nil {
+			a.logger.Warn("old usage samples not removed", "error", err)
 		}
 		select {
 		case <-ctx.Done():

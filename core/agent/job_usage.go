@@ -16,6 +16,7 @@ import (
 // usageMeter follows the processes of one attempt. It reads /proc, so it needs neither cgroups nor the shim's help.
 type usageMeter struct {
 	shim     int           // the parent of all its processes; 0: it has none yet
+	began    time.Time     // when its first process started
 	last     time.Duration // the CPU time of the processes in the last sample
 	measured core.JobMeasurement
 }
@@ -27,29 +28,26 @@ func (m *usageMeter) add(sample procfs.Usage) {
 	m.last, m.measured.MemoryBytes = cpu, max(m.measured.MemoryBytes, sample.RSS)
 }
 
-// keepUsageMeasured samples the jobs for the next heartbeat while the leader wants that, until ctx is done.
+// keepUsageMeasured samples the jobs until ctx is done: for their usage series, and for the next heartbeat while the
+// leader wants that.
 func (a *Agent) keepUsageMeasured(ctx context.Context) {
 	var meters map[spool.Attempt]*usageMeter
-	v := &a.vitals
-	for {
-		var due <-chan time.Time
-		if v.usageWanted.Load() || len(a.cfg.GPUUsage) > 0 { // the metrics show GPU usage
-			meters, due = a.measureUsage(meters), time.After(a.pace.usage)
-		} else {
-			meters = nil
-			v.usage.Store(nil)
-		}
+	defer a.series.keepOnly(nil)
+	for v := &a.vitals; ; {
+		meters = a.measureUsage(meters, v.usageWanted.Load() || len(a.cfg.GPUUsage) > 0) // the metrics show GPU usage
+		a.series.keepOnly(meters)
 		select {
 		case <-ctx.Done():
 			return
 		case <-v.usageNews:
-		case <-due:
+		case <-time.After(a.pace.usage):
 		}
 	}
 }
 
-// measureUsage publishes one sample of every job, and returns the meters for the next.
-func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter) map[spool.Attempt]*usageMeter {
+// measureUsage takes one sample of every job, and returns the meters for the next. A job gets a series only when it
+// is seen again, so a short one costs nothing.
+func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter, publish bool) map[spool.Attempt]*usageMeter {
 	measured, meters := &core.Measurements{At: time.Now()}, map[spool.Attempt]*usageMeter{}
 	var started []*usageMeter
 	var shims []int
@@ -58,21 +56,30 @@ func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter) map[spool.Att
 		if m == nil {
 			m = &usageMeter{measured: core.JobMeasurement{Job: j.attempt.Job, Attempt: j.attempt.Number}}
 		}
-		if meters[j.attempt] = m; m.shim == 0 {
-			m.shim = a.shimOf(j.attempt)
+		meters[j.attempt] = m
+		if m.shim == 0 && (publish || before[j.attempt] != nil) {
+			m.shim, m.began = a.shimAndStartOf(j.attempt)
 		}
 		if m.shim != 0 {
 			started, shims = append(started, m), append(shims, m.shim)
 		}
 	}
 	for i, tree := range procfs.Trees(shims) {
-		attempt := spool.Attempt{Job: started[i].measured.Job, Number: started[i].measured.Attempt}
+		m := started[i]
+		attempt := spool.Attempt{Job: m.measured.Job, Number: m.measured.Attempt}
 		for _, process := range adopt.Load(a.spool, attempt, a.boot).Processes() {
 			tree = append(tree, process.PID)
 		}
-		started[i].add(procfs.Measure(tree[1:])) // the shim's own figures include its earlier jobs
-		started[i].measured.GPU = a.gpuMeter.of(attempt).Latest
-		measured.Jobs = append(measured.Jobs, started[i].measured)
+		sample := procfs.Measure(tree[1:]) // the shim's own figures include its earlier jobs
+		m.add(sample)
+		m.measured.GPU = a.gpuMeter.of(attempt).Latest
+		measured.Jobs = append(measured.Jobs, m.measured)
+		if before[attempt] != nil && sample.RSS > 0 { // without memory, its processes have just exited
+			a.series.add(attempt, m.began, measured.At, sample, m.measured.GPU)
+		}
+	}
+	if !publish {
+		measured = nil
 	}
 	a.vitals.usage.Store(measured)
 	return meters
@@ -80,14 +87,20 @@ func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter) map[spool.Att
 
 // shimOf returns the process ID of an attempt's shim, or 0 unless the attempt's first process exists.
 func (a *Agent) shimOf(attempt spool.Attempt) int {
+	shim, _ := a.shimAndStartOf(attempt)
+	return shim
+}
+
+// shimAndStartOf is shimOf with the start of that first process.
+func (a *Agent) shimAndStartOf(attempt spool.Attempt) (int, time.Time) {
 	record, err := a.spool.Read(attempt)
 	if err != nil || record.Process == nil {
-		return 0
+		return 0, time.Time{}
 	}
 	if stat, err := procfs.Read(record.Process.PID); err == nil && stat.Start == record.Process.Start && stat.Parent > 1 {
-		return stat.Parent
+		return stat.Parent, time.Now().Add(-procfs.Age(stat.Start))
 	}
-	return 0
+	return 0, time.Time{}
 }
 
 // runningJobs lists the node's jobs for health checks.

@@ -31,6 +31,10 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 		answer.Assignment = assignmentOf(a.shares.of(attempt))
 		return answer
 	}
+	if query.GetUsageSeries() {
+		answer.UsageSeries = a.series.of(attempt)
+		return answer
+	}
 	var running []*wire.StepRecord
 	if j := a.registry.find(attempt); j != nil {
 		ctx, cancel := context.WithTimeout(ctx, stepQueryTimeout)

@@ -58,6 +58,10 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 		answer.Assignments, err = s.assignments(ctx, ids, sight)
 		return answer, err
 	}
+	if q.GetUsageSeries() && len(ids) > 0 {
+		answer.UsageSeries, answer.UnreachableNodes, err = s.usageSeries(ctx, ids[0], sight)
+		return answer, err
+	}
 	if !q.GetStale() {
 		release, err := s.server.limitStepQuery(callerOf(ctx))
 		if err != nil {

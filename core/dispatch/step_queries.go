@@ -38,6 +38,7 @@ type stepQuery struct {
 type stepAnswer struct {
 	steps      []core.Step
 	assignment *wire.NodeAssignment
+	usage      *wire.UsageSeries
 	err        error
 }
 
@@ -68,7 +69,7 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 	if !ok {
 		return
 	}
-	answer := stepAnswer{steps: s.toSteps(query.job, m.GetSteps()), assignment: m.GetAssignment()}
+	answer := stepAnswer{steps: s.toSteps(query.job, m.GetSteps()), assignment: m.GetAssignment(), usage: m.GetUsageSeries()}
 	if text := m.GetError(); text != "" {
 		answer.err = core.Errorf(core.Conflict, "%s", cut(text, core.MaxCommentBytes))
 	} else if query.changes && !m.GetApplied() {

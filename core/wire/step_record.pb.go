@@ -415,12 +415,13 @@ type StepQuery struct {
 	Job           uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Signal        *StepSignal            `protobuf:"bytes,4,opt,name=signal,proto3" json:"signal,omitempty"`
-	Finished      bool                   `protobuf:"varint,20,opt,name=finished,proto3" json:"finished,omitempty"`                    // the agent adds the finished steps that are not acknowledged
-	Batch         bool                   `protobuf:"varint,21,opt,name=batch,proto3" json:"batch,omitempty"`                          // the agent adds the usage of the batch script, as step 4294967291
-	Component     uint64                 `protobuf:"varint,22,opt,name=component,proto3" json:"component,omitempty"`                  // of a heterogeneous job: the one whose step the signal or time limit is for
-	Notice        string                 `protobuf:"bytes,200,opt,name=notice,proto3" json:"notice,omitempty"`                        // instead of the above: a line for the error file of the batch script
-	TimeLimit     *StepTimeLimit         `protobuf:"bytes,201,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"` // instead of the above
-	Assignment    bool                   `protobuf:"varint,202,opt,name=assignment,proto3" json:"assignment,omitempty"`               // instead of the above, to any node of the job: its CPUs and devices there
+	Finished      bool                   `protobuf:"varint,20,opt,name=finished,proto3" json:"finished,omitempty"`                           // the agent adds the finished steps that are not acknowledged
+	Batch         bool                   `protobuf:"varint,21,opt,name=batch,proto3" json:"batch,omitempty"`                                 // the agent adds the usage of the batch script, as step 4294967291
+	Component     uint64                 `protobuf:"varint,22,opt,name=component,proto3" json:"component,omitempty"`                         // of a heterogeneous job: the one whose step the signal or time limit is for
+	Notice        string                 `protobuf:"bytes,200,opt,name=notice,proto3" json:"notice,omitempty"`                               // instead of the above: a line for the error file of the batch script
+	TimeLimit     *StepTimeLimit         `protobuf:"bytes,201,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`        // instead of the above
+	Assignment    bool                   `protobuf:"varint,202,opt,name=assignment,proto3" json:"assignment,omitempty"`                      // instead of the above, to any node of the job: its CPUs and devices there
+	UsageSeries   bool                   `protobuf:"varint,203,opt,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"` // instead of the above, to any node of the job, also after its end
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -521,6 +522,13 @@ func (x *StepQuery) GetTimeLimit() *StepTimeLimit {
 func (x *StepQuery) GetAssignment() bool {
 	if x != nil {
 		return x.Assignment
+	}
+	return false
+}
+
+func (x *StepQuery) GetUsageSeries() bool {
+	if x != nil {
+		return x.UsageSeries
 	}
 	return false
 }
@@ -642,8 +650,9 @@ type StepAnswer struct {
 	Request       uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
 	Steps         []*StepRecord          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
 	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
-	Applied       bool                   `protobuf:"varint,200,opt,name=applied,proto3" json:"applied,omitempty"`      // the query's notice or time limit; an older agent or shim ignores them
-	Assignment    *NodeAssignment        `protobuf:"bytes,201,opt,name=assignment,proto3" json:"assignment,omitempty"` // not set: the agent is older, or has not assigned the job anything yet
+	Applied       bool                   `protobuf:"varint,200,opt,name=applied,proto3" json:"applied,omitempty"`                           // the query's notice or time limit; an older agent or shim ignores them
+	Assignment    *NodeAssignment        `protobuf:"bytes,201,opt,name=assignment,proto3" json:"assignment,omitempty"`                      // not set: the agent is older, or has not assigned the job anything yet
+	UsageSeries   *UsageSeries           `protobuf:"bytes,202,opt,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"` // not set: the agent is older, or has no samples
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -713,6 +722,174 @@ func (x *StepAnswer) GetAssignment() *NodeAssignment {
 	return nil
 }
 
+func (x *StepAnswer) GetUsageSeries() *UsageSeries {
+	if x != nil {
+		return x.UsageSeries
+	}
+	return nil
+}
+
+// What an attempt of a job has used on one node, over time. The node keeps it; it is not replicated.
+type UsageSeries struct {
+	state                  protoimpl.MessageState `protogen:"open.v1"`
+	Node                   string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`                                                                    // set by the leader
+	StartUnixMilliseconds  int64                  `protobuf:"varint,2,opt,name=start_unix_milliseconds,json=startUnixMilliseconds,proto3" json:"start_unix_milliseconds,omitempty"`  // of the first point, by the node's clock
+	Points                 []*UsagePoint          `protobuf:"bytes,3,rep,name=points,proto3" json:"points,omitempty"`                                                                // consecutive, at most 240
+	ResolutionMilliseconds uint64                 `protobuf:"varint,4,opt,name=resolution_milliseconds,json=resolutionMilliseconds,proto3" json:"resolution_milliseconds,omitempty"` // a point takes samples until it is this long
+	LastCpuMilliseconds    uint64                 `protobuf:"varint,5,opt,name=last_cpu_milliseconds,json=lastCpuMilliseconds,proto3" json:"last_cpu_milliseconds,omitempty"`        // of the processes in the last sample, for the next agent process
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
+}
+
+func (x *UsageSeries) Reset() {
+	*x = UsageSeries{}
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsageSeries) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsageSeries) ProtoMessage() {}
+
+func (x *UsageSeries) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsageSeries.ProtoReflect.Descriptor instead.
+func (*UsageSeries) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *UsageSeries) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *UsageSeries) GetStartUnixMilliseconds() int64 {
+	if x != nil {
+		return x.StartUnixMilliseconds
+	}
+	return 0
+}
+
+func (x *UsageSeries) GetPoints() []*UsagePoint {
+	if x != nil {
+		return x.Points
+	}
+	return nil
+}
+
+func (x *UsageSeries) GetResolutionMilliseconds() uint64 {
+	if x != nil {
+		return x.ResolutionMilliseconds
+	}
+	return 0
+}
+
+func (x *UsageSeries) GetLastCpuMilliseconds() uint64 {
+	if x != nil {
+		return x.LastCpuMilliseconds
+	}
+	return 0
+}
+
+type UsagePoint struct {
+	state                   protoimpl.MessageState `protogen:"open.v1"`
+	Milliseconds            uint64                 `protobuf:"varint,1,opt,name=milliseconds,proto3" json:"milliseconds,omitempty"` // its length
+	CpuMilliseconds         uint64                 `protobuf:"varint,2,opt,name=cpu_milliseconds,json=cpuMilliseconds,proto3" json:"cpu_milliseconds,omitempty"`
+	MemoryBytes             uint64                 `protobuf:"varint,3,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`                                       // the highest sample
+	GpuMilliseconds         uint64                 `protobuf:"varint,4,opt,name=gpu_milliseconds,json=gpuMilliseconds,proto3" json:"gpu_milliseconds,omitempty"`                           // busy time, summed over GPUs
+	GpuMeasuredMilliseconds uint64                 `protobuf:"varint,5,opt,name=gpu_measured_milliseconds,json=gpuMeasuredMilliseconds,proto3" json:"gpu_measured_milliseconds,omitempty"` // the part of its length that gpu_milliseconds covers
+	GpuMemoryMib            uint32                 `protobuf:"varint,6,opt,name=gpu_memory_mib,json=gpuMemoryMib,proto3" json:"gpu_memory_mib,omitempty"`                                  // the highest sample
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
+}
+
+func (x *UsagePoint) Reset() {
+	*x = UsagePoint{}
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UsagePoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UsagePoint) ProtoMessage() {}
+
+func (x *UsagePoint) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UsagePoint.ProtoReflect.Descriptor instead.
+func (*UsagePoint) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *UsagePoint) GetMilliseconds() uint64 {
+	if x != nil {
+		return x.Milliseconds
+	}
+	return 0
+}
+
+func (x *UsagePoint) GetCpuMilliseconds() uint64 {
+	if x != nil {
+		return x.CpuMilliseconds
+	}
+	return 0
+}
+
+func (x *UsagePoint) GetMemoryBytes() uint64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
+}
+
+func (x *UsagePoint) GetGpuMilliseconds() uint64 {
+	if x != nil {
+		return x.GpuMilliseconds
+	}
+	return 0
+}
+
+func (x *UsagePoint) GetGpuMeasuredMilliseconds() uint64 {
+	if x != nil {
+		return x.GpuMeasuredMilliseconds
+	}
+	return 0
+}
+
+func (x *UsagePoint) GetGpuMemoryMib() uint32 {
+	if x != nil {
+		return x.GpuMemoryMib
+	}
+	return 0
+}
+
 // The CPUs and devices that a node's agent has assigned to a job.
 type NodeAssignment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -726,7 +903,7 @@ type NodeAssignment struct {
 
 func (x *NodeAssignment) Reset() {
 	*x = NodeAssignment{}
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -738,7 +915,7 @@ func (x *NodeAssignment) String() string {
 func (*NodeAssignment) ProtoMessage() {}
 
 func (x *NodeAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -751,7 +928,7 @@ func (x *NodeAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeAssignment.ProtoReflect.Descriptor instead.
 func (*NodeAssignment) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *NodeAssignment) GetJob() uint64 {
@@ -793,7 +970,7 @@ type AssignedDevice struct {
 
 func (x *AssignedDevice) Reset() {
 	*x = AssignedDevice{}
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -805,7 +982,7 @@ func (x *AssignedDevice) String() string {
 func (*AssignedDevice) ProtoMessage() {}
 
 func (x *AssignedDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -818,7 +995,7 @@ func (x *AssignedDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignedDevice.ProtoReflect.Descriptor instead.
 func (*AssignedDevice) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AssignedDevice) GetName() string {
@@ -853,7 +1030,7 @@ type StepReport struct {
 
 func (x *StepReport) Reset() {
 	*x = StepReport{}
-	mi := &file_core_wire_step_record_proto_msgTypes[9]
+	mi := &file_core_wire_step_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -865,7 +1042,7 @@ func (x *StepReport) String() string {
 func (*StepReport) ProtoMessage() {}
 
 func (x *StepReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[9]
+	mi := &file_core_wire_step_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -878,7 +1055,7 @@ func (x *StepReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepReport.ProtoReflect.Descriptor instead.
 func (*StepReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *StepReport) GetRange() *StepRange {
@@ -908,7 +1085,7 @@ type StepRange struct {
 
 func (x *StepRange) Reset() {
 	*x = StepRange{}
-	mi := &file_core_wire_step_record_proto_msgTypes[10]
+	mi := &file_core_wire_step_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -920,7 +1097,7 @@ func (x *StepRange) String() string {
 func (*StepRange) ProtoMessage() {}
 
 func (x *StepRange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[10]
+	mi := &file_core_wire_step_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -933,7 +1110,7 @@ func (x *StepRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepRange.ProtoReflect.Descriptor instead.
 func (*StepRange) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *StepRange) GetJob() uint64 {
@@ -975,7 +1152,7 @@ type StepBatch struct {
 
 func (x *StepBatch) Reset() {
 	*x = StepBatch{}
-	mi := &file_core_wire_step_record_proto_msgTypes[11]
+	mi := &file_core_wire_step_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -987,7 +1164,7 @@ func (x *StepBatch) String() string {
 func (*StepBatch) ProtoMessage() {}
 
 func (x *StepBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[11]
+	mi := &file_core_wire_step_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1000,7 +1177,7 @@ func (x *StepBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepBatch.ProtoReflect.Descriptor instead.
 func (*StepBatch) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StepBatch) GetIndex() uint64 {
@@ -1066,7 +1243,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x03max\x18\x01 \x01(\rR\x03max\x12\x19\n" +
 	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +
 	"\bmax_node\x18\x03 \x01(\tR\amaxNode\x12\x14\n" +
-	"\x05total\x18\x04 \x01(\x04R\x05total\"\xc2\x02\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\"\xe6\x02\n" +
 	"\tStepQuery\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -1080,7 +1257,8 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"time_limit\x18\xc9\x01 \x01(\v2\x17.rowel.v1.StepTimeLimitR\ttimeLimit\x12\x1f\n" +
 	"\n" +
 	"assignment\x18\xca\x01 \x01(\bR\n" +
-	"assignment\"=\n" +
+	"assignment\x12\"\n" +
+	"\fusage_series\x18\xcb\x01 \x01(\bR\vusageSeries\"=\n" +
 	"\rStepTimeLimit\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x18\n" +
 	"\aseconds\x18\x02 \x01(\rR\aseconds\"L\n" +
@@ -1088,7 +1266,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"StepSignal\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\x05R\x06signal\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\"\xbe\x01\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"\xf9\x01\n" +
 	"\n" +
 	"StepAnswer\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12*\n" +
@@ -1097,7 +1275,22 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\aapplied\x18\xc8\x01 \x01(\bR\aapplied\x129\n" +
 	"\n" +
 	"assignment\x18\xc9\x01 \x01(\v2\x18.rowel.v1.NodeAssignmentR\n" +
-	"assignment\"~\n" +
+	"assignment\x129\n" +
+	"\fusage_series\x18\xca\x01 \x01(\v2\x15.rowel.v1.UsageSeriesR\vusageSeries\"\xf4\x01\n" +
+	"\vUsageSeries\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x126\n" +
+	"\x17start_unix_milliseconds\x18\x02 \x01(\x03R\x15startUnixMilliseconds\x12,\n" +
+	"\x06points\x18\x03 \x03(\v2\x14.rowel.v1.UsagePointR\x06points\x127\n" +
+	"\x17resolution_milliseconds\x18\x04 \x01(\x04R\x16resolutionMilliseconds\x122\n" +
+	"\x15last_cpu_milliseconds\x18\x05 \x01(\x04R\x13lastCpuMilliseconds\"\x8b\x02\n" +
+	"\n" +
+	"UsagePoint\x12\"\n" +
+	"\fmilliseconds\x18\x01 \x01(\x04R\fmilliseconds\x12)\n" +
+	"\x10cpu_milliseconds\x18\x02 \x01(\x04R\x0fcpuMilliseconds\x12!\n" +
+	"\fmemory_bytes\x18\x03 \x01(\x04R\vmemoryBytes\x12)\n" +
+	"\x10gpu_milliseconds\x18\x04 \x01(\x04R\x0fgpuMilliseconds\x12:\n" +
+	"\x19gpu_measured_milliseconds\x18\x05 \x01(\x04R\x17gpuMeasuredMilliseconds\x12$\n" +
+	"\x0egpu_memory_mib\x18\x06 \x01(\rR\fgpuMemoryMib\"~\n" +
 	"\x0eNodeAssignment\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x12\n" +
@@ -1133,7 +1326,7 @@ func file_core_wire_step_record_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 	file_core_wire_step_record_proto_goTypes  = []any{
 		(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
 		(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
@@ -1142,37 +1335,41 @@ var (
 		(*StepTimeLimit)(nil),         // 4: rowel.v1.StepTimeLimit
 		(*StepSignal)(nil),            // 5: rowel.v1.StepSignal
 		(*StepAnswer)(nil),            // 6: rowel.v1.StepAnswer
-		(*NodeAssignment)(nil),        // 7: rowel.v1.NodeAssignment
-		(*AssignedDevice)(nil),        // 8: rowel.v1.AssignedDevice
-		(*StepReport)(nil),            // 9: rowel.v1.StepReport
-		(*StepRange)(nil),             // 10: rowel.v1.StepRange
-		(*StepBatch)(nil),             // 11: rowel.v1.StepBatch
-		JobState(0),                   // 12: rowel.v1.JobState
-		(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
+		(*UsageSeries)(nil),           // 7: rowel.v1.UsageSeries
+		(*UsagePoint)(nil),            // 8: rowel.v1.UsagePoint
+		(*NodeAssignment)(nil),        // 9: rowel.v1.NodeAssignment
+		(*AssignedDevice)(nil),        // 10: rowel.v1.AssignedDevice
+		(*StepReport)(nil),            // 11: rowel.v1.StepReport
+		(*StepRange)(nil),             // 12: rowel.v1.StepRange
+		(*StepBatch)(nil),             // 13: rowel.v1.StepBatch
+		JobState(0),                   // 14: rowel.v1.JobState
+		(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_step_record_proto_depIdxs = []int32{
-	12, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
-	13, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
-	13, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
+	14, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
+	15, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
+	15, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
 	1,  // 3: rowel.v1.StepRecord.usage:type_name -> rowel.v1.StepUsage
-	13, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
+	15, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
 	2,  // 5: rowel.v1.StepUsage.gpu_memory:type_name -> rowel.v1.TaskUsage
 	2,  // 6: rowel.v1.StepUsage.gpu_utilization:type_name -> rowel.v1.TaskUsage
 	5,  // 7: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
 	4,  // 8: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
 	0,  // 9: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
-	7,  // 10: rowel.v1.StepAnswer.assignment:type_name -> rowel.v1.NodeAssignment
-	8,  // 11: rowel.v1.NodeAssignment.devices:type_name -> rowel.v1.AssignedDevice
-	10, // 12: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
-	0,  // 13: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
-	0,  // 14: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
-	15, // [15:15] is the sub-list for method output_type
-	15, // [15:15] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	9,  // 10: rowel.v1.StepAnswer.assignment:type_name -> rowel.v1.NodeAssignment
+	7,  // 11: rowel.v1.StepAnswer.usage_series:type_name -> rowel.v1.UsageSeries
+	8,  // 12: rowel.v1.UsageSeries.points:type_name -> rowel.v1.UsagePoint
+	10, // 13: rowel.v1.NodeAssignment.devices:type_name -> rowel.v1.AssignedDevice
+	12, // 14: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
+	0,  // 15: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
+	0,  // 16: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_record_proto_init() }
@@ -1187,7 +1384,7 @@ func file_core_wire_step_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_record_proto_rawDesc), len(file_core_wire_step_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -130,13 +130,14 @@ func (x *SetStepTimeLimitRequest) GetLimit() *StepTimeLimit {
 
 type ListStepsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Jobs          []uint64               `protobuf:"varint,1,rep,packed,name=jobs,proto3" json:"jobs,omitempty"`        // at most 10,000 job IDs; an array's ID does not include its elements
-	Running       bool                   `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`         // omit finished steps
-	Batch         bool                   `protobuf:"varint,3,opt,name=batch,proto3" json:"batch,omitempty"`             // also measure running batch scripts, and return them as step 4294967291
-	Archive       bool                   `protobuf:"varint,4,opt,name=archive,proto3" json:"archive,omitempty"`         // read finished steps from PostgreSQL instead of the controller's history
-	Stale         bool                   `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`             // answer from this replica, without running steps
-	From          *StepPosition          `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`                // the "next" of the previous response
-	Assignments   bool                   `protobuf:"varint,7,opt,name=assignments,proto3" json:"assignments,omitempty"` // instead of steps, return the CPUs and devices of the running jobs
+	Jobs          []uint64               `protobuf:"varint,1,rep,packed,name=jobs,proto3" json:"jobs,omitempty"`                           // at most 10,000 job IDs; an array's ID does not include its elements
+	Running       bool                   `protobuf:"varint,2,opt,name=running,proto3" json:"running,omitempty"`                            // omit finished steps
+	Batch         bool                   `protobuf:"varint,3,opt,name=batch,proto3" json:"batch,omitempty"`                                // also measure running batch scripts, and return them as step 4294967291
+	Archive       bool                   `protobuf:"varint,4,opt,name=archive,proto3" json:"archive,omitempty"`                            // read finished steps from PostgreSQL instead of the controller's history
+	Stale         bool                   `protobuf:"varint,5,opt,name=stale,proto3" json:"stale,omitempty"`                                // answer from this replica, without running steps
+	From          *StepPosition          `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`                                   // the "next" of the previous response
+	Assignments   bool                   `protobuf:"varint,7,opt,name=assignments,proto3" json:"assignments,omitempty"`                    // instead of steps, return the CPUs and devices of the running jobs
+	UsageSeries   bool                   `protobuf:"varint,8,opt,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"` // instead of steps, return the usage over time of the first job's latest attempt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -220,6 +221,13 @@ func (x *ListStepsRequest) GetAssignments() bool {
 	return false
 }
 
+func (x *ListStepsRequest) GetUsageSeries() bool {
+	if x != nil {
+		return x.UsageSeries
+	}
+	return false
+}
+
 type ListStepsResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Steps            []*StepRecord          `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`                                               // of all attempts, by job, attempt and step
@@ -227,6 +235,7 @@ type ListStepsResponse struct {
 	UnreachableNodes []string               `protobuf:"bytes,3,rep,name=unreachable_nodes,json=unreachableNodes,proto3" json:"unreachable_nodes,omitempty"` // did not answer, so running steps of their jobs are missing
 	Strict           bool                   `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`                                            // the specification sets slurm.strict
 	Assignments      []*NodeAssignment      `protobuf:"bytes,5,rep,name=assignments,proto3" json:"assignments,omitempty"`                                   // of the nodes that answered
+	UsageSeries      []*UsageSeries         `protobuf:"bytes,6,rep,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"`                // of those among the job's first 32 nodes that have samples
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -292,6 +301,13 @@ func (x *ListStepsResponse) GetStrict() bool {
 func (x *ListStepsResponse) GetAssignments() []*NodeAssignment {
 	if x != nil {
 		return x.Assignments
+	}
+	return nil
+}
+
+func (x *ListStepsResponse) GetUsageSeries() []*UsageSeries {
+	if x != nil {
+		return x.UsageSeries
 	}
 	return nil
 }
@@ -478,7 +494,7 @@ const file_core_wire_step_service_proto_rawDesc = "" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"l\n" +
 	"\x17SetStepTimeLimitRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12-\n" +
-	"\x05limit\x18\x02 \x01(\v2\x17.rowel.v1.StepTimeLimitR\x05limit\"\xd4\x01\n" +
+	"\x05limit\x18\x02 \x01(\v2\x17.rowel.v1.StepTimeLimitR\x05limit\"\xf7\x01\n" +
 	"\x10ListStepsRequest\x12\x12\n" +
 	"\x04jobs\x18\x01 \x03(\x04R\x04jobs\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\bR\arunning\x12\x14\n" +
@@ -486,13 +502,15 @@ const file_core_wire_step_service_proto_rawDesc = "" +
 	"\aarchive\x18\x04 \x01(\bR\aarchive\x12\x14\n" +
 	"\x05stale\x18\x05 \x01(\bR\x05stale\x12*\n" +
 	"\x04from\x18\x06 \x01(\v2\x16.rowel.v1.StepPositionR\x04from\x12 \n" +
-	"\vassignments\x18\a \x01(\bR\vassignments\"\xec\x01\n" +
+	"\vassignments\x18\a \x01(\bR\vassignments\x12!\n" +
+	"\fusage_series\x18\b \x01(\bR\vusageSeries\"\xa6\x02\n" +
 	"\x11ListStepsResponse\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12*\n" +
 	"\x04next\x18\x02 \x01(\v2\x16.rowel.v1.StepPositionR\x04next\x12+\n" +
 	"\x11unreachable_nodes\x18\x03 \x03(\tR\x10unreachableNodes\x12\x16\n" +
 	"\x06strict\x18\x04 \x01(\bR\x06strict\x12:\n" +
-	"\vassignments\x18\x05 \x03(\v2\x18.rowel.v1.NodeAssignmentR\vassignments\"N\n" +
+	"\vassignments\x18\x05 \x03(\v2\x18.rowel.v1.NodeAssignmentR\vassignments\x128\n" +
+	"\fusage_series\x18\x06 \x03(\v2\x15.rowel.v1.UsageSeriesR\vusageSeries\"N\n" +
 	"\fStepPosition\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -538,10 +556,11 @@ var (
 		(*StepTimeLimit)(nil),           // 8: rowel.v1.StepTimeLimit
 		(*StepRecord)(nil),              // 9: rowel.v1.StepRecord
 		(*NodeAssignment)(nil),          // 10: rowel.v1.NodeAssignment
-		(*JobSelection)(nil),            // 11: rowel.v1.JobSelection
-		(*StepBatch)(nil),               // 12: rowel.v1.StepBatch
-		(*EndedRequest)(nil),            // 13: rowel.v1.EndedRequest
-		(*ControlResponse)(nil),         // 14: rowel.v1.ControlResponse
+		(*UsageSeries)(nil),             // 11: rowel.v1.UsageSeries
+		(*JobSelection)(nil),            // 12: rowel.v1.JobSelection
+		(*StepBatch)(nil),               // 13: rowel.v1.StepBatch
+		(*EndedRequest)(nil),            // 14: rowel.v1.EndedRequest
+		(*ControlResponse)(nil),         // 15: rowel.v1.ControlResponse
 	}
 )
 
@@ -553,23 +572,24 @@ var file_core_wire_step_service_proto_depIdxs = []int32{
 	9,  // 4: rowel.v1.ListStepsResponse.steps:type_name -> rowel.v1.StepRecord
 	4,  // 5: rowel.v1.ListStepsResponse.next:type_name -> rowel.v1.StepPosition
 	10, // 6: rowel.v1.ListStepsResponse.assignments:type_name -> rowel.v1.NodeAssignment
-	11, // 7: rowel.v1.SignalStepRequest.jobs:type_name -> rowel.v1.JobSelection
-	12, // 8: rowel.v1.EndedStepsResponse.batches:type_name -> rowel.v1.StepBatch
-	2,  // 9: rowel.v1.StepService.List:input_type -> rowel.v1.ListStepsRequest
-	5,  // 10: rowel.v1.StepService.Signal:input_type -> rowel.v1.SignalStepRequest
-	13, // 11: rowel.v1.StepService.Ended:input_type -> rowel.v1.EndedRequest
-	0,  // 12: rowel.v1.LiveJobService.Notify:input_type -> rowel.v1.NotifyJobRequest
-	1,  // 13: rowel.v1.LiveJobService.SetStepTimeLimit:input_type -> rowel.v1.SetStepTimeLimitRequest
-	3,  // 14: rowel.v1.StepService.List:output_type -> rowel.v1.ListStepsResponse
-	14, // 15: rowel.v1.StepService.Signal:output_type -> rowel.v1.ControlResponse
-	6,  // 16: rowel.v1.StepService.Ended:output_type -> rowel.v1.EndedStepsResponse
-	14, // 17: rowel.v1.LiveJobService.Notify:output_type -> rowel.v1.ControlResponse
-	14, // 18: rowel.v1.LiveJobService.SetStepTimeLimit:output_type -> rowel.v1.ControlResponse
-	14, // [14:19] is the sub-list for method output_type
-	9,  // [9:14] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	11, // 7: rowel.v1.ListStepsResponse.usage_series:type_name -> rowel.v1.UsageSeries
+	12, // 8: rowel.v1.SignalStepRequest.jobs:type_name -> rowel.v1.JobSelection
+	13, // 9: rowel.v1.EndedStepsResponse.batches:type_name -> rowel.v1.StepBatch
+	2,  // 10: rowel.v1.StepService.List:input_type -> rowel.v1.ListStepsRequest
+	5,  // 11: rowel.v1.StepService.Signal:input_type -> rowel.v1.SignalStepRequest
+	14, // 12: rowel.v1.StepService.Ended:input_type -> rowel.v1.EndedRequest
+	0,  // 13: rowel.v1.LiveJobService.Notify:input_type -> rowel.v1.NotifyJobRequest
+	1,  // 14: rowel.v1.LiveJobService.SetStepTimeLimit:input_type -> rowel.v1.SetStepTimeLimitRequest
+	3,  // 15: rowel.v1.StepService.List:output_type -> rowel.v1.ListStepsResponse
+	15, // 16: rowel.v1.StepService.Signal:output_type -> rowel.v1.ControlResponse
+	6,  // 17: rowel.v1.StepService.Ended:output_type -> rowel.v1.EndedStepsResponse
+	15, // 18: rowel.v1.LiveJobService.Notify:output_type -> rowel.v1.ControlResponse
+	15, // 19: rowel.v1.LiveJobService.SetStepTimeLimit:output_type -> rowel.v1.ControlResponse
+	15, // [15:20] is the sub-list for method output_type
+	10, // [10:15] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_service_proto_init() }

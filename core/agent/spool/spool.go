@@ -5,6 +5,7 @@
 //	records/JOB.ATTEMPT  its finished steps, until it has ended and they are acknowledged
 //	scripts/JOB.ATTEMPT  its batch script
 //	output/JOB.ATTEMPT.{out,err}  the output of jobs that have no output files
+//	usage/JOB.ATTEMPT    its CPU, memory and GPU use over time, also after its end
 //	tmp/                 the default location of jobs' temporary directories
 //	shims/NAME           the socket of a running shim
 //	ssh/                 sockets for ssh logins (agent, and each shim's NAME), and JOB.ATTEMPT with its sessions

@@ -76,6 +76,18 @@ func (c *Client) Assignments(ctx context.Context, jobs []core.JobID) (all []*wir
 	return all, nil
 }
 
+// UsageSeries returns what the latest attempt of a job has used over time on each of its first 32 nodes, and those of
+// them that did not answer. It returns nothing for a job without samples, or if the controller is too old.
+func (c *Client) UsageSeries(ctx context.Context, job core.JobID) (series []*wire.UsageSeries, unreachable []string, err error) {
+	request := &wire.ListStepsRequest{Jobs: []uint64{uint64(job)}, Running: true, UsageSeries: true}
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
+		page, err := message(e.Steps().List(ctx, connect.NewRequest(request)))
+		series, unreachable = page.GetUsageSeries(), page.GetUnreachableNodes()
+		return unlessUnimplemented(err)
+	})
+	return series, unreachable, err
+}
+
 // SignalStep sends a signal to one step of each job that jobs.Refs names. Signal 0 cancels the step.
 func (c *Client) SignalStep(
 	ctx context.Context, jobs core.JobSelection, step core.StepID, signal int32,

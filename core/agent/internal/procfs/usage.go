@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // clockTick is the unit of CPU times in /proc: USER_HZ is 100 on every architecture that Go supports.
@@ -17,8 +19,18 @@ type Usage struct {
 	RSS          uint64 // bytes
 }
 
+// Age returns how long ago a process started, given its start in clock ticks since the boot.
+func Age(start uint64) time.Duration {
+	var uptime unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime) // every kernel that Go supports has this clock
+	return max(time.Duration(uptime.Nano())-time.Duration(start)*clockTick, 0)
+}
+
 // Trees returns each root with its descendants, parents first.
 func Trees(roots []int) [][]int {
+	if len(roots) == 0 {
+		return nil
+	}
 	children := childrenOf
 	if !hasChildrenFiles() {
 		all := map[int][]int{}
