@@ -68,11 +68,18 @@ type Origin struct {
 	Command string // the batch script's absolute path, or srun's program; empty for --wrap and standard input
 	Host    string // short name of the submit host
 
+	// Line is the command line, quoted for a shell, of at most MaxCommandLineBytes. It may hold secrets, so the API gives
+	// it only to those who may read the job's output. It is kept from feature level 6.
+	Line string
+
 	// Attached says that the job ends with its client, which calls Attend until then. It is kept from feature level 5.
 	Attached bool
 
 	Omitted Omitted // set by the controller, and kept from feature level 5
 }
+
+// MaxCommandLineBytes bounds Origin.Line.
+const MaxCommandLineBytes = 4096
 
 // From returns how the job was submitted.
 func (s *JobSpec) From() Origin {

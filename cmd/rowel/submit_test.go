@@ -56,7 +56,9 @@ func TestSubmitSendsAScriptWithItsArguments(t *testing.T) {
 		Nodes: 1, MaxNodes: 2, Tasks: 2, CPUsPerTask: 4, MemoryMiB: 1024, TimeLimit: 10 * time.Minute, WorkDir: dir, Output: "slurm-%j.out",
 	}
 	host, _ := os.Hostname()
-	want.Origin = &core.Origin{Command: script, Host: strings.Split(host, ".")[0]}
+	want.Origin = &core.Origin{
+		Command: script, Host: strings.Split(host, ".")[0], Line: "sbatch --cpus-per-task=4 --time=10 " + script + " fold-1 --verbose",
+	}
 	if diff := cmp.Diff(want, got.Spec); diff != "" {
 		t.Error(diff)
 	}

@@ -39,6 +39,7 @@ func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.E
 				if job.State == core.JobPending {
 					explanation := s.server.config.Forecast.Explain(job)
 					answer := wire.FromExplanation(&explanation)
+					answer.Job = sight.record(explanation.Job)
 					if !sight.whole(job) {
 						answer.Job, answer.Message, answer.Coded = redacted(job), "", nil
 					}

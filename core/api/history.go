@@ -99,7 +99,7 @@ func (s jobService) Ended(ctx context.Context, request *connect.Request[wire.End
 		if !sight.whole(job) { // a copy with parts left out would be a false one
 			return nil, core.Refuse(core.Denied, "job_history_private")
 		}
-		answer.Jobs = append(answer.Jobs, wire.FromJob(job))
+		answer.Jobs = append(answer.Jobs, sight.record(job))
 	}
 	return connect.NewResponse(answer), nil
 }

@@ -39,6 +39,9 @@ func (d drafter) normalizeJob(job *core.Submission) {
 	spec, rules := &job.Spec, d.view.Rules()
 	rules.FoldNames(&spec.Account, &spec.QOS)
 	spec.SetOmitted(0) // a client must not hide a second request from the admission rules
+	if len(spec.From().Line) > core.MaxCommandLineBytes { // it is only for display
+		spec.Origin.Line = ""
+	}
 	d.recordGroups(spec)
 	normalizeMemory(job)
 	if *rules.JobRules(cmp.Or(spec.Partition, rules.Default().Name)).PreferMostNodes {

@@ -142,7 +142,8 @@ func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJo
 		return nil, err
 	}
 	answer := &wire.GetJobResponse{Jobs: sight.show(weighed(view.Priorities(time.Now()), jobs))}
-	if payload := view.Payload(jobs[0].PayloadID()); payload != nil && sight.owns(jobs[0]) && jobs[0].Imported() == "" {
+	holder := cmp.Or(view.Job(jobs[0].PayloadID()), jobs[0]) // an array's own record may be forgotten before the others
+	if payload := view.Payload(holder.ID); payload != nil && sight.owns(jobs[0]) && jobs[0].Imported() == "" {
 		answer.Payload = wire.FromPayload(payload)
 	}
 	return answer, nil

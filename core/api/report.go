@@ -83,7 +83,9 @@ func (s jobService) fromReport(r *history.Report) *wire.ReportResponse {
 		}
 	}
 	for _, job := range r.Waits {
-		m.Waits = append(m.Waits, wire.FromJob(job))
+		record := wire.FromJob(job)
+		omitCommandLine(record)
+		m.Waits = append(m.Waits, record)
 	}
 	return m
 }

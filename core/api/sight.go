@@ -70,12 +70,28 @@ func (v sight) show(jobs []*core.Job) []*wire.Job {
 	messages := make([]*wire.Job, 0, len(jobs))
 	for _, job := range jobs {
 		if v.whole(job) {
-			messages = append(messages, wire.FromJob(job))
+			messages = append(messages, v.record(job))
 		} else if v.rules.Spec().Rights.OthersJobs == core.OthersRedacted {
 			messages = append(messages, redacted(job))
 		}
 	}
 	return messages
+}
+
+// record returns a job that the caller sees whole. Its command line is as private as its output.
+func (v sight) record(job *core.Job) *wire.Job {
+	m := wire.FromJob(job)
+	if job.Spec.From().Line != "" && (v.Role < core.RoleUser || !v.owns(job)) {
+		omitCommandLine(m)
+	}
+	return m
+}
+
+func omitCommandLine(m *wire.Job) {
+	m.Spec.CommandLine = ""
+	if m.NextSpec != nil {
+		m.NextSpec.CommandLine = ""
+	}
 }
 
 // redacted returns a record that tells what a job takes, and not whose it is or what for.
@@ -85,7 +101,7 @@ func redacted(job *core.Job) *wire.Job {
 	m.NextHeldBy, m.NextSpec, m.Imported = "", nil, string(job.Imported().Resources())
 	spec := m.Spec
 	spec.Name, spec.User, spec.Account, spec.Comment = "", "", "", ""
-	spec.Uid, spec.Gid, spec.Command, spec.SubmitHost = noID, noID, "", ""
+	spec.Uid, spec.Gid, spec.Command, spec.SubmitHost, spec.CommandLine = noID, noID, "", "", ""
 	spec.WorkDir, spec.Output, spec.Error, spec.Terms = "", "", "", nil
 	return m
 }

@@ -78,3 +78,35 @@ func TestNoCallTellsWhatTheSpecificationHides(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandLinesAreAsPrivateAsOutput(t *testing.T) {
+	const secret = "sbatch --export=KEY=zeppelin"
+	r, _ := populated(t, "")
+	var jobs foreseen
+	for i := range 2 {
+		submission := sleepJob(ownerUID)
+		submission.Spec.Account, submission.Spec.Origin = "physics", &core.Origin{Line: secret}
+		id := r.must(core.SubmitJobs{RequestKey: fmt.Sprint("l", i), Jobs: []core.Submission{submission}}).(core.Submitted).Jobs[0]
+		if i > 0 {
+			r.start(id)
+			r.end(id, 1)
+		}
+		jobs = append(jobs, r.store.View().Job(id))
+	}
+	r.past, r.server.config.Forecast = jobs, jobs
+	owners := false
+	for _, method := range calls(t) {
+		if rights[procedure(method)].scope != shown {
+			continue
+		}
+		for _, job := range jobs {
+			if strings.Contains(r.call(t, method, 7003, job.ID), secret) {
+				t.Errorf("%s tells another user the command line", method.FullName())
+			}
+			owners = owners || method.Name() == "Get" && strings.Contains(r.call(t, method, ownerUID, job.ID), secret)
+		}
+	}
+	if !owners {
+		t.Error("the owner does not get the command line")
+	}
+}

@@ -13,6 +13,7 @@ func setSpec(m *JobSpec, s *core.JobSpec) *JobSpec {
 	setJobSpec(m, s)
 	origin := s.From()
 	m.Command, m.SubmitHost, m.Attached, m.Omitted = origin.Command, origin.Host, origin.Attached, uint32(origin.Omitted)
+	m.CommandLine = origin.Line
 	return m
 }
 
@@ -22,7 +23,9 @@ func ToSpec(m *JobSpec) (*core.JobSpec, error) {
 		return nil, core.Errorf(core.Invalid, "the job has no specification")
 	}
 	s, err := toJobSpec(m)
-	origin := core.Origin{Command: m.Command, Host: m.SubmitHost, Attached: m.Attached, Omitted: core.Omitted(m.Omitted)}
+	origin := core.Origin{
+		Command: m.Command, Host: m.SubmitHost, Line: m.CommandLine, Attached: m.Attached, Omitted: core.Omitted(m.Omitted),
+	}
 	if err == nil && origin != (core.Origin{}) {
 		s.Origin = new(origin)
 	}

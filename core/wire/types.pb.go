@@ -328,11 +328,12 @@ type JobSpec struct {
 	MaxNodes         uint32                 `protobuf:"varint,23,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"` // 0: exactly nodes
 	Gres             string                 `protobuf:"bytes,24,opt,name=gres,proto3" json:"gres,omitempty"`                          // on each node
 	Exclusive        bool                   `protobuf:"varint,25,opt,name=exclusive,proto3" json:"exclusive,omitempty"`
-	Terms            *Terms                 `protobuf:"bytes,26,opt,name=terms,proto3" json:"terms,omitempty"`                             // not set: none
-	Command          string                 `protobuf:"bytes,27,opt,name=command,proto3" json:"command,omitempty"`                         // path of the batch script, or the program; for display only
-	SubmitHost       string                 `protobuf:"bytes,28,opt,name=submit_host,json=submitHost,proto3" json:"submit_host,omitempty"` // as the client reports it; for display only
-	Attached         bool                   `protobuf:"varint,29,opt,name=attached,proto3" json:"attached,omitempty"`                      // the job is cancelled unless its client calls AttachedJobService.Attend; from feature level 5
-	Omitted          uint32                 `protobuf:"varint,30,opt,name=omitted,proto3" json:"omitted,omitempty"`                        // set by the cluster: the options left to the partition, as the bits of core.Omitted
+	Terms            *Terms                 `protobuf:"bytes,26,opt,name=terms,proto3" json:"terms,omitempty"`                                // not set: none
+	Command          string                 `protobuf:"bytes,27,opt,name=command,proto3" json:"command,omitempty"`                            // path of the batch script, or the program; for display only
+	SubmitHost       string                 `protobuf:"bytes,28,opt,name=submit_host,json=submitHost,proto3" json:"submit_host,omitempty"`    // as the client reports it; for display only
+	Attached         bool                   `protobuf:"varint,29,opt,name=attached,proto3" json:"attached,omitempty"`                         // the job is cancelled unless its client calls AttachedJobService.Attend; from feature level 5
+	Omitted          uint32                 `protobuf:"varint,30,opt,name=omitted,proto3" json:"omitted,omitempty"`                           // set by the cluster: the options left to the partition, as the bits of core.Omitted
+	CommandLine      string                 `protobuf:"bytes,31,opt,name=command_line,json=commandLine,proto3" json:"command_line,omitempty"` // as the client reports it; only for those who may read the output; from feature level 6
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -575,6 +576,13 @@ func (x *JobSpec) GetOmitted() uint32 {
 		return x.Omitted
 	}
 	return 0
+}
+
+func (x *JobSpec) GetCommandLine() string {
+	if x != nil {
+		return x.CommandLine
+	}
+	return ""
 }
 
 // A job's optional scheduling constraints. Fields are those of core.Terms.
@@ -3816,7 +3824,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tArraySpec\x12.\n" +
 	"\aindices\x18\x01 \x03(\v2\x14.rowel.v1.IndexRangeR\aindices\x12\x1e\n" +
 	"\vmax_at_once\x18\x02 \x01(\rR\tmaxAtOnce\x12 \n" +
-	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xb9\x06\n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xdc\x06\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x10\n" +
@@ -3851,7 +3859,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vsubmit_host\x18\x1c \x01(\tR\n" +
 	"submitHost\x12\x1a\n" +
 	"\battached\x18\x1d \x01(\bR\battached\x12\x18\n" +
-	"\aomitted\x18\x1e \x01(\rR\aomitted\"\xb0\f\n" +
+	"\aomitted\x18\x1e \x01(\rR\aomitted\x12!\n" +
+	"\fcommand_line\x18\x1f \x01(\tR\vcommandLine\"\xb0\f\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +

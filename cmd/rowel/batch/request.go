@@ -27,8 +27,9 @@ type Request struct {
 	Label    bool // begin each line of output with the number of its task
 	ForOther bool // root submits it as somebody else
 
-	Clusters string // of --clusters: comma-separated names; empty: any
-	Command  string // path of the batch script, or srun's program, if the payload does not tell it
+	Clusters string      // of --clusters: comma-separated names; empty: any
+	Command  string      // path of the batch script, or srun's program, if the payload does not tell it
+	Line     CommandLine // to record with the job
 	Alloc    AllocSettings
 
 	now   time.Time // that points in time are read by
@@ -122,7 +123,7 @@ func (r *Request) Warn(text string) {
 
 // origin returns how the job is submitted. Text that a job cannot hold is left out.
 func (r *Request) origin(payload *core.Payload, by Submitter) *core.Origin {
-	o := core.Origin{Command: r.Command}
+	o := core.Origin{Command: r.Command, Line: r.Line.recorded()}
 	if o.Command == "" && len(payload.Script) == 0 && len(payload.Argv) > 0 && payload.Argv[0] != core.HoldCommand {
 		o.Command = payload.Argv[0]
 	}

@@ -54,12 +54,14 @@ func alloc(c *cli.Context, now time.Time) error {
 	var requests batch.Components
 	for i, line := range lines {
 		r := batch.New(now)
-		err := cmp.Or(requests.Add(r), r.ApplyAllocVariables(os.Environ()), r.Apply(command.OptionSettings(line, batch.OnAlloc)))
-		if err != nil {
+		flags := command.OptionSettings(line, batch.OnAlloc)
+		if err := cmp.Or(requests.Add(r), r.ApplyAllocVariables(os.Environ()), r.Apply(flags)); err != nil {
 			return command.UsageErrorf("%s: %w", command.Name(c), batch.Blame(err, i, len(lines)))
 		}
+		requests[0].Line.Add("salloc", flags, nil)
 	}
 	r, argv := requests.Last(), lines[len(lines)-1].Args().Slice()
+	requests[0].Line.Parts[len(lines)-1].Operands = argv
 	switch {
 	case r.Alloc.NoShell && len(argv) > 0:
 		return command.UsageErrorf("%s: --no-shell runs no command: remove it, or %.80q", command.Name(c), argv[0])

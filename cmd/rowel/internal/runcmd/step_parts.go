@@ -106,6 +106,7 @@ func newJobRequests(c *cli.Context, now time.Time, parts []*part, environment []
 		if err := cmp.Or(requests.Add(p.request), applyRunOptions(p.line, p.request, environment)); err != nil {
 			return nil, blame(c, err, i, len(parts))
 		}
+		requests[0].Line.Add("srun", command.OptionSettings(p.line, batch.OnRun), p.argv)
 	}
 	return requests, nil
 }

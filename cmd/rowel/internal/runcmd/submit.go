@@ -150,6 +150,9 @@ func batchSubmission(c *cli.Context, now time.Time) ([]core.Submission, batch.Co
 			r.Command = path
 		}
 	}
+	if len(args) > 0 {
+		requests[0].Line.Parts[len(lines)-1].Operands = append([]string{cmp.Or(requests[0].Command, args[0])}, args[1:]...)
+	}
 	jobs, notes, err := requests.Submissions(payload, name, sender)
 	switch {
 	case err != nil && len(slices.Concat(directives...)) == 0:
@@ -193,8 +196,13 @@ func batchRequests(lines []*cli.Context, directives [][]batch.Setting, label str
 		if err == nil {
 			err = cmp.Or(r.Apply(variables), r.ApplyHintVariables("SBATCH", os.Environ()))
 		}
-		if err == nil { // as in Slurm, the last part of the command line also applies to the script's further components
-			err = r.Apply(command.OptionSettings(lines[min(i, len(lines)-1)], batch.OnSubmit))
+		// As in Slurm, the last part of the command line also applies to the script's further components.
+		flags := command.OptionSettings(lines[min(i, len(lines)-1)], batch.OnSubmit)
+		if err == nil {
+			err = r.Apply(flags)
+		}
+		if i < len(lines) {
+			requests[0].Line.Add("sbatch", append(variables, flags...), nil)
 		}
 		if err != nil {
 			return nil, command.UsageErrorf("%s: %w", name, batch.Blame(err, i, size))
