@@ -95,6 +95,7 @@ func TestConsoleInChromium(t *testing.T) {
 	w := c.startWeb("", "")
 	_, token := w.token(client.TokenRequest{Name: "admin"})
 	variables := []string{"TOKEN=" + token, "MARKUP=" + markup, "WORK=" + c.dir, "SCREENSHOTS=" + *screenshots}
+	variables = append(variables, "OWNER_TOKEN="+w.ownToken())
 	w.prepareClusterPages(token)
 	w.browse("busy.js", variables...)
 	c.replicas[0].kill()

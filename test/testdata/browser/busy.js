@@ -19,7 +19,7 @@ for (const [name, path, ...texts] of [
   ["node", "/nodes/n1", /memory\s+healthy/, "train"],
   ["plugins", "/plugins", "predict@", /budget@.*\s+.*science/],
   ["usage", "/usage", "physics", "of 200,000 cpu hours"],
-  ["running", "/jobs/1", "prepare", "of 200 MiB", MARKUP, "only the end is shown"],
+  ["running", "/jobs/1", "prepare", "of 200 MiB", MARKUP, "only the end is shown", "sbatch --ntasks=2", /Memory mean.*peak/],
 ]) {
   await page.goto(path);
   for (const text of texts) await see(text);
@@ -67,6 +67,8 @@ await see(MARKUP);
 await press("n1", "link");
 await press("Resume");
 await see("idle", ".badge");
+
+await import("./jobs.js");
 
 await page.goto("/plugins");
 await press("Roll back priority");

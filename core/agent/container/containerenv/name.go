@@ -19,7 +19,7 @@ func ResolveImage(name, dir string) (string, error) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(dir, name)
 	}
-	if !strings.Contains(name, "://") && (exists(path) || spelledAsPath(name) || hasImages(untagged(path))) {
+	if !strings.Contains(name, "://") && (exists(path) || SpelledAsPath(name) || hasImages(untagged(path))) {
 		return filepath.Abs(path)
 	}
 	_, rest, hasScheme := strings.Cut(name, "://")
@@ -43,7 +43,8 @@ func isDigest(text string) bool {
 	return (strings.HasPrefix(text, "sha256:") || strings.HasPrefix(text, "sha512:")) && !strings.ContainsAny(text, "#/")
 }
 
-func spelledAsPath(name string) bool {
+// SpelledAsPath reports whether a non-empty image name is a path even if no such file exists.
+func SpelledAsPath(name string) bool {
 	extensions := []string{".sqsh", ".sqfs", ".squashfs", ".sif", ".simg", ".tar", ".tgz", ".gz", ".zst"}
 	return strings.ContainsAny(name[:1], "/.~") ||
 		slices.Contains(extensions, filepath.Ext(name)) || slices.Contains(extensions, filepath.Ext(untagged(name)))

@@ -59,7 +59,13 @@ func New(config Config) http.Handler {
 			mux.Handle(pattern, handler)
 		}
 	}
-	return http.MaxBytesHandler(mux, maxFormBytes)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		limit := int64(maxFormBytes)
+		if strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/form-data") {
+			limit = maxUploadBytes
+		}
+		http.MaxBytesHandler(mux, limit).ServeHTTP(w, r)
+	})
 }
 
 // routes has handlers by the patterns of http.ServeMux.

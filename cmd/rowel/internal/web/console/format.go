@@ -24,8 +24,8 @@ func functions() template.FuncMap {
 		"mean":       func(seconds, count any) string { return duration(time.Duration(ratio(seconds, count) * 1e9)) },
 		"word":       func(state any) string { return strings.ToLower(strings.ReplaceAll(fmt.Sprint(state), "_", " ")) },
 		"list":       func(items ...any) []any { return items },
-		"trimPrefix": strings.TrimPrefix,
-		"hosts":      core.FoldHosts, "join": strings.Join, "nodesOf": view.PlacementNodes, "cpusOf": view.CPUCount, "gpusOf": gpusOf,
+		"trimPrefix": strings.TrimPrefix, "count": count, "result": result, "failed": failed,
+		"hosts": core.FoldHosts, "join": strings.Join, "nodesOf": view.PlacementNodes, "cpusOf": view.CPUCount, "gpusOf": gpusOf,
 	}
 }
 
@@ -97,4 +97,21 @@ func gpusOf(job *core.Job) (gpus float64) {
 		gpus += float64(p.MilliGPUs()) / 1000
 	}
 	return gpus
+}
+
+// result says how a finished job or attempt ended. It is empty for others.
+func result(job *core.Job) string {
+	switch {
+	case !job.State.Terminal():
+		return ""
+	case job.CancelledBy != "":
+		return "cancelled by " + job.CancelledBy
+	case job.State == core.JobRequeued:
+		return "requeued by " + job.RequeuedBy
+	case job.Signal != 0:
+		return fmt.Sprint("signal ", job.Signal)
+	case len(job.Placements) == 0:
+		return "did not start"
+	}
+	return fmt.Sprint("exit code ", job.ExitCode)
 }

@@ -1,17 +1,13 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"net/url"
+	"slices"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/web/auth"
-	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -20,14 +16,19 @@ type jobPage struct {
 	Pager    // of the elements, or else of the steps
 	ID       string
 	Job      *core.Job
-	Elements []*core.Job // of a whole array or heterogeneous job
+	Whole    bool        // an array or heterogeneous job
+	Elements []*core.Job // of a whole
+	Counts   *arrayCounts
+	Attempts []*core.Job // all, if there were several
 	Steps    []view.Record
 	Why      core.Explanation
 	Size     slurmfmt.TRES
 	Gauges   []gauge
+	Usage    *usageOverTime
+	Source   *jobSource // nil: the caller may not read it
 
-	Own                            bool // the caller may control it and read its output
-	Hold, Release, Requeue, Cancel bool
+	Own     bool // the caller may control it and read its output
+	Actions jobActions
 }
 
 // gauge compares use with a request.
@@ -36,48 +37,45 @@ type gauge struct {
 	Used, Total float64 // Total is 0 without a limit
 }
 
-func (r *request) jobRef() (core.JobRef, error) {
-	ref, err := notation.ParseJob(r.http.PathValue("id"))
-	if err != nil {
-		return ref, core.Errorf(core.NotFound, "%w", err)
-	}
-	return ref, nil
-}
-
 func jobDetail(r *request) (any, error) {
-	ref, err := r.jobRef()
+	id := r.http.PathValue("id")
+	all, err := r.records(id)
 	if err != nil {
 		return nil, err
 	}
-	id := r.http.PathValue("id")
-	jobs, err := read(r, r.replicated(r.private("job", id)), func(c *client.Client) ([]*core.Job, error) {
-		jobs, _, err := c.Job(r.ctx, ref, r.stale())
-		return jobs, err
-	})
-	if err != nil || len(jobs) == 0 {
-		return nil, cmp.Or(err, errNoPage)
+	job, c := all.jobs[0], r.Caller
+	page := &jobPage{ID: id, Job: job, Whole: all.whole, Size: slurmfmt.Requested(job)}
+	page.Own = c.Role >= core.RoleOperator || c.Role >= core.RoleUser && (c.User == job.Spec.User || c.Coordinator)
+	source, allowed, err := r.source(all)
+	if err != nil {
+		r.Notes = append(r.Notes, "Script: "+err.Error())
+	} else if allowed {
+		page.Source = describeSource(source, all)
 	}
-	job := jobs[0]
-	page := &jobPage{ID: id, Job: job, Size: slurmfmt.Requested(job)}
-	page.offerActions(r.Caller, jobs)
-	if page.Hold || page.Release {
-		page.Why = r.explain(id, ref)
+	page.Actions = r.offerActions(all, source)
+	if page.Actions.Hold || page.Actions.Release {
+		page.Why = r.explain(id, all.ref)
 	}
-	if len(jobs) > 1 || job.ArrayMaster() && ref.Index == nil {
-		page.Elements, page.Pager = paginate(r, jobs)
-	} else if len(job.Placements) > 0 {
-		steps := r.steps(job)
-		page.Size = slurmfmt.Allocated(job)
-		page.Steps, page.Pager = paginate(r, steps)
-		page.measure(steps, r.Now)
+	if all.whole {
+		return page, page.listElements(r, all)
 	}
+	if page.Attempts = all.attempts; len(job.Placements) == 0 {
+		return page, nil
+	}
+	if len(all.attempts) > 0 {
+		page.Attempts = append(slices.Clip(all.attempts), job)
+	}
+	steps := r.steps(job)
+	page.Size, page.Usage = slurmfmt.Allocated(job), r.usageOverTime(job)
+	page.Steps, page.Pager = paginate(r, steps)
+	page.measure(steps, r.Now)
 	return page, nil
 }
 
 // Kind names what the page shows.
 func (p *jobPage) Kind() string {
 	switch {
-	case p.Elements == nil:
+	case !p.Whole:
 		return "job"
 	case p.Job.HetLeader() != 0:
 		return "heterogeneous job"
@@ -91,17 +89,6 @@ func (p *jobPage) Components() (ids []string) {
 		ids = append(ids, core.JobRef{ID: p.Job.HetLeader(), Offset: &offset}.String())
 	}
 	return ids
-}
-
-func (p *jobPage) offerActions(c *auth.Caller, jobs []*core.Job) {
-	p.Own = c.Role >= core.RoleOperator || c.Role >= core.RoleUser && (c.User == p.Job.Spec.User || c.Coordinator)
-	for _, j := range jobs {
-		pending := j.State == core.JobPending
-		p.Hold, p.Release = p.Hold || pending && j.Held == 0, p.Release || pending && j.Held != 0
-		part := j.HetLeader() != 0 && len(jobs) == 1 // a component is not requeued alone, nor cancelled before it starts
-		p.Requeue = p.Requeue || j.State.Allocated() && !j.Interactive && !j.Spec.NoRequeue && !part
-		p.Cancel = p.Cancel || !j.State.Terminal() && !(part && pending)
-	}
 }
 
 func (r *request) explain(id string, ref core.JobRef) core.Explanation {
@@ -159,29 +146,4 @@ func (p *jobPage) measure(steps []view.Record, now time.Time) {
 	if busy := float64(percent) / 100; gpu.HasPercent {
 		p.Gauges = append(p.Gauges, gauge{"Busy GPUs", number(busy) + " of " + number(gpusOf(job)), busy, gpusOf(job)})
 	}
-}
-
-func changeJob(r *request, action string) (string, error) {
-	ref, err := r.jobRef()
-	if err != nil {
-		return "", err
-	}
-	var result core.Controlled
-	switch c, job := r.Caller.Client, (core.JobSelection{Refs: []core.JobRef{ref}}); action {
-	case "cancel":
-		result, err = c.Cancel(r.ctx, job)
-	case "hold":
-		result, err = c.Hold(r.ctx, job, false)
-	case "release":
-		result, err = c.Release(r.ctx, job)
-	case "requeue":
-		result, err = c.Requeue(r.ctx, job, false)
-	default:
-		err = errNoPage
-	}
-	if refusal := cmp.Or(result.Errors...); refusal != nil { // older controllers send no kind
-		kinds := map[slurmerr.Code]core.Kind{slurmerr.AccessDenied: core.Denied, slurmerr.InvalidJob: core.NotFound}
-		err = core.Errorf(cmp.Or(kinds[slurmerr.Of(refusal)], core.Conflict), "%s", refusal)
-	}
-	return "/jobs/" + url.PathEscape(r.http.PathValue("id")), err
 }

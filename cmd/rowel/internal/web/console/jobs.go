@@ -1,12 +1,15 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -19,11 +22,13 @@ type jobsPage struct {
 	Pager
 	Jobs       []*core.Job
 	Partitions []core.Partition
+	State      string // the tab
+	Ended      bool   // it can have finished jobs
 	Truncated  bool
 	ID         string // the search is a job ID
 }
 
-// queue is a list of jobs, prepared for searching.
+// queue is a list of jobs, prepared for searching. Users share it, so a list must show no command line.
 type queue struct {
 	jobs      []*core.Job
 	texts     func() []string
@@ -58,32 +63,91 @@ func appendLower(text []byte, word string) []byte {
 	return text
 }
 
+func failed(s core.JobState) bool { return s.Terminal() && tone(s) == "bad" }
+
 // inState returns the test for the parameter "state", or nil.
 func inState(name string) func(core.JobState) bool {
 	return map[string]func(core.JobState) bool{
-		"":         func(s core.JobState) bool { return !s.Terminal() },
+		"queue":    func(s core.JobState) bool { return !s.Terminal() },
 		"running":  core.JobState.Allocated,
 		"pending":  func(s core.JobState) bool { return s == core.JobPending },
 		"finished": core.JobState.Terminal,
-		"failed":   func(s core.JobState) bool { return s.Terminal() && tone(s) == "bad" },
-	}[strings.ToLower(name)]
+		"failed":   failed,
+		"all":      core.JobState.Known,
+	}[cmp.Or(name, "queue")]
+}
+
+// jobKeys has the columns of the template "jobs".
+func jobKeys(now time.Time) sortKeys[*core.Job] {
+	return sortKeys[*core.Job]{
+		"job": func(jobs []*core.Job) func(a, b int) int {
+			return func(a, b int) int {
+				x, y := jobs[a], jobs[b]
+				return cmp.Or(cmp.Compare(x.WholeID(), y.WholeID()), cmp.Compare(indexOf(x), indexOf(y)), cmp.Compare(x.ID, y.ID))
+			}
+		},
+		"name":      by(func(j *core.Job) string { return strings.ToLower(j.Spec.Name) }),
+		"state":     by(func(j *core.Job) string { return j.State.String() }),
+		"user":      by(func(j *core.Job) string { return j.Spec.User }),
+		"account":   by(func(j *core.Job) string { return j.Spec.Account }),
+		"partition": by(func(j *core.Job) string { return j.Spec.Partition }),
+		"cpus":      by(view.CPUCount),
+		"gpus":      by(gpusOf),
+		"time":      by(func(j *core.Job) time.Duration { return j.Ran(now) }),
+		"ended":     by(func(j *core.Job) int64 { return j.EndedAt.UnixMilli() }),
+		"exit":      by(func(j *core.Job) int64 { return int64(j.Signal)<<32 + int64(j.ExitCode) }),
+		"nodes": by(func(j *core.Job) string {
+			if len(j.Placements) > 0 {
+				return " " + j.Placements[0].Node // before the reasons
+			}
+			return j.Reason.String()
+		}),
+	}
 }
 
 func jobList(r *request) (any, error) {
-	wanted := inState(r.Param("state"))
+	page := &jobsPage{State: cmp.Or(strings.ToLower(r.Param("state")), "queue")}
+	if r.Param("state") == "" && r.Param("q") != "" {
+		page.State = "all"
+	}
+	wanted := inState(page.State)
 	if wanted == nil {
-		return nil, core.Errorf(core.Invalid, "invalid state %.40q: use running, pending, finished or failed", r.Param("state"))
+		return nil, core.Errorf(core.Invalid,
+			"invalid state %.40q: use queue, running, pending, finished, failed or all", r.Param("state"))
 	}
 	spec, err := r.spec()
 	if err != nil {
 		return nil, err
 	}
-	all, err := r.queue(wanted)
+	page.Partitions, page.Ended = spec.Partitions, wanted(core.JobFailed)
+	var unfinished, finished queue
+	if wanted(core.JobRunning) || wanted(core.JobPending) {
+		unfinished, err = r.queue(inState("queue"))
+	}
+	if err == nil && page.Ended {
+		finished, err = r.queue(wanted)
+	}
 	if err != nil {
 		return nil, err
 	}
+	found, ended := r.filterJobs(unfinished, wanted), r.filterJobs(finished, wanted)
+	if len(found) > 0 && len(ended) > 0 { // the two reads differ in age
+		hasEnded := map[core.JobID]bool{}
+		for _, j := range ended {
+			hasEnded[j.ID] = true
+		}
+		found = slices.DeleteFunc(found, func(j *core.Job) bool { return hasEnded[j.ID] })
+	}
+	if _, err := notation.ParseJob(r.Param("q")); err == nil {
+		page.ID = r.Param("q")
+	}
+	page.Truncated = finished.truncated
+	page.Jobs, page.Pager, err = sortedPage(r, append(found, ended...), jobKeys(r.Now))
+	return page, err
+}
+
+func (r *request) filterJobs(all queue, wanted func(core.JobState) bool) (found []*core.Job) {
 	user, account, partition, words, matches := r.Param("user"), r.Param("account"), r.Param("partition"), r.Param("q"), r.search()
-	var found []*core.Job
 	for i, j := range all.jobs {
 		if wanted(j.State) && (user == "" || user == j.Spec.User) && (account == "" || account == j.Spec.Account) &&
 			(partition == "" || partition == j.Spec.Partition || j.State == core.JobPending && slices.Contains(j.Spec.Partitions(), partition)) &&
@@ -91,33 +155,23 @@ func jobList(r *request) (any, error) {
 			found = append(found, j)
 		}
 	}
-	page := &jobsPage{Partitions: spec.Partitions, Truncated: all.truncated}
-	page.Jobs, page.Pager = paginate(r, found)
-	if _, err := notation.ParseJob(words); err == nil {
-		page.ID = words
-	}
-	return page, nil
+	return found
 }
 
-// queue reads all unfinished jobs, or the latest finished ones that pass the filters.
+// queue reads all unfinished jobs or, if finished ones are wanted, the latest of those that pass the filters.
 func (r *request) queue(wanted func(core.JobState) bool) (queue, error) {
-	f := client.HistoryFilter{
-		Users: r.visibleUsers(), Accounts: strings.Fields(r.Param("account")), Partitions: strings.Fields(r.Param("partition")),
-		Limit: maxFinished, Stale: true,
-	}
 	if !wanted(core.JobFailed) {
 		return read(r, r.replicated(r.private("queue")), func(c *client.Client) (queue, error) {
-			jobs, err := c.JobSummaries(r.ctx, client.JobFilter{Users: f.Users, Stale: true})
+			jobs, err := c.JobSummaries(r.ctx, client.JobFilter{Users: r.visibleUsers(), Stale: true})
 			return newQueue(jobs, false), err
 		})
 	}
+	f := client.HistoryFilter{
+		Users: r.visibleUsers(), Accounts: strings.Fields(r.Param("account")), Partitions: strings.Fields(r.Param("partition")),
+		States: statesWhere(func(s core.JobState) bool { return s.Terminal() && wanted(s) }), Limit: maxFinished, Stale: true,
+	}
 	if user := r.Param("user"); user != "" {
 		f.Users = []string{user}
-	}
-	for state := core.JobPending; state.Known(); state++ {
-		if wanted(state) {
-			f.States = append(f.States, state)
-		}
 	}
 	return read(r, r.replicated(r.private(f)), func(c *client.Client) (queue, error) {
 		jobs, truncated, err := c.History(r.ctx, f)
@@ -130,6 +184,12 @@ func (c *console) jobRoutes() routes {
 		"GET /jobs":                c.page("jobs", jobList),
 		"GET /jobs/{id}":           c.page("job", jobDetail),
 		"GET /jobs/{id}/output":    c.signedIn(output),
+		"GET /jobs/{id}/script":    c.signedIn(script),
 		"POST /jobs/{id}/{action}": c.action(changeJob),
+
+		"POST /jobs/{id}/requeue-failed": c.signedIn(requeueFailed),
+
+		"GET /jobs/new":  c.signedIn(showSubmission),
+		"POST /jobs/new": c.signedIn(submit),
 	}
 }

@@ -40,6 +40,18 @@ type request struct {
 // Param returns a parameter of the query or the form.
 func (r *request) Param(name string) string { return strings.TrimSpace(r.http.Form.Get(name)) }
 
+// maxUploadBytes bounds a multipart form. It holds the largest script that sbatch accepts, with browsers' line ends.
+const maxUploadBytes = 6 << 20
+
+// parseUpload adds the fields of a multipart form to the parameters. Unlike other forms, it is read only after
+// authentication, so it can be large.
+func (r *request) parseUpload() error {
+	if err := r.http.ParseMultipartForm(maxUploadBytes); err != nil && !errors.Is(err, http.ErrNotMultipart) {
+		return core.Errorf(core.Invalid, "invalid request: %w", err)
+	}
+	return nil
+}
+
 // With returns the address of this page with one parameter changed.
 func (r *request) With(name string, value any) string {
 	query := r.http.URL.Query()
@@ -58,6 +70,10 @@ func (r *request) Done() string {
 		"cancel": "The job was cancelled.", "hold": "The job is held.", "release": "The job was released.",
 		"requeue": "The job was requeued.", "drain": "The node takes no new jobs.", "resume": "The node was resumed.",
 		"rollback": "The plugin was rolled back.",
+
+		"submit": "The job was submitted.", "requeue-failed": "The failed elements were requeued.",
+		"resubmit-failed": "The failed elements that could not be requeued were submitted as this new array. " +
+			"Any others were requeued.",
 	}[r.Param("done")]
 }
 
@@ -98,7 +114,8 @@ type errorPage struct {
 	Title, Remedy string
 }
 
-func (r *request) fail(err error) {
+// errorPageOf returns false if the cluster did not answer.
+func errorPageOf(err error) (errorPage, bool) {
 	page, known := map[core.Kind]errorPage{
 		core.NotFound:  {http.StatusNotFound, "Not found", "Check the address, or search the lists of jobs and nodes."},
 		core.Denied:    {http.StatusForbidden, "Permission denied", "Sign in as another user, or ask an administrator."},
@@ -109,6 +126,13 @@ func (r *request) fail(err error) {
 	}[core.KindOf(err)]
 	if !known {
 		page = errorPage{http.StatusServiceUnavailable, "The cluster does not answer", "Running jobs continue. Check the controllers with “rowel status”."}
+	}
+	return page, known
+}
+
+func (r *request) fail(err error) {
+	page, answered := errorPageOf(err)
+	if !answered {
 		r.Live = r.http.Method == http.MethodGet && r.Section() != "login"
 	}
 	if _, tooLarge := errors.AsType[*http.MaxBytesError](err); tooLarge {

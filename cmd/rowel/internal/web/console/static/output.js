@@ -35,7 +35,7 @@ async function read(box, state, signal) {
     const { done, value = "" } = await reader.read();
     received += value.length;
     const part = received > kept || response.headers.has("Rowel-Truncated") ? "; only the end is shown" : "";
-    state.textContent = done && received === 0 ? "The job wrote nothing" : (done ? "Ended" : "Following") + part;
+    state.textContent = done && received === 0 ? "The output is empty" : (done ? "Ended" : "Following") + part;
     if (done) return false;
     text = plain((text + value).slice(-kept));
     const atEnd = box.scrollHeight - box.scrollTop - box.clientHeight < 20;

@@ -50,7 +50,9 @@ const rowKey = (row) => row.querySelector("a")?.getAttribute("href") ?? row.firs
  * @param {Element} next
  */
 function patchRows(shown, next) {
-  const known = Map.groupBy(shown.children, rowKey);
+  /** @type {Map<string, Element[]>} */
+  const known = new Map();
+  for (const row of shown.children) known.set(rowKey(row), [...(known.get(rowKey(row)) ?? []), row]);
   const rows = [...next.children].map((row) => {
     const same = known.get(rowKey(row))?.shift();
     if (same) patch(same, row);
