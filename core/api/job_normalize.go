@@ -38,9 +38,9 @@ func (d drafter) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ er
 func (d drafter) normalizeJob(job *core.Submission) {
 	spec, rules := &job.Spec, d.view.Rules()
 	rules.FoldNames(&spec.Account, &spec.QOS)
-	spec.SetOmitted(0)                                    // a client must not hide a second request from the admission rules
-	if len(spec.From().Line) > core.MaxCommandLineBytes { // it is only for display
-		spec.Origin.Line = ""
+	spec.SetOmitted(0) // a client must not hide a second request from the admission rules
+	if len(spec.From().Line) > core.MaxCommandLineBytes {
+		spec.Origin.Line = "" // the job runs without it
 	}
 	d.recordGroups(spec)
 	normalizeMemory(job)
