@@ -41,21 +41,21 @@ func leaderLastChange(
 func (s jobChangeService) lastChange(ctx context.Context, _ *wire.LastChangeRequest) (*wire.LastChangeResponse, error) {
 	view, now, caller := s.server.config.View(), time.Now(), callerOf(ctx)
 	edition := listEdition{
-		term: s.server.config.Status().GetTerm(), index: view.Index(),
+		term: s.server.config.Status().GetTerm(), content: view.Content(),
 		forecast: forecastDigest(view, s.server.expectedStarts(), now),
 	}
 	since, cursor := s.server.changes.observe(edition, view.Time(), now)
 	return &wire.LastChangeResponse{
 		UnchangedSince: since, Cursor: cursor,
-		Edition: fmt.Sprintf("%d.%d.%x", edition.index, view.Time().UnixNano(), edition.forecast[:12]), // the time tells clusters apart
+		Edition: fmt.Sprintf("%x", sha256.Sum256(append(edition.content[:], edition.forecast[:]...))),
 		Viewer:  fmt.Sprintf("%q %d %d %q", caller.User, caller.UID, caller.Role, caller.Node),
 	}, nil
 }
 
 // listEdition identifies everything that a job list depends on, except its caller.
 type listEdition struct {
-	term, index uint64
-	forecast    [sha256.Size]byte
+	term              uint64
+	content, forecast [sha256.Size]byte
 }
 
 // forecastDigest covers the values that change without a log entry: expected starts and moving priorities.
@@ -88,7 +88,7 @@ func (c *changeClock) observe(edition listEdition, lastEntry, now time.Time) (si
 		switch {
 		case edition.term != c.edition.term:
 			changed++ // the previous leader may have issued this second, by a clock that is ahead
-		case edition.index == c.edition.index:
+		case edition.content == c.edition.content:
 			changed = now.Unix()
 		}
 		c.edition, c.since = edition, max(changed, c.issued)+1

@@ -57,6 +57,15 @@ func (v *View) Digest() core.Digest {
 	return core.Digest{Format: digestFormat, Sum: sha256.Sum256(b)}
 }
 
+// Content returns a hash of the records alone. Unlike Index and Digest, it stays when an entry changes nothing, as the
+// leader's periodic ones do.
+func (v *View) Content() (sum [sha256.Size]byte) {
+	for i, lane := range v.tally {
+		binary.LittleEndian.PutUint64(sum[8*i:], lane)
+	}
+	return sum
+}
+
 // hasher hashes records as snapshots write them, so that a field which one forgets the
 // other cannot remember.
 type hasher struct {

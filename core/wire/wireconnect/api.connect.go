@@ -767,7 +767,7 @@ func (UnimplementedJobServiceHandler) Priorities(context.Context, *connect.Reque
 
 // JobChangeServiceClient is a client for the rowel.v1.JobChangeService service.
 type JobChangeServiceClient interface {
-	// LastChange tells a poller whether JobService.List, with the expected starts, has changed. Every log entry counts
+	// LastChange tells a poller whether JobService.List, with the expected starts, has changed. Every write counts
 	// as a change, and priorities that move with time count once a minute.
 	LastChange(context.Context, *connect.Request[wire.LastChangeRequest]) (*connect.Response[wire.LastChangeResponse], error)
 }
@@ -804,7 +804,7 @@ func (c *jobChangeServiceClient) LastChange(ctx context.Context, req *connect.Re
 
 // JobChangeServiceHandler is an implementation of the rowel.v1.JobChangeService service.
 type JobChangeServiceHandler interface {
-	// LastChange tells a poller whether JobService.List, with the expected starts, has changed. Every log entry counts
+	// LastChange tells a poller whether JobService.List, with the expected starts, has changed. Every write counts
 	// as a change, and priorities that move with time count once a minute.
 	LastChange(context.Context, *connect.Request[wire.LastChangeRequest]) (*connect.Response[wire.LastChangeResponse], error)
 }

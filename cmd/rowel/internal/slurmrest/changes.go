@@ -41,7 +41,7 @@ func changeRoutes() []route {
 	cancel.request, cancel.fields = "kill_jobs_msg", cancelFields()
 	return []route{
 		post(controller+"node/{node_name}", "update_node_msg", "Update a node", updateNodes, nodeForm().fields()...),
-		post(controller+"nodes/", "update_node_msg", "Update nodes", updateNodes, nodeForm().fields()...).since(42),
+		post(controller+"nodes/", "update_node_msg", "Update nodes", updateNodes, nodeForm().fields()...),
 		deletion(controller+"node/{node_name}", "Delete a node", deleteBy((*scontrol.Editor).DeleteNodes)),
 		cancel.returning("status", "openapi_kill_jobs_resp"),
 		read(controller+"job/{job_id}/requeue", "status", "openapi_job_requeue_resp", "Requeue a job", requeueJob,

@@ -33,10 +33,11 @@ func TestAPI(t *testing.T) {
 	s.write("cluster.hcl", specification)
 	s.run("apply", "--yes", "cluster.hcl")
 	s.run("scontrol", "create", "ReservationName=later", "StartTime=now+10days", "Duration=60", "Nodes=n1", "Accounts=physics")
+	testChangesSince(s) // first, while no other job changes the queue
 	for name, test := range map[string]func(site){
 		"run": testRun, "update": testUpdate, "signal": testSignal, "records": testRecords, "errors": testErrors,
 		"privacy": testPrivacy, "token": testToken, "components": testComponents,
-		"versions": testVersions, "changes since": testChangesSince,
+		"versions": testVersions,
 	} {
 		t.Run(name, func(t *testing.T) { test(site{t, s.dir, s.address, s.token, s.version}) })
 	}

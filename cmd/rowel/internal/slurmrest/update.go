@@ -88,7 +88,7 @@ func (c *call) parseJobUpdate(ref core.JobRef, body object) (*posted, error) {
 		return nil, err
 	}
 	idOf := func(job object) string { return textOf(job, "job_id") }
-	current, err := c.shown("job_info", records, idOf)
+	current, err := c.shown("job_info", records.Objects, idOf)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 var testDescription = sync.OnceValue(func() object { return describe(routes()) })
@@ -140,6 +141,16 @@ func testChangesSince(s site) {
 	}
 	s.get(controller+"jobs?update_time=4000000000").want(200, "jobs=[]")
 	s.await("an empty answer", func() bool { return poll().at("jobs") == "[]" })
+	from, err := client.New([]string{s.address})
+	s.check(err)
+	defer from.Close()
+	before, err := from.Identity(s.Context())
+	s.check(err)
+	s.await("an entry that only checks the quorum", func() bool {
+		id, _ := from.Identity(s.Context())
+		return id.Index > before.Index
+	})
+	poll().want(200, "jobs=[]")
 	s.send("DELETE", job, "").want(200)
 	if poll().at("jobs") == "[]" {
 		s.Error("the cancellation is hidden")

@@ -268,7 +268,7 @@ func (j *Job) File(name string, expand bool) string {
 	if name == "" {
 		return ""
 	}
-	if expand || name == "slurm-%j.out" || name == "slurm-%A_%a.out" {
+	if expand || isDefaultFile(name) {
 		record := *j.Job
 		if j.ArrayMaster() {
 			record.ArrayIndex = math.MaxUint32 - 1 // Slurm's value for no index
@@ -280,6 +280,8 @@ func (j *Job) File(name string, expand bool) string {
 	}
 	return filepath.Join(j.Spec.WorkDir, name)
 }
+
+func isDefaultFile(name string) bool { return name == "slurm-%j.out" || name == "slurm-%A_%a.out" }
 
 // Input returns the pattern of standard input.
 func (j *Job) Input() string { return cmp.Or(j.Spec.On().Input, os.DevNull) }

@@ -3,8 +3,6 @@ package slurmjob
 import (
 	"cmp"
 	"context"
-	"iter"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -14,21 +12,49 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-type object = slurmfmt.Object
+type (
+	object = slurmfmt.Object
+	row    = slurmschema.Row
+)
 
-// fixedFields are those for concepts that Rowel does not have, unless their value is the zero of their type.
-func fixedFields() object {
-	zero := slurmfmt.Number(0)
-	return object{
-		"profile": []string{"NOT_SET"}, "thread_spec": 32766, "tasks_per_core": slurmfmt.Infinite(),
-		"delay_boot": zero, "max_cpus": zero, "preemptable_time": zero, "resize_time": zero, "tasks_per_board": zero,
-		"tasks_per_tres": zero,
+// Common values are boxed once: a long list would otherwise spend most of its time allocating them. Do not modify them.
+var (
+	unset, infinite, zero, one any = slurmfmt.Unset(), slurmfmt.Infinite(), slurmfmt.Number(0), slurmfmt.Number(1)
+	success, noProfile         any = slurmfmt.ExitCode(core.JobCompleted, 0, 0), []string{"NOT_SET"}
+)
+
+type whole interface{ ~int64 | ~uint32 | ~uint64 }
+
+func number[N whole](n N) any { return numberOr(n, zero) }
+
+func numberOr[N whole](n N, ifZero any) any {
+	switch n {
+	case 0:
+		return ifZero
+	case 1:
+		return one
 	}
+	return slurmfmt.Number(n)
+}
+
+func at(t time.Time) any {
+	if t.IsZero() {
+		return zero
+	}
+	return slurmfmt.Timestamp(t)
+}
+
+func exitCode(state core.JobState, status Status) any {
+	if status == (Status{}) && state != core.JobFailed {
+		return success
+	}
+	return slurmfmt.ExitCode(state, status.Code, status.Signal)
 }
 
 // WriteDocument prints jobs as squeue --json and scontrol --json show job do.
@@ -44,15 +70,16 @@ func WriteDocument(c *cli.Context, from *client.Client, cluster string, jobs []*
 
 // JSON loads the jobs' further data, and returns their records for slurmschema's job_info. These are large, so each
 // is built on demand.
-func JSON(ctx context.Context, from *client.Client, jobs []*Job) (iter.Seq[object], error) {
-	return func(yield func(object) bool) {
-		record := fixedFields()
+func JSON(ctx context.Context, from *client.Client, jobs []*Job) (slurmschema.Rows, error) {
+	return func(yield func(row) bool) {
+		// Rowel does not have these concepts, and their values are not the zero of their types.
+		r := row{
+			"profile", noProfile, "thread_spec", 32766, "tasks_per_core", infinite, "delay_boot", zero, "max_cpus", zero,
+			"preemptable_time", zero, "resize_time", zero, "tasks_per_board", zero, "tasks_per_tres", zero,
+		}
+		fixed := len(r)
 		for _, j := range jobs {
-			record = maps.Clone(record) // all have the same keys, so the copy need not grow
-			for _, part := range []object{j.identityJSON(), j.stateJSON(), j.requestJSON(), j.allocationJSON()} {
-				maps.Copy(record, part)
-			}
-			if !yield(record) {
+			if r = j.appendAllocation(j.appendRequest(j.appendState(j.appendIdentity(r[:fixed])))); !yield(r) {
 				return
 			}
 		}
@@ -83,7 +110,21 @@ func mailJSON(events string) []string {
 }
 
 // tresJSON respells "gres:gpu:2" as data parser v0.0.42 has it: "gres/gpu:2".
-func tresJSON(list string) string { return strings.ReplaceAll(","+list, ",gres:", ",gres/")[1:] }
+func tresJSON(list string) string {
+	if list == "" {
+		return ""
+	}
+	return strings.ReplaceAll(","+list, ",gres:", ",gres/")[1:]
+}
+
+// files returns a filename pattern as scontrol shows it, and expanded.
+func (j *Job) files(name string) (shown, expanded any) {
+	path := j.File(name, false)
+	if shown = path; !strings.ContainsAny(path, `%\`) && (name == path || isDefaultFile(name)) {
+		return shown, shown
+	}
+	return shown, j.File(name, true)
+}
 
 // signed returns -1 for an unknown UID or GID.
 func signed(id uint32) int64 {
@@ -93,54 +134,57 @@ func signed(id uint32) int64 {
 	return int64(id)
 }
 
-func (j *Job) identityJSON() object {
+func (j *Job) appendIdentity(r row) row {
 	s, on := j.Spec, j.Spec.On()
-	index, pending := slurmfmt.Unset(), ""
+	index, pending := unset, ""
 	if j.ArrayMaster() {
 		pending = j.ArrayTask()
 	} else if j.ArrayID != 0 {
-		index = slurmfmt.Number(j.ArrayIndex)
+		index = number(j.ArrayIndex)
 	}
-	return object{
-		"job_id": j.ID, "name": s.Name, "cluster": j.Cluster, "comment": s.Comment, "admin_comment": s.On().AdminComment,
-		"array_job_id": slurmfmt.Number(j.ArrayID), "array_task_id": index, "array_task_string": pending,
-		"array_max_tasks": slurmfmt.Number(j.Throttle()),
-		"het_job_id":      slurmfmt.Number(j.HetLeader()), "het_job_offset": slurmfmt.Number(on.HetOffset),
-		"het_job_id_set": view.HetIDSet(j.Job),
-		"user_id":        s.UID, "user_name": s.User, "group_id": s.GID, "group_name": slurmfmt.GroupName(s.GID),
-		"account": s.Account, "qos": s.QOS, "partition": j.Partitions(), "wckey": on.WCKey, "resv_name": on.Reservation,
-		"batch_flag": j.Batch(), "command": s.From().Command, "allocating_node": s.From().Host,
-		"current_working_directory": s.WorkDir, "signed_user_id": signed(s.UID), "signed_group_id": signed(s.GID),
-		"standard_input": j.File(j.Input(), false), "stdin_expanded": j.File(j.Input(), true),
-		"standard_output": j.File(s.Output, false), "stdout_expanded": j.File(s.Output, true),
-		"standard_error": j.File(view.ErrorFile(s), false), "stderr_expanded": j.File(view.ErrorFile(s), true),
-		"step_id":   object{"job_id": slurmfmt.Number(j.ID), "step_id": "entire"},
-		"mail_type": mailJSON(on.MailOn), "mail_user": cmp.Or(on.MailTo, s.User),
+	input, inputPath := j.files(j.Input())
+	output, outputPath := j.files(s.Output)
+	errors, errorsPath := output, outputPath
+	if name := view.ErrorFile(s); name != s.Output {
+		errors, errorsPath = j.files(name)
 	}
+	return append(r,
+		"job_id", j.ID, "name", s.Name, "cluster", j.Cluster, "comment", s.Comment, "admin_comment", s.On().AdminComment,
+		"array_job_id", number(j.ArrayID), "array_task_id", index, "array_task_string", pending,
+		"array_max_tasks", number(j.Throttle()),
+		"het_job_id", number(j.HetLeader()), "het_job_offset", number(on.HetOffset),
+		"het_job_id_set", view.HetIDSet(j.Job),
+		"user_id", s.UID, "user_name", s.User, "group_id", s.GID, "group_name", slurmfmt.GroupName(s.GID),
+		"account", s.Account, "qos", s.QOS, "partition", j.Partitions(), "wckey", on.WCKey, "resv_name", on.Reservation,
+		"batch_flag", j.Batch(), "command", s.From().Command, "allocating_node", s.From().Host,
+		"current_working_directory", s.WorkDir, "signed_user_id", signed(s.UID), "signed_group_id", signed(s.GID),
+		"standard_input", input, "standard_output", output, "standard_error", errors,
+		"stdin_expanded", inputPath, "stdout_expanded", outputPath, "stderr_expanded", errorsPath,
+		"step_id", object{"job_id": number(j.ID), "step_id": "entire"},
+		"mail_type", mailJSON(on.MailOn), "mail_user", cmp.Or(on.MailTo, s.User),
+	)
 }
 
-func (j *Job) stateJSON() object {
-	at := slurmfmt.Timestamp
-	return object{
-		"job_state": []string{j.State.String()}, "state_reason": j.Reason.String(), "state_description": j.Message,
-		"hold": j.Held != core.NotHeld, "priority": slurmfmt.Number(j.SlurmPriority()), "nice": j.Spec.Nice,
-		"dependency": j.Dependency(), "requeue": j.Requeueable(), "restart_cnt": j.Restarts(),
-		"exit_code":         slurmfmt.ExitCode(j.State, j.ExitCode, j.Signal),
-		"derived_exit_code": slurmfmt.ExitCode(core.JobCompleted, j.Derived.Code, j.Derived.Signal),
-		"submit_time":       at(j.SubmittedAt), "eligible_time": at(j.Eligible()), "accrue_time": at(j.AccrueTime()),
-		"start_time": at(j.Start()), "end_time": at(j.End()), "deadline": at(j.Spec.On().End),
-		"last_sched_evaluation": at(cmp.Or(j.StartedAt, j.SubmittedAt)), "preempt_time": at(j.Preempted()),
-		"suspend_time": at(j.Paused().Since), "pre_sus_time": slurmfmt.Number(j.BeforeSuspension() / time.Second),
-	}
+func (j *Job) appendState(r row) row {
+	return append(r,
+		"job_state", []string{j.State.String()}, "state_reason", j.Reason.String(), "state_description", j.Message,
+		"hold", j.Held != core.NotHeld, "priority", number(j.SlurmPriority()), "nice", j.Spec.Nice,
+		"dependency", j.Dependency(), "requeue", j.Requeueable(), "restart_cnt", j.Restarts(),
+		"exit_code", exitCode(j.State, j.Exit()),
+		"derived_exit_code", exitCode(core.JobCompleted, j.Derived),
+		"submit_time", at(j.SubmittedAt), "eligible_time", at(j.Eligible()), "accrue_time", at(j.AccrueTime()),
+		"start_time", at(j.Start()), "end_time", at(j.End()), "deadline", at(j.Spec.On().End),
+		"last_sched_evaluation", at(cmp.Or(j.StartedAt, j.SubmittedAt)), "preempt_time", at(j.Preempted()),
+		"suspend_time", at(j.Paused().Since), "pre_sus_time", number(j.BeforeSuspension()/time.Second),
+	)
 }
 
-func (j *Job) requestJSON() object {
+func (j *Job) appendRequest(r row) row {
 	s, on := j.Spec, j.Spec.On()
-	number := slurmfmt.Number[uint32]
-	optional := func(n uint32) any { return slurmfmt.NumberOr(n, slurmfmt.Unset()) }
-	perNode := slurmfmt.Number(s.MemoryMiB)
+	optional := func(n uint32) any { return numberOr(n, unset) }
+	perNode := number(s.MemoryMiB)
 	if s.MemPerCPU > 0 {
-		perNode = slurmfmt.Unset()
+		perNode = unset
 	}
 	var shared, exclusive []string
 	switch j.OverSubscribe() {
@@ -151,26 +195,26 @@ func (j *Job) requestJSON() object {
 	case "YES":
 		shared, exclusive = []string{"oversubscribe"}, []string{"false"}
 	}
-	return object{
-		"time_limit": slurmfmt.Limit(s.TimeLimit), "time_minimum": slurmfmt.Number(on.MinTime / time.Minute),
-		"tasks": number(s.Tasks), "cpus_per_task": number(s.CPUsPerTask), "tasks_per_node": number(on.TasksPerNode),
-		"max_nodes": number(s.MaxNodes), "minimum_cpus_per_node": number(j.MinCPUs()),
-		"memory_per_node": perNode, "memory_per_cpu": slurmfmt.NumberOr(s.MemPerCPU, slurmfmt.Unset()),
-		"minimum_tmp_disk_per_node": slurmfmt.Number(on.TmpMiB),
-		"sockets_per_node":          optional(on.Layout.Sockets), "cores_per_socket": optional(on.Layout.CoresPerSocket),
-		"threads_per_core": optional(on.Layout.ThreadsPerCore),
-		"tasks_per_socket": slurmfmt.NumberOr(on.Layout.TasksPerSocket, slurmfmt.Infinite()),
-		"features":         on.Constraint, "prefer": on.Prefer, "required_nodes": on.NodeList, "excluded_nodes": on.Exclude,
-		"contiguous": on.Contiguous, "shared": shared, "licenses": string(on.Licenses),
-		"exclusive": exclusive, "oversubscribe": j.OverSubscribe() == "YES", "segment_size": j.Hint(core.HintSegment),
-		"required_switches": j.Hint(core.HintSwitches), "maximum_switch_wait_time": j.Hint(core.HintSwitchesWait),
-		"tres_per_node": tresJSON(GresRequest(s.Gres)), "tres_per_job": tresJSON(GresRequest(on.GresPerJob)),
-		"tres_per_task": tresJSON(GresRequest(on.GresPerTask)), "cpus_per_tres": tresJSON(PerGPU(on.CPUsPerGPU)),
-		"memory_per_tres": tresJSON(PerGPU(on.MemPerGPU)), "tres_req_str": slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
-	}
+	return append(r,
+		"time_limit", slurmfmt.Limit(s.TimeLimit), "time_minimum", number(on.MinTime/time.Minute),
+		"tasks", number(s.Tasks), "cpus_per_task", number(s.CPUsPerTask), "tasks_per_node", number(on.TasksPerNode),
+		"max_nodes", number(s.MaxNodes), "minimum_cpus_per_node", number(j.MinCPUs()),
+		"memory_per_node", perNode, "memory_per_cpu", numberOr(s.MemPerCPU, unset),
+		"minimum_tmp_disk_per_node", number(on.TmpMiB),
+		"sockets_per_node", optional(on.Layout.Sockets), "cores_per_socket", optional(on.Layout.CoresPerSocket),
+		"threads_per_core", optional(on.Layout.ThreadsPerCore),
+		"tasks_per_socket", numberOr(on.Layout.TasksPerSocket, infinite),
+		"features", on.Constraint, "prefer", on.Prefer, "required_nodes", on.NodeList, "excluded_nodes", on.Exclude,
+		"contiguous", on.Contiguous, "shared", shared, "licenses", string(on.Licenses),
+		"exclusive", exclusive, "oversubscribe", j.OverSubscribe() == "YES", "segment_size", j.Hint(core.HintSegment),
+		"required_switches", j.Hint(core.HintSwitches), "maximum_switch_wait_time", j.Hint(core.HintSwitchesWait),
+		"tres_per_node", tresJSON(GresRequest(s.Gres)), "tres_per_job", tresJSON(GresRequest(on.GresPerJob)),
+		"tres_per_task", tresJSON(GresRequest(on.GresPerTask)), "cpus_per_tres", tresJSON(PerGPU(on.CPUsPerGPU)),
+		"memory_per_tres", tresJSON(PerGPU(on.MemPerGPU)), "tres_req_str", slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
+	)
 }
 
-func (j *Job) allocationJSON() object {
+func (j *Job) appendAllocation(r row) row {
 	total, allocated := j.TRES(), slurmfmt.Allocated(j.Job)
 	var resources any // null without an allocation
 	gres, nodes := []string{}, make([]object, len(j.Placements))
@@ -186,19 +230,19 @@ func (j *Job) allocationJSON() object {
 	if len(nodes) > 0 {
 		resources = object{
 			"select_type": []string{"CPU"}, "consumable_resources": []string{"CR_CPU"}, "cpus": total.CPUs,
-			"threads_per_core": slurmfmt.NumberOr(j.Spec.On().Layout.ThreadsPerCore, slurmfmt.Unset()),
+			"threads_per_core": numberOr(j.Spec.On().Layout.ThreadsPerCore, unset),
 			"nodes": object{
 				"count": len(nodes), "select_type": []string{"ONE_ROW"}, "list": j.NodeList(),
 				"whole": j.Spec.Exclusive, "allocation": nodes,
 			},
 		}
 	}
-	return object{
-		"nodes": j.NodeList(), "batch_host": j.BatchHost(), "scheduled_nodes": core.FoldHosts(j.Expected.Nodes),
-		"cpus": slurmfmt.Number(total.CPUs), "node_count": slurmfmt.Number(j.NodeCount()),
-		"billable_tres": slurmfmt.Number(total.Billing), "job_resources": resources, "gres_detail": gres,
-		"tres_alloc_str": allocated.Format(slurmfmt.Units{}), "licenses_allocated": string(allocated.Licenses),
-	}
+	return append(r,
+		"nodes", j.NodeList(), "batch_host", j.BatchHost(), "scheduled_nodes", core.FoldHosts(j.Expected.Nodes),
+		"cpus", number(total.CPUs), "node_count", number(j.NodeCount()),
+		"billable_tres", number(total.Billing), "job_resources", resources, "gres_detail", gres,
+		"tres_alloc_str", allocated.Format(slurmfmt.Units{}), "licenses_allocated", string(allocated.Licenses),
+	)
 }
 
 // StepsJSON returns the JSON form of running steps.

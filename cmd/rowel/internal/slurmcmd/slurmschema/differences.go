@@ -6,10 +6,11 @@ func differences(v Version) string {
 	return map[Version]string{41: changes41, 43: changes43, 44: changes44, 45: changes45}[v]
 }
 
-// signedIDs show the unknown owner of a redacted job as -1, because generated clients reject 2^32-1 as an int32.
-const signedIDs = `job_info { -user_id -group_id  int32: user_id<signed_user_id group_id<signed_group_id }`
+// besides42 corrects two faults that v0.0.42 keeps for existing programs. Slurm has no resv_ports. The unknown owner of
+// a redacted job is -1, because generated clients reject 2^32-1 as an int32.
+const besides42 = `job_info { -resv_ports -user_id -group_id  int32: user_id<signed_user_id group_id<signed_group_id }`
 
-const changes41 = signedIDs + `
+const changes41 = besides42 + `
 openapi_job_submit_response {
 	result? { int32: job_id error_code  string: step_id error job_submit_user_msg }
 }
@@ -26,7 +27,7 @@ qos { limits { max { jobs { -count }  tres { minutes { -total } } } } }
 assoc_shares_obj_wrap { -effective_usage  double: effective_usage  fairshare { -factor -level  double: factor level } }
 `
 
-const changes43 = signedIDs + `
+const changes43 = besides42 + `
 job_info {
 	-standard_error -standard_input -standard_output
 	string: standard_error standard_input standard_output stderr_expanded stdin_expanded stdout_expanded licenses_allocated
@@ -46,6 +47,7 @@ user { default { int32: qos } }
 `
 
 const changes45 = `
+openapi_slurmdbd_config_resp { -instances }
 controller_ping { -mode -pinged  string: status }
 slurmdbd_ping { string: status! }
 stats_msg { -parts_packed }

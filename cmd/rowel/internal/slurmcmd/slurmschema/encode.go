@@ -61,13 +61,15 @@ func (e *encoder) value(t *Type, value any) {
 	case object:
 		e.object(t, v)
 	case []string:
-		list(e, slices.Values(v), e.string)
+		e.strings(v)
 	case []object:
 		e.records(t, slices.Values(v))
 	case iter.Seq[object]:
 		e.records(t, v)
 	case [][]object:
 		list(e, slices.Values(v), func(item []object) { e.value(t.itemType(), item) })
+	case Rows:
+		e.rows(t.itemType(), v)
 	case Encoded:
 		if e.flush(); e.err == nil {
 			e.err = v(e.w)
@@ -122,7 +124,7 @@ func (e *encoder) object(t *Type, record object) {
 		e.text("{}")
 		return
 	}
-	var room [160]any // enough for job_info, so that values stays on the stack
+	var room [64]any // keeps values on the stack
 	values, known := room[:0], 0
 	for _, m := range t.members {
 		value, has := record[m.source]
@@ -179,11 +181,27 @@ func (e *encoder) optional(t *Type, n slurmfmt.OptionalNumber) {
 		e.other(n.Number)
 		return
 	}
-	e.out = strconv.AppendBool(append(e.out, `{"set":`...), n.Set)
-	e.out = strconv.AppendBool(append(e.out, `,"infinite":`...), n.Infinite)
-	e.text(`,"number":`)
+	switch {
+	case n.Set:
+		e.text(`{"set":true,"infinite":false,"number":`)
+	case n.Infinite:
+		e.text(`{"set":false,"infinite":true,"number":`)
+	default:
+		e.text(`{"set":false,"infinite":false,"number":`)
+	}
 	e.other(n.Number)
 	e.text("}")
+}
+
+func (e *encoder) strings(items []string) {
+	e.text("[")
+	for i, item := range items {
+		if i > 0 {
+			e.text(",")
+		}
+		e.string(item)
+	}
+	e.text("]")
 }
 
 func (e *encoder) string(s string) {
@@ -199,6 +217,7 @@ func (e *encoder) string(s string) {
 // other has a fast path for the many integer types.
 func (e *encoder) other(value any) {
 	switch value.(type) {
+	case int, int64, uint32, uint64: // to spare the search for methods
 	case json.Marshaler, encoding.TextMarshaler:
 		e.marshal(value)
 		return
