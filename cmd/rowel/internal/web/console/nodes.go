@@ -158,8 +158,8 @@ func nodeDetail(r *request) (any, error) {
 		return nil, err
 	}
 	page := &nodePage{Node: newNode(detail.Node, cluster.New(spec)), Detail: detail, Reservations: reserved.On(name)}
-	page.Jobs, page.Pager = paginate(r, detail.Jobs)
-	return page, nil
+	page.Jobs, page.Pager, err = sortedPage(r, detail.Jobs, jobKeys(r.Now))
+	return page, err
 }
 
 func changeNode(r *request, action string) (_ string, err error) {
