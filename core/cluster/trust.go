@@ -18,6 +18,9 @@ func (r *Rules) TrustOf(node string) NodeTrust { return r.trust[node] }
 func trustedNodes(rights *core.Rights) map[string]NodeTrust {
 	nodes := map[string]NodeTrust{}
 	add := func(list string, trust NodeTrust) {
+		if list == "" { // refusing it would parse all sentences
+			return
+		}
 		hosts, _ := core.ExpandHosts(list) // the specification is valid
 		for _, host := range hosts {
 			nodes[host] = trust

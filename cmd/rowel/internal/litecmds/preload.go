@@ -15,4 +15,7 @@ func preload(name string) {
 	case "sinfo", "nodes":
 		runcmd.Preload(&wire.Node{}, &wire.ListNodesResponse{})
 	}
+	if name == "sinfo" || name == "scontrol" {
+		go func() { _, _ = wire.ToClusterSpec([]byte("{}")) }() // encoding/json inspects the whole type first
+	}
 }

@@ -75,6 +75,7 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 		e.baseURL = "http://rowel.sock" + o.Delegation.Prefix
 		e.dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return DialUnix(ctx, path) }
 		e.client = newHTTPClient(e.dial, nil, o)
+		e.client.Transport = newSharedDial(e.client.Transport.(*http.Transport))
 		return e, nil
 	}
 	host, plain := strings.CutPrefix(address, "http://")

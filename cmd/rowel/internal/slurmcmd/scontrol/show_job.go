@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
@@ -24,12 +25,16 @@ func showJobs(s *session, args []string) error {
 		return slurmcli.Failf(s.Context, "scontrol_print_job error: %s: %v", slurmjob.InvalidID, err)
 	}
 	return slurmjob.LoadError(s.Context, s.connect(func(from *client.Client, cluster string) error {
+		settings := sync.OnceValues(func() (core.SlurmSettings, error) { return from.SlurmSettings(s.ctx()) })
+		if !slurmcli.WantsDocument(s.Context) {
+			go func() { _, _ = settings() }() // in the same round trip as the jobs
+		}
 		records, unknown, err := slurmjob.Fetch(s.ctx(), from, refs)
 		if err != nil {
 			return err
 		}
 		if len(records) > 0 || !unknown {
-			err = writeJobs(s, from, slurmjob.Wrap(records, cluster), cluster)
+			err = writeJobs(s, from, slurmjob.Wrap(records, cluster), cluster, settings)
 		}
 		if err == nil && unknown {
 			return slurmcli.Failf(s.Context, "slurm_load_jobs error: %s", slurmjob.InvalidID)
@@ -38,7 +43,9 @@ func showJobs(s *session, args []string) error {
 	}))
 }
 
-func writeJobs(s *session, from *client.Client, jobs []*slurmjob.Job, cluster string) error {
+func writeJobs(
+	s *session, from *client.Client, jobs []*slurmjob.Job, cluster string, loadSettings func() (core.SlurmSettings, error),
+) error {
 	if slurmcli.WantsDocument(s.Context) {
 		return slurmjob.WriteDocument(s.Context, from, cluster, jobs, s.now())
 	}
@@ -52,7 +59,7 @@ func writeJobs(s *session, from *client.Client, jobs []*slurmjob.Job, cluster st
 	}
 	var settings core.SlurmSettings
 	if err == nil {
-		settings, err = from.SlurmSettings(s.ctx())
+		settings, err = loadSettings()
 	}
 	if err != nil {
 		return err
