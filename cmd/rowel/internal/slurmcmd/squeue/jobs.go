@@ -43,7 +43,9 @@ func listJobs(c *cli.Context, now time.Time) error {
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	return query(c, shows(c, layout, fields, "Cluster"), func(from *client.Client, cluster string) error {
+		waiting := time.AfterFunc(slowAnswer, useHugePages)
 		records, err := wanted.fetch(c, from, summary)
+		waiting.Stop()
 		if err != nil {
 			return err
 		}
