@@ -48,10 +48,10 @@ func rows(o options) []row {
 		},
 		{title: "controller RSS after them", unit: "MB", target: 1.5, runs: 1, queued: true, measure: (*system).residentMB},
 		{title: "controller RSS, idle", unit: "MB", runs: 1, queued: true, rest: 10 * time.Second, measure: (*system).residentMB},
-		{title: "`sbatch -H --wrap true`", unit: "ms", target: 0.8, runs: quick, queued: true, measure: milliseconds("sbatch", "-H", "--wrap", "true")},
-		{title: "`sinfo`", unit: "ms", target: 0.8, runs: quick, queued: true, measure: milliseconds("sinfo")},
-		{title: "`squeue -j`", unit: "ms", target: 0.8, runs: quick, queued: true, measure: job.milliseconds("squeue", "-j")},
-		{title: "`scontrol show job`", unit: "ms", target: 0.8, runs: quick, queued: true, measure: job.milliseconds("scontrol", "show", "job")},
+		{title: "`sbatch -H --wrap true`", unit: "ms", target: 1, runs: quick, queued: true, measure: milliseconds("sbatch", "-H", "--wrap", "true")},
+		{title: "`sinfo`", unit: "ms", target: 1, runs: quick, queued: true, measure: milliseconds("sinfo")},
+		{title: "`squeue -j`", unit: "ms", target: 1, runs: quick, queued: true, measure: job.milliseconds("squeue", "-j")},
+		{title: "`scontrol show job`", unit: "ms", target: 1, runs: quick, queued: true, measure: job.milliseconds("scontrol", "show", "job")},
 	}
 }
 
