@@ -182,6 +182,9 @@ func (o options) keep(name string, content func() ([]byte, error)) {
 	}
 	data, err := content()
 	if err == nil {
+		if o.Baseline {
+			name = "baseline-" + name
+		}
 		path := filepath.Join(o.Keep, fmt.Sprint(o.Nodes, "-", name))
 		err = errors.Join(os.MkdirAll(o.Keep, 0o755), os.WriteFile(path, data, 0o644))
 	}

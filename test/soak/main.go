@@ -31,6 +31,7 @@ const optionsVariable = "ROWEL_SOAK_OPTIONS"
 
 type options struct {
 	Rowel       string
+	Baseline    bool // Rowel is the binary to compare with; the targets do not apply to it
 	Nodes, Jobs int
 	Turnover    float64
 	Duration    time.Duration
@@ -68,9 +69,14 @@ func runAll() error {
 		"agents that may be connecting at once, since their handshakes share this machine's CPUs; 0: all, as real agents do")
 	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs and the leader's Go profiles in this `directory` (default: none)")
 	tenth := flag.Bool("tenth", true, "first run a tenth of the nodes, jobs and turnover, and print the growth of each cost")
+	baseline := flag.String("baseline", "",
+		"first run the full size with this other rowel `binary` instead of a tenth, and print the ratios (default: none)")
 	flag.Parse()
 	sizes := []options{o}
-	if *tenth {
+	if *baseline != "" {
+		o.Rowel, o.Baseline = *baseline, true
+		sizes = []options{o, sizes[0]}
+	} else if *tenth {
 		o.Nodes, o.Jobs, o.Turnover = o.Nodes/10, o.Jobs/10, o.Turnover/10
 		sizes = []options{o, sizes[0]}
 	}
@@ -78,7 +84,8 @@ func runAll() error {
 		return fmt.Errorf("unexpected argument %q: see -h", flag.Arg(0))
 	}
 	for _, size := range sizes {
-		if err := errors.Join(size.validate(), checkMachine(size)); err != nil {
+		_, missing := os.Stat(size.Rowel)
+		if err := errors.Join(missing, size.validate(), checkMachine(size)); err != nil {
 			return err
 		}
 	}

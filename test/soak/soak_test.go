@@ -70,7 +70,11 @@ func TestPercentilesLeaveOutOnlyTheFailoverWindow(t *testing.T) {
 func TestTableReportsGrowthAndMisses(t *testing.T) {
 	var table strings.Builder
 	err := printTable(&table, []*result{{ResumeSeconds: 2}, {ResumeSeconds: 6}})
-	if want := "| 2.0 | 6.0 **missed** | 3.0 times | at most 5 |"; err == nil || !strings.Contains(table.String(), want) {
+	if want := "| 2.0 | 6.0 **missed** | 3.00 times | at most 5 |"; err == nil || !strings.Contains(table.String(), want) {
 		t.Errorf("error %v, and no %q in:\n%s", err, want, &table)
+	}
+	err = printTable(&table, []*result{{ResumeSeconds: 6, Options: options{Baseline: true}}, {ResumeSeconds: 2}})
+	if want := "| 6.0 | 2.0 | 0.33 times |"; err != nil || !strings.Contains(table.String(), want) {
+		t.Errorf("beside a baseline: error %v, or no %q in:\n%s", err, want, &table)
 	}
 }

@@ -101,7 +101,9 @@ func printTable(w io.Writer, results []*result) error {
 		return nil
 	}
 	header := []string{"", "measured", "target"}
-	if len(results) == 2 {
+	if len(results) == 2 && results[0].Options.Baseline {
+		header = []string{"", "baseline", "measured", "ratio", "target"}
+	} else if len(results) == 2 {
 		header = []string{"", "a tenth", "full size", "growth", "target"}
 	}
 	line := func(cells []string) { fmt.Fprintf(w, "| %s |\n", strings.Join(cells, " | ")) }
@@ -113,7 +115,7 @@ func printTable(w io.Writer, results []*result) error {
 		for _, r := range results {
 			last = r.rows()[i]
 			cell := fmt.Sprintf("%.*f", last.digits, last.value)
-			if last.missed {
+			if last.missed && !r.Options.Baseline {
 				misses = append(misses, fmt.Errorf("target missed with %d nodes: %s is %s, not %s", r.Options.Nodes, last.title, cell, last.target))
 				cell += " **missed**"
 			}
@@ -122,7 +124,7 @@ func printTable(w io.Writer, results []*result) error {
 		if len(results) == 2 {
 			growth := ""
 			if first.value > 0 && last.value > 0 {
-				growth = fmt.Sprintf("%.1f times", last.value/first.value)
+				growth = fmt.Sprintf("%.2f times", last.value/first.value)
 			}
 			cells = append(cells, growth)
 		}
