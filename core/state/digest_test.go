@@ -133,8 +133,33 @@ func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 // for diverged.
 func TestDigestOfOneStateStaysTheSame(t *testing.T) {
 	const format, sum = 1, "da74fe531d21f987eafd7dc358f758ef6612f25a93378db3f3b253b0dd79af16"
-	d := busy(t).View().Digest()
+	d := busy(t).View().hashedFor(levelOfFastHash-1, func() {}).Digest()
 	if d.Format != format || hex.EncodeToString(d.Sum[:]) != sum {
 		t.Errorf("the same state has digest %x of format %d now, not %s: that needs a new digestFormat", d.Sum, d.Format, sum)
 	}
+}
+
+// Replicas agree after the upgrade whether they followed the log or restored a snapshot of either level.
+func TestDigestFollowsTheLevelOfPayloadHashes(t *testing.T) {
+	r := atLevel(levelOfFastHash-1, newReplica(t))
+	r.addNode("n1", 8, 0)
+	ids := r.submit(job(), job())
+	r.mustStart(ids[0], "n1")
+	r.report(ids[0], core.JobCompleted)
+	restore := func() *replica {
+		other := &replica{Store: New(), t: t, index: r.index, now: r.now}
+		want(t, "error", other.Restore(bytes.NewReader(snapshot(t, r.Store))), nil)
+		want(t, "digest of the restored state", other.View().Digest(), r.View().Digest())
+		return other
+	}
+	old, before := restore(), r.View().Content()
+	atLevel(levelOfFastHash, r).apply()
+	old.apply()
+	want(t, "the hashes have changed", r.View().Content() != before, true)
+	for _, replica := range []*replica{old, restore(), r} {
+		replica.apply(core.Forget{EndedBefore: replica.now, HistoryIndex: replica.index})
+	}
+	want(t, "retired payloads", r.View().retiredBytes, 0)
+	want(t, "digest after the upgrade", old.View().Digest(), r.View().Digest())
+	restore()
 }

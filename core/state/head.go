@@ -17,6 +17,7 @@ type head struct {
 	seeded  bool // the plugins of the configuration were installed
 	tally   tally
 
+	fastHash     bool   // see levelOfFastHash
 	retiredBytes int    // of tables.retired
 	queuedBytes  uint64 // of the other payloads
 

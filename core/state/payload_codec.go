@@ -1,8 +1,6 @@
 package state
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"unicode/utf8"
@@ -32,10 +30,9 @@ type payloadCodec struct {
 	packer  *delta.Packer // nil: payloads share nothing
 	decoder delta.Decoder // of the snapshot that is being read
 
-	encoded  []byte // scratch
-	previous []byte // the last encoding that was hashed; empty: none
-	hash     [sha256.Size]byte
-	fields   [payloadFields]delta.Text // of the last payload
+	hasher  payloadHasher
+	encoded []byte                    // scratch
+	fields  [payloadFields]delta.Text // of the last payload
 }
 
 func newPayloadCodec() *payloadCodec { return &payloadCodec{packer: new(delta.Packer)} }
@@ -54,7 +51,7 @@ func (c *payloadCodec) pack(stored *storedPayload, owner delta.Owner, p *core.Pa
 		owner.Kind = uint8(field)
 		stored.fields[field] = c.share(field, c.packer.Pack(owner, encoded[start:]))
 	}
-	stored.bytes, stored.hash = uint32(p.Size()), c.sum(encoded)
+	stored.bytes, stored.hash, c.encoded = uint32(p.Size()), c.hasher.sum(encoded), encoded
 }
 
 // share returns the last payload's field if it equals text. Texts that are too short for deltas share memory only so.
@@ -63,15 +60,6 @@ func (c *payloadCodec) share(field int, text delta.Text) delta.Text {
 		c.fields[field] = text
 	}
 	return c.fields[field]
-}
-
-// sum hashes an encoding in the scratch buffer, unless it equals the previous one.
-func (c *payloadCodec) sum(encoded []byte) [sha256.Size]byte {
-	c.encoded = encoded
-	if len(encoded) == 0 || !bytes.Equal(encoded, c.previous) {
-		c.hash, c.previous, c.encoded = sha256.Sum256(encoded), encoded, c.previous
-	}
-	return c.hash
 }
 
 // read sets the content of stored from a snapshot's record of any version.
@@ -96,7 +84,7 @@ func (c *payloadCodec) read(stored *storedPayload, m *wire.StoredPayload, jobs j
 		stored.fields[field], encoded = c.share(field, text), append(encoded, content...)
 		stored.bytes += uint32(size)
 	}
-	stored.hash = c.sum(encoded)
+	stored.hash, c.encoded = c.hasher.sum(encoded), encoded
 	return nil
 }
 

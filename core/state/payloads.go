@@ -15,7 +15,7 @@ type storedPayload struct {
 	bytes      uint32     // core.Payload.Size
 	retired    int64      // when its last job ended, in Unix nanoseconds; 0 while any is unfinished
 	fields     [payloadFields]delta.Text
-	hash       [sha256.Size]byte // of the encoded wire.Payload
+	hash       [sha256.Size]byte // of the encoded wire.Payload; see payloadHasher
 }
 
 func newPayloadTable() index[core.JobID, storedPayload] {

@@ -47,6 +47,7 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	if err != nil {
 		return core.Restored{}, core.Refuse(core.Invalid, "restore_failed", err)
 	}
+	saved = saved.hashedFor(e.level, e.step)
 	next := newEntry(saved, e.index, e.at, e.hasher, e.codec)
 	next.nextJob = max(next.nextJob, c.NextJob)
 	recorded, stopped := e.level >= levelOfRestoreRecords, uint64(0)

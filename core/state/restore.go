@@ -54,6 +54,9 @@ func (b *restoration) read(r *snapshotReader) (*View, error) {
 		if err := b.add(message, r.records-1); err != nil {
 			return nil, fmt.Errorf("record %d at byte %d: %w", r.records, start, err)
 		}
+		if job := message.GetJob(); job.GetSpec() != nil && job.GetArrayId() == 0 { // b.arrays keeps the others
+			r.recycle(message)
+		}
 	}
 	if err := r.trailer(); err != nil {
 		return nil, err
@@ -255,6 +258,8 @@ func (b *restoration) addHeader(h *wire.SnapshotHeader) error {
 		return errors.New("the next job has no ID")
 	}
 	b.kind = headerRecord
+	b.fastHash = h.GetVersion() >= snapshotVersions[levelOfFastHash-1]
+	b.codec.hasher.fast = b.fastHash
 	b.index, b.edition, b.revoked = h.GetIndex(), new(Edition), new(Edition)
 	b.at = fromUnixNano(h.GetTimeUnixNano())
 	b.nextJob, b.skipped = core.JobID(h.GetNextJob()), new(wire.ToIDRanges(h.GetSkipped()))

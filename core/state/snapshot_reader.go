@@ -26,6 +26,8 @@ type snapshotReader struct {
 	buffer  bytes.Buffer // reused
 	records uint64       // read so far
 	offset  int64        // of the next byte
+
+	spare *wire.SnapshotRecord // see recycle
 }
 
 func newSnapshotReader(r io.Reader) *snapshotReader {
@@ -72,11 +74,36 @@ func (r *snapshotReader) readRecord() (*wire.SnapshotRecord, error) {
 		return nil, err
 	}
 	r.sum.Write(r.buffer.Bytes())
-	message := &wire.SnapshotRecord{}
-	if err := proto.Unmarshal(r.buffer.Bytes(), message); err != nil {
+	return r.decode(r.buffer.Bytes())
+}
+
+// decode refuses unknown fields. Searching for them takes as long as decoding, so it first checks whether the known
+// ones account for all bytes. A job without tasks may be a remnant of the spare record.
+func (r *snapshotReader) decode(data []byte) (*wire.SnapshotRecord, error) {
+	message := r.spare
+	r.spare = nil
+	if message == nil {
+		message = new(wire.SnapshotRecord)
+	}
+	if err := (proto.UnmarshalOptions{Merge: true, DiscardUnknown: true}).Unmarshal(data, message); err != nil {
+		return nil, err
+	}
+	if job := message.GetJob(); proto.Size(message) == len(data) && (job == nil || job.GetSpec().GetTasks() > 0) {
+		return message, nil
+	}
+	if err := proto.Unmarshal(data, message); err != nil {
 		return nil, err
 	}
 	return message, wire.RefuseUnknownFields(message)
+}
+
+// recycle takes back the record of a job, whose messages are large, for the next one.
+func (r *snapshotReader) recycle(message *wire.SnapshotRecord) {
+	job := message.GetJob()
+	spec := job.GetSpec()
+	job.Reset()
+	spec.Reset()
+	job.Spec, r.spare = spec, message
 }
 
 // trailer reads the checksum and makes sure that nothing follows it.

@@ -12,6 +12,8 @@ import (
 	"testing/iotest"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -291,4 +293,21 @@ func FuzzRestoreRecords(f *testing.F) {
 		}
 		snapshot(t, s)
 	})
+}
+
+func TestRecycledRecordHidesNoUnknownField(t *testing.T) {
+	known := &wire.Job{Id: 1, Spec: &wire.JobSpec{Name: "first", Tasks: 1}}
+	unknown := &wire.Job{Id: 2, Spec: &wire.JobSpec{Tasks: 1}}
+	unknown.Spec.ProtoReflect().SetUnknown([]byte{0xf8, 0x7f, 1})
+	var reader snapshotReader
+	for _, job := range []*wire.Job{known, {Id: 3, Spec: &wire.JobSpec{Tasks: 2}}, {Id: 4}, known, unknown} {
+		data, err := proto.Marshal(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Job{Job: job}})
+		want(t, "error", err, nil)
+		got, err := reader.decode(data)
+		want(t, "refused", errors.As(err, new(*wire.UnknownFieldError)), job == unknown)
+		want(t, "equal", proto.Equal(got.GetJob(), job), true)
+		if job.GetSpec() != nil {
+			reader.recycle(got)
+		}
+	}
 }

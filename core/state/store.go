@@ -29,7 +29,8 @@ func New() *Store {
 	tables, rules := newTables(), newRules()
 	s.current.Store(&View{
 		level: s.level,
-		db:    newDB(), tables: tables, changed: make(chan struct{}), head: head{nextJob: 1, rules: rules, usage: countUsage(tables.jobs, rules)},
+		db:    newDB(), tables: tables, changed: make(chan struct{}),
+		head: head{nextJob: 1, rules: rules, usage: countUsage(tables.jobs, rules), fastHash: true},
 	})
 	return s
 }
@@ -79,6 +80,7 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 	if index <= base.index {
 		return nil, nil
 	}
+	base = base.hashedFor(s.level, func() { s.steps.Add(1) })
 	e := newEntry(base, index, at, &s.hasher, s.codec)
 	e.setLevel(s.level)
 	e.steps = &s.steps

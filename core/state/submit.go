@@ -111,6 +111,7 @@ func (e *entry) queue(s *core.Submission) core.JobID {
 // addPayload stages the payload of a record.
 func (e *entry) addPayload(job *core.Job, content *core.Payload) *storedPayload {
 	payload := &storedPayload{job: job.ID}
+	e.codec.hasher.fast = e.fastHash
 	e.codec.pack(payload, ownerOf(job.Spec), content)
 	return e.payloads.put(job.ID, payload)
 }

@@ -1,0 +1,59 @@
+package state
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+
+	"github.com/cespare/xxhash/v2"
+)
+
+// The digest covers each payload by a hash of its encoding. From this feature level that is XXH64 instead of SHA-256,
+// which took most of the time to load or queue jobs with large environments. The digest detects faults, not forgery.
+const levelOfFastHash = 6
+
+// payloadHasher hashes the encodings of payloads.
+type payloadHasher struct {
+	fast     bool
+	previous []byte // the last encoding that SHA-256 hashed; empty: none
+	hash     [sha256.Size]byte
+}
+
+func (h *payloadHasher) sum(encoded []byte) (hash [sha256.Size]byte) {
+	if h.fast {
+		binary.BigEndian.PutUint64(hash[:], xxhash.Sum64(encoded))
+		return hash
+	}
+	if len(encoded) == 0 || !bytes.Equal(encoded, h.previous) {
+		h.hash, h.previous = sha256.Sum256(encoded), append(h.previous[:0], encoded...)
+	}
+	return h.hash
+}
+
+// hashedFor returns the same state with the payload hashes of a feature level; v itself if it has them.
+// It calls step for each payload.
+func (v *View) hashedFor(level uint32, step func()) *View {
+	fast := level >= levelOfFastHash
+	if v.fastHash == fast {
+		return v
+	}
+	next := &View{db: v.db, tables: v.tables.copied(), head: v.head, level: v.level, changed: make(chan struct{})}
+	next.fastHash = fast
+	content, whole := payloadHasher{fast: fast}, hasher{}
+	var encoded []byte
+	for before := range records(v.tables.payloads) {
+		step()
+		encoded = encoded[:0]
+		for _, field := range before.fields {
+			encoded = append(encoded, field.String()...)
+		}
+		after := new(*before)
+		after.hash = content.sum(encoded)
+		next.tables.payloads.set(after.job, after)
+		next.unlistPayload(next.tables, before)
+		next.listPayload(next.tables, after)
+		next.tally.remove(whole.record(before))
+		next.tally.add(whole.record(after))
+	}
+	return next
+}
