@@ -54,7 +54,9 @@ func (t *Trust) Signed(chain []*x509.Certificate) bool {
 func (t *Trust) paths(chain []*x509.Certificate, use x509.ExtKeyUsage, at time.Time) ([][]*x509.Certificate, error) {
 	between := x509.NewCertPool()
 	for _, cert := range chain[1:] {
-		between.AddCert(cert)
+		if !slices.ContainsFunc(t.Roots, cert.Equal) { // peers send their root, whose signature would be checked twice
+			between.AddCert(cert)
+		}
 	}
 	return chain[0].Verify(x509.VerifyOptions{
 		Roots: t.pool(chain), Intermediates: between, KeyUsages: []x509.ExtKeyUsage{use}, CurrentTime: at,
