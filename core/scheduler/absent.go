@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -14,12 +15,17 @@ import (
 // an agent's restart and a failover, which must cost no job its backfill reservation.
 const reconnectGrace = 5 * time.Second
 
+// While this many nodes are hidden, those that return stay hidden for up to another reconnectGrace. Each change makes
+// the next cycle assess the whole queue again, which would compete with the handshakes of the other agents.
+const manyHidden = 256
+
 // absentNodes keeps jobs off nodes whose agent is disconnected but which are not down yet. A job started there
 // would end as NODE_FAIL without having run.
 type absentNodes struct {
 	agents Agents // may be nil
 
 	since  map[string]time.Time            // by node; only the goroutine in Run or Cycle
+	frozen time.Time                       // until when hidden stays as it is; likewise
 	hidden atomic.Pointer[map[string]bool] // nodes past the grace, which policies see as down; replaced whole
 }
 
@@ -30,16 +36,26 @@ func (a *absentNodes) refresh(view *state.View, now time.Time) (changed bool) {
 		return false
 	}
 	hidden := make(map[string]bool)
+	var gone []string
 	for name, since := range a.since {
 		if node := view.Node(name); node == nil || node.Down || node.Power.State != "" || a.agents.Connected(node) {
-			delete(a.since, name)
-			changed = true
+			gone = append(gone, name)
 		} else if now.Sub(since).Abs() >= reconnectGrace {
 			hidden[name] = true
 		}
 	}
+	if left := a.frozen.Sub(now); len(hidden) < manyHidden {
+		a.frozen = time.Time{}
+	} else if left > 0 && left <= reconnectGrace {
+		return false
+	} else if !maps.Equal(hidden, a.hiddenNodes()) {
+		a.frozen = now.Add(reconnectGrace)
+	}
+	for _, name := range gone {
+		delete(a.since, name)
+	}
 	a.hidden.Store(&hidden)
-	return changed
+	return len(gone) > 0
 }
 
 func (a *absentNodes) hiddenNodes() map[string]bool {
@@ -61,6 +77,9 @@ func (a *absentNodes) deferStarts(q *eligible.Queue, starts []core.Start, now ti
 		starts = slices.DeleteFunc(slices.Clone(starts), func(start core.Start) bool {
 			return slices.ContainsFunc(start.Nodes, func(name string) bool { return !a.since[name].IsZero() })
 		})
+	}
+	if a.frozen.After(now) {
+		q.WakeAt(a.frozen)
 	}
 	for _, since := range a.since {
 		if end := since.Add(reconnectGrace); end.After(now) {

@@ -51,3 +51,26 @@ func TestNoJobStartsOnANodeWithoutAnAgent(t *testing.T) {
 		})
 	}
 }
+
+func TestManyReturningNodesAreOfferedTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, slices.Repeat([]core.Resources{size(1, 0)}, 300)...)
+		var back atomic.Bool
+		honest := newPolicy("honest@1.0.0", firstFit)
+		config := scheduler.Config{Agents: agents(func(n *core.Node) bool { return n.Name == "n1" && back.Load() })}
+		_, stop := run(t, c, config, honest, honest)
+		defer stop()
+		waiting := c.submit(1)
+		time.Sleep(6 * time.Second)
+		back.Store(true)
+		c.register("n1", size(1, 0))
+		time.Sleep(time.Second)
+		if nodes := c.nodesOf(waiting); len(nodes) > 0 {
+			t.Errorf("one returning node of many has caused a start on %v", nodes)
+		}
+		time.Sleep(4 * time.Second)
+		if nodes := c.nodesOf(waiting); !slices.Equal(nodes, []string{"n1"}) {
+			t.Errorf("5 s after its agent's return, the job is on %v", nodes)
+		}
+	})
+}
