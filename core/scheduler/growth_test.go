@@ -87,12 +87,16 @@ type busyCluster struct {
 	s             *scheduler.Scheduler
 	random        *rand.Rand
 	nodes, serial int
+	vary          func(*core.JobSpec) // changes each job; may be nil
 }
 
-func newBusyCluster(b *testing.B, nodes int) *busyCluster {
+func newBusyCluster(b *testing.B, nodes int, setUp ...func(*busyCluster)) *busyCluster {
 	l := &busyCluster{cluster: newCluster(b), random: rand.New(rand.NewPCG(1, 1)), nodes: nodes}
 	for i := range nodes {
 		l.register(fmt.Sprint("n", i), size(64, 256<<10))
+	}
+	for _, f := range setUp {
+		f(l)
 	}
 	for range nodes / 10 {
 		l.add(1000, false)
@@ -111,6 +115,9 @@ func (l *busyCluster) add(jobs int, held bool) {
 			Nodes: shape.nodes, Tasks: shape.nodes, CPUsPerTask: shape.cpus, Hold: held,
 			MemoryMiB: uint64(shape.cpus) << (10 + l.random.IntN(3)), TimeLimit: time.Hour << l.random.IntN(5),
 		}})
+		if l.vary != nil {
+			l.vary(&submit.Jobs[len(submit.Jobs)-1].Spec)
+		}
 		l.serial++
 	}
 	l.must(submit)
@@ -155,14 +162,18 @@ func (l *busyCluster) settle(spec core.ClusterSpec) float64 {
 		l.now = l.now.Add(time.Second)
 		l.step()
 	}
-	var with, without runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&with)
+	with := liveMegabytes()
 	l.restart()
-	runtime.GC()
-	runtime.ReadMemStats(&without)
+	without := liveMegabytes()
 	l.step()
-	return float64(with.HeapAlloc-without.HeapAlloc) / 1e6
+	return with - without
+}
+
+func liveMegabytes() float64 {
+	var memory runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&memory)
+	return float64(memory.HeapAlloc) / 1e6
 }
 
 // measure returns the median milliseconds of a step and the mean megabytes that it allocates. The collector is off,

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,10 +41,12 @@ type life struct {
 	drawn  int
 	window int
 	nices  uint32 // with only one, the queue can be in the order of submission
+	varied bool   // many jobs have partition lists and deadlines
 }
 
 func newLife(t *testing.T, seed uint64) *life {
-	l := &life{newCluster(t, size(8, 1000), size(8, 1000), size(4, 500)), rand.New(rand.NewPCG(seed, 0)), 0, 12, 1 + uint32(seed/4%2)*2}
+	l := &life{newCluster(t, size(8, 1000), size(8, 1000), size(4, 500)), rand.New(rand.NewPCG(seed, 0)), 0, 12, 1 + uint32(seed/4%2)*2, false}
+	l.varied = l.IntN(2) == 0
 	if l.ruled(); seed%4 == 0 { // a queue of many blocks and chunks
 		l.window = 48
 		for range 150 {
@@ -148,6 +151,7 @@ func (l *life) submitAlike(jobs int) {
 func (l *life) ruled() {
 	s, seen := l.store.View().Spec()
 	s.Partitions = []core.Partition{{Name: "main", Default: true}, {Name: "second", Nodes: "n[1-2]", Tier: uint32(l.IntN(2))}}
+	s.Partitions = append(s.Partitions, core.Partition{Name: "third", Nodes: "n[3-5]", QOS: pick(l, "", "", "small")})
 	s.QOS = []core.QOS{{Name: "small", Priority: 5, Limits: core.Limits{Group: core.Bounds{CPUs: bound(6)}}}, {Name: "boss", Preempts: []string{"small"}}}
 	s.QOS[1].Limits.Group = pick(l, core.Bounds{}, core.Bounds{Nodes: bound(2)}, core.Bounds{CPUs: bound(24)})
 	s.Licenses, s.Reservations, s.Priority = "matlab:2", nil, core.PriorityRules{}
@@ -170,6 +174,15 @@ func (l *life) spec() core.JobSpec {
 		Nice: l.Uint32N(l.nices), Gres: pick[core.Gres](l, "", "", "gpu:1", "nic:1"), Exclusive: l.IntN(8) == 0,
 	}
 	terms := core.Terms{}
+	if l.varied && l.IntN(2) == 0 {
+		terms.Partitions = pick(l, "main,second", "second,main", "main,third", "third,second,main")
+		spec.Partition, _, _ = strings.Cut(terms.Partitions, ",")
+		spec.CPUsPerTask, spec.Gres, spec.Terms = 1+spec.CPUsPerTask/3, "", &terms
+	}
+	if l.varied && l.IntN(3) == 0 {
+		terms.End, spec.Terms = l.clock().Add(time.Duration(l.IntN(600))*time.Minute), &terms
+		spec.TimeLimit = pick(l, spec.TimeLimit, spec.TimeLimit, core.Unlimited)
+	}
 	switch l.IntN(24) {
 	case 0:
 		terms.Begin = l.clock().Add(time.Duration(l.IntN(60)) * time.Minute)
@@ -184,7 +197,7 @@ func (l *life) spec() core.JobSpec {
 	case 5:
 		terms.Licenses = "matlab:1"
 	case 6:
-		terms.Partitions = "main,second"
+		spec.Partition, terms.Partitions = "main", "main,second"
 	case 7:
 		terms.Reservation = "course"
 	case 8:

@@ -20,6 +20,13 @@ func (s *Scheduler) Rebuild(input *abi.Picture) string {
 			cached = p
 		}
 	}
+	for _, c := range cached.window.Jobs { // both would share a wrong cohort
+		spec, terms := *c.Spec, *c.Spec.On()
+		spec.Terms, terms.End = &terms, c.Job.Spec.On().End
+		if own := eligible.Seconds(spec.LimitAt(cached.queue.Now)); c.TimeLimit != own {
+			return fmt.Sprintf("job %d has the time limit %d, but %d by its deadline", c.ID, c.TimeLimit, own)
+		}
+	}
 	fresh := s.rebuilt(cached)
 	results := func(p *pipeline) map[string]any {
 		q, noted := &p.queue, len(p.queue.Waits)

@@ -15,15 +15,19 @@ import (
 func (q *Queue) orderAlternatives(requests []Request) {
 	slices.SortStableFunc(requests, func(x, y Request) int {
 		atX, atY := q.availableAt(&x), q.availableAt(&y)
-		return cmp.Or(
-			cmp.Compare(min(atX, 1), min(atY, 1)), cmp.Compare(y.Tier, x.Tier), cmp.Compare(atX, atY),
-			cmp.Compare(q.Priorities.OfClass(y.Spec), q.Priorities.OfClass(x.Spec)),
-		)
+		order := cmp.Or(cmp.Compare(min(atX, 1), min(atY, 1)), cmp.Compare(y.Tier, x.Tier), cmp.Compare(atX, atY))
+		if order != 0 {
+			return order
+		}
+		return cmp.Or(cmp.Compare(q.Priorities.OfClass(y.Spec), q.Priorities.OfClass(x.Spec)), cmp.Compare(x.position, y.position))
 	})
 }
 
 // affordableOnly removes the requests that the allowances leave no room for, unless that is all of them.
 func (q *Queue) affordableOnly(requests []Request) []Request {
+	if q.allowances == nil {
+		return requests
+	}
 	unaffordable := func(r Request) bool {
 		starts, _ := q.affordable(&r)
 		return starts == 0
@@ -45,7 +49,7 @@ func (q *Queue) Alternatives(e *Entry) int {
 
 // ExpandAlternative fills c with the job of an entry in one partition: 0 is the entry's own, and 1 the next.
 func (q *Queue) ExpandAlternative(e *Entry, number int, c *Candidate) {
-	r := &q.records.list[e.Record]
+	r := q.current(e)
 	*c = Candidate{Request: r.cohort.request, Job: r.job, ID: r.id, Submitted: r.submitted, Record: e.Record}
 	c.Priority, c.Alternative = e.Priority, uint32(number)+1
 	if number > 0 {

@@ -20,13 +20,14 @@ type cohort struct {
 	entry       Entry  // without Record and Priority
 	association uint32 // of the request, which decides its priority
 	eligible    bool   // request.Count and affordable are not 0
-	limited     bool   // request.Takes is not empty
-	licensed    bool   // it includes licenses
+	limited     bool   // a variant has Takes, or allowances select among the variants
+	licensed    bool   // request.Takes includes licenses
 	reserved    bool   // an advance reservation restricts its jobs; see Assessor.Timed
 	volatile    bool   // depends on the time or on running jobs, so every cycle assesses it again
 	awaits      bool   // request.awaits is set
 	version     uint32 // changes with the reason; never 0 once assessed
 	affordable  uint32 // how many starts the allowances of its account leave room for
+	choice      uint32 // in Queue.choices; 0: it is volatile, or has one variant
 	generation  uint64 // of the caches that its numbers refer to
 
 	*assessment
@@ -38,6 +39,7 @@ type assessment struct {
 	request   Request
 	others    []Request // in its other partitions
 	refusal   cluster.Verdict
+	sortable  bool // when its choice changes, only the order of request and others does
 
 	unfunded cluster.Verdict // why affordable is 0
 }
@@ -61,6 +63,7 @@ func (cs *cohorts) of(spec *core.JobSpec) *cohort {
 	if cs.known == nil {
 		cs.seed, cs.known = maphash.MakeSeed(), map[uint64]*cohort{}
 	}
+	spec = withoutSlackDeadline(spec)
 	hash := cs.hash(spec)
 	c := cs.known[hash]
 	if c == nil || !sameRequest(c.submitted, spec) {
@@ -68,6 +71,20 @@ func (cs *cohorts) of(spec *core.JobSpec) *cohort {
 		cs.known[hash] = c
 	}
 	return c
+}
+
+// withoutSlackDeadline removes a deadline that cannot shorten the time limit of any variant, because the job expires
+// first. The job's record follows that.
+func withoutSlackDeadline(spec *core.JobSpec) *core.JobSpec {
+	on := spec.On()
+	fixedLimit := spec.TimeLimit != core.Unlimited && (on.Partitions == "" || !spec.Omits(core.OmittedTime))
+	if on.End.IsZero() || on.HetSize > 0 || on.MinTime == 0 && !fixedLimit {
+		return spec
+	}
+	without := *spec
+	without.Terms = new(*on)
+	without.Terms.End = time.Time{}
+	return &without
 }
 
 // hash covers the fields in which requests commonly differ. A collision only costs an extra cohort.
@@ -112,16 +129,22 @@ func sameRequest(a, b *core.JobSpec) bool {
 
 // refresh brings a cohort up to date with this cycle.
 func (q *Queue) refresh(c *cohort) {
+	outdated := c.volatile || c.generation != q.generation
+	reordered := !outdated && q.choices.changedSince(c.choice, c.update)
+	counted := c.limited || q.allowances != nil || c.affordable != math.MaxUint32
 	c.update = q.Updates
 	q.cohorts.live++
-	if c.generation == q.generation && !c.volatile && !c.limited && q.allowances == nil && c.affordable == math.MaxUint32 {
+	if !outdated && !reordered && !counted {
 		return
 	}
 	r := &c.request
 	reached := r.reached
-	if c.volatile || c.generation != q.generation {
+	switch {
+	case reordered && !counted && c.sortable:
+		q.reorder(c)
+	case outdated || c.choice != 0:
 		q.reassess(c)
-	} else if len(r.Takes) > 0 {
+	case len(r.Takes) > 0:
 		if r.Count, r.reached = q.Limits.room(r.Takes); q.atNodeLimit(r) || q.mayReclaim(r) {
 			q.reassess(c)
 		}
@@ -139,30 +162,53 @@ func (q *Queue) reassess(c *cohort) {
 	timed := q.Timed
 	q.Timed = false
 	requests, refusal := q.assess(c.submitted)
-	c.others = nil
+	c.others, c.choice, c.sortable = nil, 0, len(requests) == len(q.variants.possible)
 	if len(requests) > 1 {
 		q.orderAlternatives(requests)
 		requests = q.affordableOnly(requests)
 		c.others = requests[1:]
 	}
-	next := requests[0]
+	next := &requests[0]
 	c.reserved, q.Timed = q.Timed, q.Timed || timed
-	old, fresh := &c.request, c.generation != q.generation
+	fresh := c.generation != q.generation
 	if fresh {
 		c.association, c.entry = q.associations.of(c.submitted, q.Priorities), Entry{}
 	}
 	if fresh || refusal != c.refusal {
 		c.version++
 	}
-	if next.Spec != nil {
+	q.setRequest(c, next, fresh)
+	takes := next.Takes
+	if q.variants.several && !q.volatile {
+		c.choice, takes = q.watchChoice(q.variants.possible), q.variants.takes
+	}
+	c.limited, c.awaits = len(takes) > 0 || c.choice != 0 && q.allowances != nil, next.awaits != nil
+	c.licensed = slices.ContainsFunc(next.Takes, func(t cluster.Take) bool { return t.Scope == cluster.OfLicense })
+	if !q.volatile {
+		q.watches.add(&q.associations, c.association, takes, q.Limits.Usage)
+	}
+	c.refusal, c.volatile, c.generation = refusal, q.volatile, q.generation
+}
+
+// reorder is reassess for a sortable cohort without limits.
+func (q *Queue) reorder(c *cohort) {
+	requests := append(append(q.variants.possible[:0], c.request), c.others...)
+	q.orderAlternatives(requests)
+	copy(c.others, requests[1:])
+	q.setRequest(c, &requests[0], false)
+}
+
+// setRequest gives a cohort its first request, and the entry that follows from it.
+func (q *Queue) setRequest(c *cohort, next *Request, fresh bool) {
+	if old := &c.request; next.Spec != nil {
 		if c.submitted.On().Partitions != "" {
 			c.association = q.associations.of(next.Spec, q.Priorities)
 		}
 		next.Association = c.association
 		k := q.Groups.Kinds[c.entry.Kind]
 		if fresh || next.Set != old.Set || next.Nodes != old.Nodes || next.Split != old.Split ||
-			next.TimeLimit != old.TimeLimit {
-			k.Footprint, k.Bucket = q.Groups.of(&next, q.Limits.Level(next.Spec))
+			next.TimeLimit != old.TimeLimit || next.position != old.position {
+			k.Footprint, k.Bucket = q.Groups.of(next, q.Limits.Level(next.Spec))
 		}
 		k.Tier, k.Set, k.Memory, k.TimeLimit = next.Tier, next.Set, MiB(next.least().MemoryMiB), next.TimeLimit
 		c.entry.Association = next.Association
@@ -170,10 +216,8 @@ func (q *Queue) reassess(c *cohort) {
 			c.entry.Kind = q.Groups.number(k)
 		}
 	}
-	c.limited, c.awaits = len(next.Takes) > 0, next.awaits != nil
-	c.licensed = slices.ContainsFunc(next.Takes, func(t cluster.Take) bool { return t.Scope == cluster.OfLicense })
-	if !q.volatile {
-		q.watches.add(&q.associations, c.association, next.Takes, q.Limits.Usage)
-	}
-	c.request, c.refusal, c.volatile, c.generation = next, refusal, q.volatile, q.generation
+	c.request = *next
 }
+
+// hasVariants reports whether a job of the cohort may run in another way than its request says.
+func (c *cohort) hasVariants() bool { return c.volatile || c.choice != 0 }

@@ -10,8 +10,8 @@ import (
 )
 
 // An Update visits only the dirty records. A record becomes dirty when its job changes, when its begin time or deadline
-// is due, and when a limit of its association may block or free it. It stays dirty while its assessment depends on
-// anything else. Marking too many records changes no result.
+// is due, when a limit of its association may block or free it, and when its variants change their order. It stays
+// dirty while its assessment depends on anything else. Marking too many records changes no result.
 
 const blockSize = 64
 
@@ -23,8 +23,8 @@ type block struct {
 	backlog  uint64 // SetBacklogReasons must look at the job
 	moved    uint64 // see lines.moves
 
-	until *time.Time // the earliest of the records'
-	aging int64      // no age factor changes before this time, in Unix nanoseconds
+	until time.Time // the earliest of the records', if timed is not 0
+	aging int64     // no age factor changes before this time, in Unix nanoseconds
 }
 
 // marks are the bits of a block that follow from a record's assessment.
@@ -45,13 +45,13 @@ func (r *records) markAll() {
 	}
 }
 
-// markOwners marks the records of the associations that have changed, and clears their flags.
-func (r *records) markOwners(changed []bool) {
+// markBy marks the records whose association or choice has changed, and clears those flags.
+func (r *records) markBy(numbers []uint32, changed []bool) {
 	if !slices.Contains(changed, true) {
 		return
 	}
-	for record, association := range r.owners {
-		if changed[association] {
+	for record, number := range numbers {
+		if changed[number] {
 			r.markDirty(uint32(record))
 		}
 	}
@@ -61,6 +61,7 @@ func (r *records) markOwners(changed []bool) {
 // resetBlocks gives the list new blocks, with all records dirty.
 func (r *records) resetBlocks() {
 	r.owners = buffer.Zeroed(slices.Grow(r.owners[:0], cap(r.list)), len(r.list))
+	r.choices = buffer.Zeroed(slices.Grow(r.choices[:0], cap(r.list)), len(r.list))
 	r.blocks = buffer.Resize(r.blocks, (len(r.list)+blockSize-1)/blockSize)
 	for i := range r.blocks {
 		r.blocks[i] = block{dirty: math.MaxUint64, aging: math.MaxInt64}
@@ -78,14 +79,14 @@ func (r *records) noteAging(record uint32, at int64) {
 func (r *records) visitDirty(now time.Time, visit func(record uint32) marks) (next time.Time, reserved bool) {
 	for i := range r.blocks {
 		b := &r.blocks[i]
-		if b.until != nil && !now.Before(*b.until) {
+		if b.timed != 0 && !now.Before(b.until) {
 			b.dirty |= b.timed
 		}
 		if b.dirty != 0 {
 			r.visitBlock(b, i*blockSize, visit)
 		}
-		if b.until != nil && (next.IsZero() || b.until.Before(next)) {
-			next = *b.until
+		if b.timed != 0 && (next.IsZero() || b.until.Before(next)) {
+			next = b.until
 		}
 		reserved = reserved || b.reserved != 0
 	}
@@ -94,7 +95,7 @@ func (r *records) visitDirty(now time.Time, visit func(record uint32) marks) (ne
 
 func (r *records) visitBlock(b *block, first int, visit func(record uint32) marks) {
 	dirty := b.dirty & (1<<min(len(r.list)-first, blockSize) - 1)
-	b.dirty, b.timed, b.reserved, b.backlog, b.until = 0, b.timed&^dirty, b.reserved&^dirty, b.backlog&^dirty, nil
+	b.dirty, b.timed, b.reserved, b.backlog = 0, b.timed&^dirty, b.reserved&^dirty, b.backlog&^dirty
 	for ; dirty != 0; dirty &= dirty - 1 {
 		at := bits.TrailingZeros64(dirty)
 		m := visit(uint32(first + at))
@@ -104,8 +105,8 @@ func (r *records) visitBlock(b *block, first int, visit func(record uint32) mark
 		b.timed |= bitIf(r.list[first+at].until != nil, at)
 	}
 	for timed := b.timed; timed != 0; timed &= timed - 1 {
-		if until := r.list[first+bits.TrailingZeros64(timed)].until; b.until == nil || until.Before(*b.until) {
-			b.until = until
+		if until := r.list[first+bits.TrailingZeros64(timed)].until; timed == b.timed || until.Before(b.until) {
+			b.until = *until
 		}
 	}
 }

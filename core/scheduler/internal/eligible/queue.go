@@ -25,6 +25,7 @@ type Queue struct {
 	// The cached assessments, and their conditions.
 	cohorts    cohorts
 	watches    limitWatches
+	choices    choices
 	allowances []*core.Allowance
 	capacity   [2]uint64 // the nodes and CPUs by which the records were weighed
 	generation uint64    // counts resets of the caches
@@ -80,6 +81,7 @@ func (q *Queue) markChanges(sameRules, rebuilt bool) (all bool) {
 		q.resetCaches()
 		q.associations.reset()
 		q.Groups.reset()
+		q.choices.reset()
 		q.generation, q.baseSize, q.watches, all = q.generation+1, 0, nil, true
 	}
 	if capacity := q.Priorities.ClusterSize(); !sameRules || capacity != q.capacity {
@@ -94,7 +96,11 @@ func (q *Queue) markChanges(sameRules, rebuilt bool) (all bool) {
 		q.Unchanged = false
 	}
 	q.checkAllowances()
-	q.records.markOwners(q.associations.changed)
+	q.checkChoices()
+	if len(q.choices.all) > 0 && len(q.Backfill.failed) > 0 { // see retryInterval
+		q.Unchanged = false
+	}
+	q.records.markBy(q.records.owners, q.associations.changed)
 	return all
 }
 
@@ -115,7 +121,7 @@ func (q *Queue) assessDirty() {
 }
 
 func (q *Queue) cacheSize() int {
-	return q.Match.CacheSize() + q.Associations() + len(q.Groups.Kinds) + len(q.grounds)
+	return q.Match.CacheSize() + q.Associations() + len(q.Groups.Kinds) + len(q.grounds) + len(q.choices.all)
 }
 
 // visit brings a record up to date, and returns its entry and marks.
@@ -138,7 +144,7 @@ func (q *Queue) visit(record uint32, arrays *arrayCounts) (Entry, marks) {
 	if c.update != q.Updates {
 		q.refresh(c)
 	}
-	r.withheld, q.records.owners[record] = false, c.association
+	r.withheld, q.records.owners[record], q.records.choices[record] = false, c.association, c.choice
 	q.Unchanged = q.Unchanged && !(c.eligible && (stale || c.volatile))
 	return q.entryOf(record), marks{
 		dirty: !r.valid || c.volatile || c.licensed || r.recovering, reserved: c.reserved,
@@ -212,15 +218,21 @@ func (q *Queue) WakeAt(at time.Time) {
 	}
 }
 
-// Expand fills c with the job of an entry. A backfill reservation may move it to a partition of another tier.
-func (q *Queue) Expand(e *Entry, c *Candidate) {
+// current returns the record of an entry, with the number of starts that its limits allow now.
+func (q *Queue) current(e *Entry) *record {
 	r := &q.records.list[e.Record]
 	if r.cohort.update != q.Updates && r.cohort.limited {
-		q.refresh(r.cohort) // its limits may allow another number of starts
+		q.refresh(r.cohort)
 	}
+	return r
+}
+
+// Expand fills c with the job of an entry. A backfill reservation may move it to a partition of another tier.
+func (q *Queue) Expand(e *Entry, c *Candidate) {
+	r := q.current(e)
 	c.Request, c.Job, c.ID, c.Submitted = r.cohort.request, r.job, r.id, r.submitted
 	c.Priority, c.Record, c.Alternative, c.Forgoes = e.Priority, e.Record, 0, nil
-	if r.cohort.volatile && q.Backfill.Of(r.id) != nil {
+	if r.cohort.hasVariants() && q.Backfill.Of(r.id) != nil {
 		q.Backfill.honour(&q.Assessor, c, q.variantsOf(r.cohort.submitted))
 		c.Association = q.associations.of(c.Spec, q.Priorities)
 	}

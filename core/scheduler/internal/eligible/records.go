@@ -28,10 +28,11 @@ type record struct {
 
 // records holds those of all pending jobs, by ID. A pass merges the pending jobs into the list, in place if it can.
 type records struct {
-	list   []record
-	blocks []block
-	owners []uint32 // by record: the association of its cohort
-	gaps   int
+	list    []record
+	blocks  []block
+	owners  []uint32 // by record: the association of its cohort
+	choices []uint32 // by record: the choice of its cohort
+	gaps    int
 
 	// During a pass.
 	before int      // the length of the list at its start
@@ -62,6 +63,7 @@ func (r *records) add(job *core.Job) {
 		r.blocks = append(r.blocks, block{aging: math.MaxInt64})
 	}
 	r.list, r.owners = append(r.list, record{job: job, id: job.ID}), append(r.owners, 0)
+	r.choices = append(r.choices, 0)
 	r.markDirty(uint32(len(r.list) - 1))
 }
 

@@ -45,7 +45,7 @@ func (q *Queue) Separate(components []*Candidate) (changed bool) {
 }
 
 func (q *Queue) hasChoices(c *Candidate) bool {
-	return q.records.list[c.Record].cohort.volatile || c.Nodes < c.Spec.MostNodes()
+	return q.records.list[c.Record].cohort.hasVariants() || c.Nodes < c.Spec.MostNodes()
 }
 
 // separateInOrder sets nodes aside for one component after another. It returns the replacements of those that needed

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -28,6 +29,11 @@ type variants struct {
 	current, previous map[variantKey]*core.JobSpec
 	single            [1]*core.JobSpec
 	assessed          [1]Request
+
+	// Of the last call of assess.
+	several  bool
+	possible []Request      // the variants that may start, if there were several
+	takes    []cluster.Take // of all variants, likewise
 }
 
 func (v *variants) nextCycle() { v.previous, v.current = v.current, map[variantKey]*core.JobSpec{} }
@@ -86,15 +92,20 @@ func (a *Assessor) variantsOf(spec *core.JobSpec) (specs []*core.JobSpec) {
 // assess returns a request for each partition in which a job may start: the variant that has room first there. If there
 // is none, it returns one request with the Count 0, and perhaps a reason. A single request is valid until the next call.
 func (a *Assessor) assess(submitted *core.JobSpec) (requests []Request, reason cluster.Verdict) {
-	specs := a.variantsOf(submitted)
-	if len(specs) == 1 {
-		a.variants.assessed[0], reason = a.assessVariant(submitted, specs[0])
-		return a.variants.assessed[:], reason
+	specs, v := a.variantsOf(submitted), &a.variants
+	v.several, v.possible, v.takes = len(specs) != 1, v.possible[:0], v.takes[:0]
+	if !v.several {
+		v.assessed[0], reason = a.assessVariant(submitted, specs[0])
+		return v.assessed[:], reason
 	}
-	a.volatile = true
 	var waiting Request
-	for _, spec := range specs {
+	for i, spec := range specs {
 		r, why := a.assessVariant(submitted, spec)
+		r.position, v.takes = uint32(i), append(v.takes, r.Takes...)
+		if r.Count > 0 {
+			v.possible = append(v.possible, r)
+			a.volatile = a.volatile || a.Match.Ground(r.Region).Partial()
+		}
 		switch last := len(requests) - 1; {
 		case r.Count == 0:
 			if waiting.Spec == nil && !refused(reason) && spec.On().Prefer == submitted.On().Prefer {
@@ -118,28 +129,36 @@ func (a *Assessor) earliest(requests []Request) Request {
 }
 
 type availableKey struct {
-	need          core.Resources
-	region, nodes uint32
-	whole         bool
-	split         *match.Split
+	need               core.Resources
+	region, set, nodes uint32
+	whole              bool
+	split              *match.Split
+}
+
+func (r *Request) availableKey() availableKey {
+	return availableKey{r.Need, r.Region, r.Set, r.Nodes, r.Whole, r.Split}
 }
 
 // availableAt returns when enough nodes have room for a request, as inventory.Table.AvailableAt does for one. It
 // considers unequal shares only for a start now.
 func (a *Assessor) availableAt(r *Request) int64 {
-	key := availableKey{r.Need, r.Region, r.Nodes, r.Whole, r.Split}
+	key := r.availableKey()
 	at, known := a.available[key]
 	if known {
 		return at
 	}
-	var times []int64
+	times := make([]int64, 0, r.Nodes+1) // the earliest, ascending
 	for row := range a.Match.Sets.Nodes(r.Set).All() {
-		if r.Split == nil || r.Need.FitsIn(a.Nodes.List[row].Capacity) {
-			times = append(times, a.Nodes.AvailableAt(row, r.Need, r.Whole))
+		if r.Split != nil && !r.Need.FitsIn(a.Nodes.List[row].Capacity) {
+			continue
+		}
+		if at = a.Nodes.AvailableAt(row, r.Need, r.Whole); len(times) < int(r.Nodes) || at < times[r.Nodes-1] {
+			behind := sort.Search(len(times), func(i int) bool { return times[i] > at })
+			times = slices.Insert(times, behind, at)
+			times = times[:min(len(times), int(r.Nodes))]
 		}
 	}
-	if at = inventory.Never; len(times) >= int(r.Nodes) {
-		slices.Sort(times)
+	if at = inventory.Never; len(times) == int(r.Nodes) {
 		at = times[r.Nodes-1]
 	}
 	if at > 0 && r.Split != nil && a.Match.SplitFitsAt(r.Shape, 0) {
