@@ -85,10 +85,8 @@ func (r *snapshotReader) decode(data []byte) (*wire.SnapshotRecord, error) {
 	if message == nil {
 		message = new(wire.SnapshotRecord)
 	}
-	if err := (proto.UnmarshalOptions{Merge: true, DiscardUnknown: true}).Unmarshal(data, message); err != nil {
-		return nil, err
-	}
-	if job := message.GetJob(); proto.Size(message) == len(data) && (job == nil || job.GetSpec().GetTasks() > 0) {
+	decoded := proto.UnmarshalOptions{Merge: true, DiscardUnknown: true}.Unmarshal(data, message) == nil
+	if job := message.GetJob(); decoded && proto.Size(message) == len(data) && (job == nil || job.GetSpec().GetTasks() > 0) {
 		return message, nil
 	}
 	if err := proto.Unmarshal(data, message); err != nil {
