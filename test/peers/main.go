@@ -1,6 +1,7 @@
 // Command peers runs the same commands on Slurm and on Rowel, in turn, and prints the medians as a Markdown table.
-// Each system has four nodes of 16 CPUs on loopback, without cgroups, in private namespaces. Run it with
-// `make bench-peers`. It requires root, gcc, and Debian's slurm-wlm, libslurm-dev, munge and iproute2.
+// Each system has four nodes of 16 CPUs, or up to 256 in the wide suite, on loopback, without cgroups for jobs, in
+// private namespaces. Run it with `make bench-peers`. It requires root, gcc, and Debian's slurm-wlm, libslurm-dev,
+// libpmix-dev, pkg-config, munge and iproute2.
 package main
 
 import (
@@ -11,6 +12,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -22,6 +25,9 @@ const isolatedVariable = "ROWEL_PEERS_ISOLATED"
 // The accounts user0 to user99 exist inside the namespaces.
 const firstUID, usersGID = 20000, 100
 
+// maxNodes keeps the ports of slurmd below those of Rowel.
+const maxNodes = 1000
+
 type options struct {
 	rowel, setups string
 	rows          *regexp.Regexp
@@ -30,6 +36,7 @@ type options struct {
 	suites        string
 	seed          uint64
 	window        time.Duration
+	widths        []int
 }
 
 func main() {
@@ -40,9 +47,21 @@ func main() {
 	flag.IntVar(&o.runs, "runs", 5, "runs of each slow measurement; quick commands run ten times as often")
 	flag.IntVar(&o.pending, "pending", 50_000, "jobs in the long queue")
 	flag.StringVar(&o.shell, "shell", "", "at the end, run this shell `command` with the first Rowel setup's commands on PATH")
-	flag.StringVar(&o.suites, "suites", "commands,queue,replay", "comma-separated tables; each gets new clusters")
+	flag.StringVar(&o.suites, "suites", "commands,queue,wide,replay", "comma-separated tables; each gets new clusters")
 	flag.Uint64Var(&o.seed, "seed", 1, "of the replayed workload")
 	flag.DurationVar(&o.window, "window", 6*time.Minute, "in which the replayed jobs arrive")
+	o.widths = []int{16, 64, 256}
+	flag.Func("nodes", "comma-separated cluster `sizes` of the wide suite (default 16,64,256)", func(list string) error {
+		o.widths = nil
+		for field := range strings.SplitSeq(list, ",") {
+			size, err := strconv.Atoi(field)
+			if err != nil || size < 1 || size > maxNodes || slices.Contains(o.widths, size) {
+				return fmt.Errorf("expected different numbers from 1 to %d", maxNodes)
+			}
+			o.widths = append(o.widths, size)
+		}
+		return nil
+	})
 	flag.Parse()
 	var err error
 	if o.rows, err = regexp.Compile(*rows); err == nil && (o.runs < 1 || o.pending < 1 || o.window <= 0 || flag.NArg() > 0) {
@@ -102,8 +121,8 @@ func run(o options) (err error) {
 		return err
 	}
 	suite := map[string]func([]*system, options) error{"commands": compareCommands, "queue": compareQueries, "replay": compareSchedules}[o.suites]
-	if suite == nil {
-		return fmt.Errorf("unknown suite %q: use commands, queue or replay", o.suites)
+	if suite == nil && o.suites != "wide" {
+		return fmt.Errorf("unknown suite %q: use commands, queue, wide or replay", o.suites)
 	}
 	if first, _, _ := strings.Cut(o.setups, ","); o.suites == "replay" { // one cluster for each policy
 		o.setups = first + "," + first
@@ -112,23 +131,33 @@ func run(o options) (err error) {
 	if err := prepareNamespaces(work); err != nil {
 		return err
 	}
-	slurm, err := startSlurm(filepath.Join(work, "slurm"))
-	if err != nil {
+	if o.suites == "wide" {
+		return compareWide(work, o)
+	}
+	slurm := &system{dir: filepath.Join(work, "slurm"), nodes: nodes}
+	if err := startSlurm(slurm); err != nil {
 		return err
 	}
 	systems := []*system{slurm}
 	for i, name := range strings.Split(o.setups, ",") {
-		rowel, err := startRowel(filepath.Join(work, fmt.Sprint(name, i)), o.rowel, name, 18000+100*i)
+		rowel, err := startRowel(system{dir: filepath.Join(work, fmt.Sprint(name, i)), nodes: nodes}, o.rowel, name, 18000+100*i)
 		if err != nil {
 			return err
 		}
 		systems = append(systems, rowel)
 	}
 	time.Sleep(10 * time.Second) // new controllers compile their policy, which would slow down every system
-	if err := suite(systems, o); err != nil || o.shell == "" {
+	if err := suite(systems, o); err != nil {
 		return err
 	}
-	shell := systems[1].command("/bin/sh", "-c", o.shell)
+	return runShell(systems[1], o)
+}
+
+func runShell(s *system, o options) error {
+	if o.shell == "" {
+		return nil
+	}
+	shell := s.command("/bin/sh", "-c", o.shell)
 	shell.Stdout, shell.Stderr = os.Stdout, os.Stderr
 	return shell.Run()
 }

@@ -40,13 +40,15 @@ type rowelCluster struct {
 	pids   []int // of the controllers
 }
 
-func startRowel(dir, binary, name string, port int) (*system, error) {
+// startRowel starts a system with the directory, size and cgroup of base.
+func startRowel(base system, binary, name string, port int) (*system, error) {
+	dir := base.dir
 	chosen, ok := setups[name]
 	if !ok {
 		return nil, fmt.Errorf("unknown setup %q: use plain, tls or ha", name)
 	}
-	c := &rowelCluster{setup: chosen, binary: binary, port: port}
-	c.system = system{title: chosen.title, dir: dir, bin: filepath.Join(dir, "bin"), submit: c.submitJSON, controllers: c.processes}
+	c := &rowelCluster{system: base, setup: chosen, binary: binary, port: port}
+	c.title, c.bin, c.submit, c.controllers = chosen.title, filepath.Join(dir, "bin"), c.submitJSON, c.processes
 	c.fill, c.tune = c.fillQueue, func(string) error { return nil }
 	c.env = []string{"ROWEL_ADDR=unix:" + filepath.Join(dir, "c0", "rowel.sock")}
 	if err := os.Mkdir(dir, 0o755); err != nil {
@@ -57,8 +59,8 @@ func startRowel(dir, binary, name string, port int) (*system, error) {
 		ln -s "$1" bin/rowel
 		rowel tls init rowel
 		rowel tls issue controller 'c[0-2]'
-		rowel tls issue agent 'n[0-3]'
-		rowel tls issue user nobody`, "-", binary); err != nil {
+		rowel tls issue agent "$2"
+		rowel tls issue user nobody`, "-", binary, c.nodeList()); err != nil {
 		return nil, err
 	}
 	for i := range chosen.controllers {
@@ -68,7 +70,10 @@ func startRowel(dir, binary, name string, port int) (*system, error) {
 		}
 		c.pids = append(c.pids, pid)
 	}
-	for i := range nodes {
+	if err := c.await("", "squeue", "-h"); err != nil { // hundreds of starting agents would delay the election
+		return nil, err
+	}
+	for i := range c.nodes {
 		if _, err := c.start("agent", fmt.Sprint("n", i), c.agentConfig(i)); err != nil {
 			return nil, err
 		}
@@ -77,8 +82,8 @@ func startRowel(dir, binary, name string, port int) (*system, error) {
 		return &c.system, err
 	}
 	_, err := c.output("/bin/sh", "-ec", `
-		printf 'rights {\n admins = ["nobody"]\n admin_nodes = "n[0-3]"\n}\n' >spec.hcl
-		rowel apply --yes spec.hcl`)
+		printf 'rights {\n admins = ["nobody"]\n admin_nodes = "%s"\n}\n' "$1" >spec.hcl
+		rowel apply --yes spec.hcl`, "-", c.nodeList())
 	c.env = []string{"ROWEL_ADDR=unix:" + filepath.Join(dir, "n0.sock")}
 	return &c.system, err
 }

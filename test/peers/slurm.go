@@ -28,7 +28,8 @@ SelectType=select/cons_tres
 SelectTypeParameters=CR_CPU
 MailProg=/bin/true
 MaxJobCount=1000000
-NodeName=n[0-3] NodeHostname=HOST NodeAddr=127.0.0.1 Port=[17000-17003] CPUs=16 RealMemory=64000
+TmpFS=DIR/%n
+NodeName=NODES NodeHostname=HOST NodeAddr=127.0.0.1 Port=[17000-LASTPORT] CPUs=16 RealMemory=64000
 PartitionName=main Nodes=ALL Default=YES State=UP
 `
 
@@ -40,17 +41,20 @@ const (
 		"bf_interval=1,bf_resolution=1,bf_continue,bf_max_job_test=1000\n"
 )
 
-func startSlurm(dir string) (*system, error) {
+// startSlurm starts a system whose directory, size and cgroup are set.
+func startSlurm(s *system) error {
+	dir := s.dir
 	host, err := os.Hostname()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	host, _, _ = strings.Cut(host, ".")
 	path := filepath.Join(dir, "slurm.conf")
+	values := strings.NewReplacer("HOST", host, "DIR", dir, "NODES", s.nodeList(), "LASTPORT", strconv.Itoa(17000+s.nodes-1))
 	configure := func(scheduler string) error {
-		return os.WriteFile(path, []byte(strings.NewReplacer("HOST", host, "DIR", dir).Replace(slurmConf)+scheduler), 0o644)
+		return os.WriteFile(path, []byte(values.Replace(slurmConf)+scheduler), 0o644)
 	}
-	s := &system{title: "Slurm", dir: dir, bin: "/usr/bin", env: []string{"SLURM_CONF=" + path}}
+	s.title, s.bin, s.env = "Slurm", "/usr/bin", []string{"SLURM_CONF=" + path}
 	s.submit = func(jobs, connections int) error {
 		_, err := s.output(filepath.Join(dir, "submit"), strconv.Itoa(jobs), strconv.Itoa(connections))
 		return err
@@ -77,23 +81,24 @@ func startSlurm(dir string) (*system, error) {
 		return err
 	}
 	if err := os.Mkdir(dir, 0o755); err != nil {
-		return nil, err
+		return err
 	}
 	if err := configure(slurmForRunning); err != nil {
-		return nil, err
+		return err
 	}
 	if _, err := s.output("/bin/sh", "-ec", `
 		printf %s "$1" | gcc -O2 -x c -o submit - -lslurm
 		(umask 077 && head -c 128 /dev/urandom >key)
 		munged --force --num-threads=8 --key-file="$PWD/key" --log-file="$PWD/munge.log" --seed-file="$PWD/seed"
 		slurmctld -c
-		for node in n0 n1 n2 n3; do mkdir $node && slurmd -N $node; done`, "-", submitSource); err != nil {
-		return nil, fmt.Errorf("start Slurm (is libslurm-dev installed?): %w", err)
+		for node in $(scontrol show hostnames "$2"); do mkdir $node && slurmd -N $node; done`,
+		"-", submitSource, s.nodeList()); err != nil {
+		return fmt.Errorf("start Slurm (is libslurm-dev installed?): %w", err)
 	}
 	version, err := s.output("sinfo", "--version")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	s.title = "Slurm " + version[strings.LastIndex(version, " ")+1:]
-	return s, s.awaitIdle()
+	return s.awaitIdle()
 }

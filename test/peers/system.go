@@ -8,9 +8,11 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
+// nodes is the size of the clusters, except in the wide suite.
 const nodes = 4
 
 // system is a running cluster.
@@ -19,6 +21,9 @@ type system struct {
 	dir   string
 	bin   string   // the directory with its sbatch, srun and so on
 	env   []string // added for every command
+	nodes int
+
+	cgroup *cgroup // of its daemons and commands; nil: none
 
 	// submit submits held jobs through the API, from that many connections at once.
 	submit func(jobs, connections int) error
@@ -37,6 +42,9 @@ func (s *system) command(program string, args ...string) *exec.Cmd {
 	}
 	command := exec.Command(program, args...)
 	command.Dir, command.Env = s.dir, append(append(os.Environ(), s.env...), "PATH="+s.bin+":"+os.Getenv("PATH"))
+	if s.cgroup != nil {
+		command.SysProcAttr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(s.cgroup.dir.Fd())}
+	}
 	return command
 }
 
@@ -91,12 +99,15 @@ func (s *system) await(want string, program string, args ...string) error {
 	}
 }
 
+// nodeList returns the names of all nodes.
+func (s *system) nodeList() string { return fmt.Sprintf("n[0-%d]", s.nodes-1) }
+
 // awaitIdle waits until no job is queued and all nodes are idle.
 func (s *system) awaitIdle() error {
 	if err := s.await("", "squeue", "-h", "-o", "%i"); err != nil {
 		return err
 	}
-	return s.await(strconv.Itoa(nodes), "sinfo", "-h", "-t", "idle", "-o", "%D")
+	return s.await(strconv.Itoa(s.nodes), "sinfo", "-h", "-t", "idle", "-o", "%D")
 }
 
 // residentMB returns the resident memory of the largest controller. Pages that its processes share count once.

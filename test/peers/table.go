@@ -47,11 +47,12 @@ func (r row) medians(systems []*system) ([]float64, error) {
 	}
 	medians := make([]float64, len(systems))
 	for i := range values {
-		slices.Sort(values[i])
-		medians[i] = values[i][r.runs/2]
+		medians[i] = median(values[i])
 	}
 	return medians, nil
 }
+
+func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
 
 func (r row) format(medians []float64) string {
 	line := "| " + r.title + " | |"
