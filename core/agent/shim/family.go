@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -37,6 +38,7 @@ type command struct {
 	stdout, stderr *os.File
 	credential     *syscall.Credential
 	group          *cgroup.Group // nil: the one of this process
+	slack          uintptr       // of its timers, in nanoseconds; 0: the usual one
 }
 
 // newFamily makes this process the parent of orphans. It takes over the reaping of every
@@ -70,7 +72,7 @@ func (f *family) start(c command) (pid int, ended <-chan unix.WaitStatus, err er
 	}
 	var handle *os.Process
 	fork := func() error {
-		return withSlack(usualSlack, func() (err error) {
+		return withSlack(cmp.Or(c.slack, usualSlack), func() (err error) {
 			handle, err = os.StartProcess(c.path, c.argv, attributes)
 			return err
 		})

@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,10 +54,13 @@ func (p *process) terminate(grace time.Duration, spare spared) {
 		time.AfterFunc(grace, func() { close(p.graceOver) })
 		if len(spare) == 0 {
 			p.family.signal(p.pid, unix.SIGTERM)
-		} else {
-			spare.signalOthers(unix.SIGTERM)
+			p.family.signal(p.pid, unix.SIGCONT) // a stopped process would not hear it
+			return
 		}
-		p.family.signal(p.pid, unix.SIGCONT) // a stopped process would not hear it
+		// One list serves both signals: while a host exits, the next would take a scan of all of /proc.
+		members := procfs.Descendants(os.Getpid())
+		spare.signalAmong(members, unix.SIGTERM)
+		spared{}.signalAmong(members, unix.SIGCONT)
 	})
 }
 

@@ -21,9 +21,11 @@ import (
 type spared map[int]bool
 
 // signalOthers signals the job's processes that are not spared.
-func (s spared) signalOthers(sig unix.Signal) {
+func (s spared) signalOthers(sig unix.Signal) { s.signalAmong(procfs.Descendants(os.Getpid()), sig) }
+
+func (s spared) signalAmong(members []procfs.Stat, sig unix.Signal) {
 	inStep := map[int]bool{}
-	for _, member := range procfs.Descendants(os.Getpid()) { // parents come first
+	for _, member := range members { // parents come first
 		itself, root := s[member.PID]
 		inStep[member.PID] = root || inStep[member.Parent]
 		if !itself && !inStep[member.Parent] {

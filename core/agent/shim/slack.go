@@ -4,6 +4,8 @@ import (
 	"runtime"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 )
 
 // While a Go program does anything, a thread of its runtime looks every 20 microseconds whether something needs
@@ -11,7 +13,7 @@ import (
 // let the threads of shims sleep longer than they ask for: a process has that from the thread that starts it.
 const (
 	shimSlack  = 2_000_000 // nanoseconds
-	usualSlack = 50_000    // what processes have unless they ask for something else
+	usualSlack = spawn.UsualSlack
 )
 
 // withSlack calls fork, which must start a process from the goroutine that it is called in.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 )
 
 // prepare finds out all that the job's first process needs. The command's files are open,
@@ -73,6 +74,9 @@ func (j *job) start(c command) (*process, error) {
 	defer j.mu.Unlock()
 	if j.stopped != nil {
 		return nil, nil
+	}
+	if j.order.GetHost() {
+		c.slack = spawn.HostSlack
 	}
 	j.family.takeUsage() // that of hooks is not the job's
 	p, err := startProcess(j.family, withMemoryLimits(c))

@@ -4,6 +4,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 )
 
 // host is the process that runs tasks on the script's node for an srun elsewhere. The job's mutex guards it.
@@ -38,6 +40,7 @@ func (j *job) launchHost() {
 	if err == nil {
 		defer null.Close()
 		c.path, c.argv, c.stdin, c.stdout, c.stderr = argv[0], argv, null, null, null
+		c.slack = spawn.HostSlack
 		j.host.pid, j.host.ended, err = j.family.start(c)
 	}
 	if err != nil {

@@ -163,10 +163,27 @@ func (t *task) signalGroup(sig unix.Signal) {
 }
 
 func reap(pid int) (status unix.WaitStatus, used unix.Rusage) {
+	awaitExit(pid)
 	for {
 		if _, err := unix.Wait4(pid, &status, 0, &used); err != unix.EINTR {
 			return status, used
 		}
+	}
+}
+
+// awaitExit waits for a child without occupying a thread. Before Linux 5.10 it returns at once.
+func awaitExit(pid int) {
+	fd, err := unix.PidfdOpen(pid, unix.PIDFD_NONBLOCK)
+	if err != nil {
+		return
+	}
+	file := os.NewFile(uintptr(fd), "pidfd")
+	defer file.Close()
+	if raw, err := file.SyscallConn(); err == nil {
+		_ = raw.Read(func(fd uintptr) bool { // after an error, reap blocks instead
+			n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 0)
+			return n > 0 || err != nil
+		})
 	}
 }
 

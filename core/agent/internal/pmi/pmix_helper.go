@@ -74,9 +74,10 @@ func (h *helper) run(program string, ready chan<- error) error {
 	var output firstBytes
 	command := exec.CommandContext(ctx, program, "serve", pmix.Protocol)
 	// The job's variables are meant for its MPI library, whose libpmix may be another version. hwloc's plugins would
-	// probe GPUs and displays.
+	// probe GPUs and displays, and its linuxio reads every PCI device. Tasks do not get this topology.
 	command.Env = []string{
 		"HOME=" + dir, "TMPDIR=" + dir, "PMIX_MCA_gds=hash", "PMIX_MCA_psec=native", "HWLOC_PLUGINS_PATH=" + dir,
+		"HWLOC_COMPONENTS=-linuxio",
 	}
 	command.Stdout, command.Stderr, command.ExtraFiles = &output, &output, []*os.File{messages, connections}
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

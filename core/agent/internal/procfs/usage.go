@@ -60,11 +60,28 @@ var hasChildrenFiles = sync.OnceValue(func() bool {
 	return err == nil
 })
 
+// childrenOf avoids package os, which makes three times as many system calls for a file.
 func childrenOf(pid int) (children []int) {
-	dir := "/proc/" + strconv.Itoa(pid) + "/task/"
-	threads, _ := os.ReadDir(dir) // a process that is gone has none
+	dir, err := unix.Open("/proc/"+strconv.Itoa(pid)+"/task", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil // a process that is gone has none
+	}
+	defer unix.Close(dir)
+	var buffer [2048]byte
+	var threads []string
+	for n, _ := unix.ReadDirent(dir, buffer[:]); n > 0; n, _ = unix.ReadDirent(dir, buffer[:]) {
+		_, _, threads = unix.ParseDirent(buffer[:n], -1, threads)
+	}
 	for _, thread := range threads {
-		list, _ := os.ReadFile(dir + thread.Name() + "/children")
+		fd, err := unix.Openat(dir, thread+"/children", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			continue
+		}
+		var list []byte
+		for n, _ := unix.Read(fd, buffer[:]); n > 0; n, _ = unix.Read(fd, buffer[:]) {
+			list = append(list, buffer[:n]...)
+		}
+		_ = unix.Close(fd)
 		for field := range bytes.FieldsSeq(list) {
 			children = append(children, int(number(field)))
 		}

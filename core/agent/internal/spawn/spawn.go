@@ -42,6 +42,13 @@ type Command struct {
 	Limits      map[int]uint64 // soft limits by RLIMIT_ number, capped at the hard ones
 }
 
+// Timer slacks in nanoseconds. A step host runs with HostSlack, which spares most wake-ups of the Go runtime's monitor
+// thread. The processes that it starts here get UsualSlack, the kernel's default.
+const (
+	HostSlack  = 1_000_001
+	UsualSlack = 50_000
+)
+
 // pidDigits is the room for a PID and its terminating NUL.
 const pidDigits = 11
 
@@ -101,6 +108,9 @@ func prepare(command *Command, failure uintptr) (*child, error) {
 		c.add("", unix.SYS_PRCTL, unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL))
 	} else {
 		c.add("start a session", unix.SYS_SETSID)
+	}
+	if slack, _ := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); slack == HostSlack {
+		c.add("", unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, UsualSlack)
 	}
 	c.addFiles(command)
 	if command.Dir != "" {
