@@ -3,6 +3,7 @@ package agent
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
@@ -67,6 +68,7 @@ func (r *relay) send(transit *wire.StepTransit) {
 
 func (r *relay) sendPacket(p *frame.Packet) {
 	m := p.Header
+	m.Path = nil // only agents choose one
 	if m.GetToCaller() {
 		m.Node = r.node
 	} else {
@@ -82,9 +84,13 @@ func (r *relay) route(p *frame.Packet, wait bool) {
 	r.mu.Unlock()
 	switch {
 	case next.refusal != "":
-		if answer := refusalOf(p, next.refusal); answer != nil {
+		if slices.Contains(p.Header.GetPath().GetVia(), r.node) { // its sender is elsewhere
+			r.refuse(p, next.refusal)
+		} else if answer := refusalOf(p, next.refusal); answer != nil {
 			r.deliver(answer, nil, false)
 		}
+	case next.detour:
+		r.detour(p)
 	case next.local:
 		r.deliver(p, nil, wait)
 	case next.route != nil:
@@ -100,6 +106,7 @@ func (r *relay) route(p *frame.Packet, wait bool) {
 type hop struct {
 	refusal string // return it to its sender for this reason
 	local   bool
+	detour  bool // there is no link to the next node
 	route   *direct.Route
 	queue   *frame.Queue
 }
@@ -108,14 +115,20 @@ type hop struct {
 func (r *relay) nextHop(p *frame.Packet) hop {
 	m, j := p.Header, r.jobs[attemptOf(p.Header)]
 	if j == nil || j.job.Spec.UID != p.UID {
-		return hop{queue: r.up} // the leader also refuses what has to be refused
+		return hop{detour: m.GetPath() != nil, queue: r.up} // the leader also refuses what has to be refused
 	}
 	to := j.destination(m)
 	switch {
+	case m.GetPath() != nil && to != r.node:
+		return r.hopOnPath(j, m)
 	case j.finished() && m.GetUndelivered() == "":
 		return hop{refusal: j.refusal(p)}
 	case to == r.node:
 		return hop{local: true}
+	case !r.choosePath(j, m, to):
+		return hop{queue: r.up}
+	case m.GetPath() != nil:
+		return r.hopOnPath(j, m)
 	case to == "" && m.GetToCaller():
 		return j.hopToCaller(m.GetCaller(), r.up)
 	case j.peer(to) == nil:
@@ -140,10 +153,14 @@ func (r *relay) take(order *wire.StepTransit) {
 	if m == nil {
 		return
 	}
-	if !m.GetToCaller() && m.GetCallerNode() == "" && m.GetUndelivered() == "" {
+	m.Path = nil
+	if !m.GetToCaller() && m.GetUndelivered() == "" {
 		r.mu.Lock()
-		if j := r.jobs[attemptOf(m)]; j != nil {
-			delete(j.callers, m.GetCaller()) // answers go the same way
+		if j := r.jobs[attemptOf(m)]; j != nil { // answers go the same way
+			j.breakReturnPath(m.GetCaller())
+			if m.GetCallerNode() == "" {
+				delete(j.callers, m.GetCaller())
+			}
 		}
 		r.mu.Unlock()
 	}
@@ -275,13 +292,21 @@ func (r *relay) refuse(p *frame.Packet, why string) {
 // refusalOf releases a packet and returns the answer that it was not delivered, or nil if it is such an answer itself.
 func refusalOf(p *frame.Packet, why string) *frame.Packet {
 	p.Release()
-	m := p.Header
-	if m.GetUndelivered() != "" {
+	path := p.Header.GetPath()
+	if p.Header.GetUndelivered() != "" || path.GetProbe() || path.GetBroken() {
 		return nil
 	}
+	answer := answerTo(p, path)
+	answer.Header.Undelivered = wire.ValidText(why)
+	return answer
+}
+
+// answerTo returns an empty packet for the sender of another. The path may be nil.
+func answerTo(p *frame.Packet, path *wire.StepPath) *frame.Packet {
+	m := p.Header
 	answer := frame.Of(&wire.StepMessage{
 		Job: m.GetJob(), Attempt: m.GetAttempt(), Node: m.GetNode(), Caller: m.GetCaller(), CallerNode: m.GetCallerNode(),
-		ToCaller: !m.GetToCaller(), Manager: m.GetManager(), Undelivered: wire.ValidText(why),
+		ToCaller: !m.GetToCaller(), Manager: m.GetManager(), Path: path,
 	})
 	answer.UID = p.UID
 	return answer

@@ -17,6 +17,8 @@ const (
 
 	maxGrants      = 4096 // of one job
 	maxCallerNames = 8192 // of one job
+
+	callerDisconnected = "the caller has disconnected"
 )
 
 // outsideCallers are the processes of a job's owner that connect from outside the job's nodes.
@@ -30,6 +32,7 @@ type outsideCallers struct {
 type grant struct {
 	link    *direct.Conn // nil: not connected
 	expires time.Time    // unless it is connected
+	probed  bool         // its caller reaches this node through others
 }
 
 func (g *grant) valid(now time.Time) bool {
@@ -49,9 +52,22 @@ func (o *outsideCallers) grant(key []byte, now time.Time) {
 	}
 }
 
-func (o *outsideCallers) connectedKeys() (keys [][]byte) {
+// prolong keeps a valid grant for a caller that needs no link now, so that it can dial without a controller if its
+// path fails. It reports whether this is the first time.
+func (o *outsideCallers) prolong(key []byte, now time.Time) (first bool) {
+	g := o.grants[string(key)]
+	if !g.valid(now) {
+		return false
+	}
+	first = !g.probed
+	g.probed, g.expires = true, now.Add(grantLifetime)
+	return first
+}
+
+// usedKeys returns the keys that the next agent has to admit.
+func (o *outsideCallers) usedKeys(now time.Time) (keys [][]byte) {
 	for key, g := range o.grants {
-		if g.link != nil {
+		if g.link != nil || g.probed && g.valid(now) {
 			keys = append(keys, []byte(key))
 		}
 	}
@@ -84,7 +100,7 @@ func (o *outsideCallers) hopToCaller(name string, leader *frame.Queue) hop {
 	case link != nil:
 		return hop{queue: link}
 	case known:
-		return hop{refusal: "the caller has disconnected"}
+		return hop{refusal: callerDisconnected}
 	case time.Now().Before(o.redial): // the leader would answer that the caller is gone
 		return hop{}
 	}
@@ -106,6 +122,9 @@ func (r *relay) serveCaller(j *linkedJob, g *grant, c *direct.Conn) {
 	exited := c.Run(j.ctx, out, func(p *frame.Packet) {
 		r.mu.Lock()
 		j.register(p.Header.GetCaller(), out)
+		if p.Header.GetToCaller() {
+			j.noteReturnPath(p.Header.GetCaller(), nil)
+		}
 		r.mu.Unlock()
 		if p.Header.GetToCaller() { // it only registers the name
 			p.Release()

@@ -23,6 +23,7 @@ type linkedJob struct {
 	phase   wire.StepJobPhase
 	peers   map[string]*wire.StepPeer // by node
 	routes  map[string]*direct.Route  // by node; made on first use
+	returns map[string]returnPath     // by caller, for those whose messages are forwarded to this node
 	outsideCallers
 
 	ctx    context.Context // the lifetime of its links
@@ -126,7 +127,7 @@ func (r *relay) findOrAddJob(news *wire.StepJob) (*linkedJob, error) {
 		j = nil
 	}
 	if j == nil {
-		j = &linkedJob{attempt: attempt, routes: map[string]*direct.Route{}}
+		j = &linkedJob{attempt: attempt, routes: map[string]*direct.Route{}, returns: map[string]returnPath{}}
 		j.ctx, j.cancel = context.WithCancel(context.Background())
 		r.jobs[attempt] = j
 	}
@@ -160,7 +161,7 @@ func (r *relay) support() *wire.StepSupport {
 	if r.links == nil {
 		return support
 	}
-	support.Address, support.Key = r.links.address, r.links.identity.Key()
+	support.Address, support.Key, support.Forwards = r.links.address, r.links.identity.Key(), true
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, j := range r.jobs {
@@ -182,6 +183,6 @@ func (r *relay) storedJob(attempt spool.Attempt) *wire.StepJob {
 	}
 	return &wire.StepJob{
 		Job: j.news.GetJob(), Attempt: j.news.GetAttempt(), Phase: j.phase, Record: j.news.GetRecord(),
-		Peers: j.news.GetPeers(), Digest: j.news.GetDigest(), CallerKeys: j.connectedKeys(),
+		Peers: j.news.GetPeers(), Digest: j.news.GetDigest(), CallerKeys: j.usedKeys(time.Now()),
 	}
 }

@@ -90,7 +90,7 @@ func (r *relay) routeTo(j *linkedJob, node string) *direct.Route {
 			return direct.Dial(ctx, r.links.identity, peer, j.attempt.Message(), slow)
 		},
 		Receive: func(p *frame.Packet) { r.receive(j, uid, node, p) },
-		Relay:   func(p *frame.Packet) { r.up.Put(p) },
+		Relay:   r.detour,
 		Changed: func(err error) { r.logReachability(node, err) },
 	})
 	if j.routes[node] = route; j.ctx.Err() != nil {
@@ -100,21 +100,28 @@ func (r *relay) routeTo(j *linkedJob, node string) *direct.Route {
 }
 
 // receive takes a packet from a link: of another node, or with an empty from of an outside caller. The link, not the
-// packet, determines the job, the user and the sender. A packet is never forwarded to a third node.
+// packet, determines the job, the user and the sender. Only a packet with a path names another sender or goes on to
+// a third node, and both are nodes of the same job.
 func (r *relay) receive(j *linkedJob, uid uint32, from string, p *frame.Packet) {
 	m := p.Header
 	m.Job, m.Attempt, p.UID = uint64(j.attempt.Job), j.attempt.Number, uid
-	if m.GetToCaller() {
+	switch {
+	case m.GetPath() != nil:
+	case m.GetToCaller():
 		m.Node = from
-	} else {
+	default:
 		m.CallerNode = from
 	}
 	r.mu.Lock()
 	here, finished, refusal := j.destination(m) == r.node, j.finished(), j.refusal(p)
+	valid := m.GetPath() == nil && here || m.GetPath() != nil && j.validPath(m, from, r.node)
 	r.mu.Unlock()
 	switch {
-	case !here:
+	case !valid:
 		p.Release()
+	case !here:
+		r.route(p, true)
+	case !r.takePath(j, p):
 	case finished && !m.GetToCaller() && m.GetUndelivered() == "":
 		r.refuse(p, refusal)
 	default:

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/agent/step"
@@ -35,6 +36,7 @@ type end struct {
 	expected bool
 	down     *frame.Queue
 	replaced chan struct{} // closes when its place is another's: places are bounded, and so connections are
+	tree     *direct.Tree  // of a caller that has sent to another node; guarded by the relay's mu
 }
 
 func newEnd(uid uint32) *end {
@@ -189,6 +191,9 @@ func (r *relay) tellOfLimit(conn net.Conn, name endName, uid uint32) {
 func (r *relay) leave(name endName, this *end) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if this.tree != nil {
+		this.tree.Close()
+	}
 	if r.ends[name] != this {
 		return false
 	}

@@ -240,6 +240,9 @@ func (j *stepJob) updateDigest() {
 	_, _ = fmt.Fprintln(hash, j.job.Spec.UID, j.job.StartedAt.UnixNano()) // a restored cluster may reuse the job's ID
 	for _, peer := range j.peers {
 		_, _ = fmt.Fprintf(hash, "%s %q %x\n", peer.GetNode(), peer.GetAddress(), peer.GetKey())
+		if peer.GetForwards() { // otherwise the digest is that of older controllers
+			_, _ = fmt.Fprintln(hash, "forwards")
+		}
 	}
 	j.digest = hash.Sum(nil)
 }

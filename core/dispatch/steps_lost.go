@@ -114,7 +114,9 @@ func (s *stepJobs) peerOf(j *stepJob, name string, component uint64) *wire.StepP
 	case component == 0:
 		return node.peer
 	default:
-		return &wire.StepPeer{Node: name, Job: component, Address: node.peer.GetAddress(), Key: node.peer.GetKey()}
+		peer := proto.CloneOf(node.peer)
+		peer.Job = component
+		return peer
 	}
 }
 

@@ -34,6 +34,7 @@ func (n *stepNodes) announce(node core.RegisterNode, support *wire.StepSupport) 
 			host = node.Address
 		}
 		peer.Address, peer.Key = net.JoinHostPort(host, port), support.GetKey()
+		peer.Forwards = support.GetForwards()
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()

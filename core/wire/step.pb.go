@@ -95,6 +95,7 @@ type StepMessage struct {
 	Manager       bool                   `protobuf:"varint,11,opt,name=manager,proto3" json:"manager,omitempty"`                       // the other end is the job's step manager, on its first node, instead of a host
 	Received      uint64                 `protobuf:"varint,12,opt,name=received,proto3" json:"received,omitempty"`                     // messages up to this number have arrived and need no retransmission, even if unconfirmed
 	Final         bool                   `protobuf:"varint,13,opt,name=final,proto3" json:"final,omitempty"`                           // with undelivered: the caller has exited
+	Path          *StepPath              `protobuf:"bytes,14,opt,name=path,proto3" json:"path,omitempty"`                              // only on direct links, between agents that support forwarding
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -220,6 +221,82 @@ func (x *StepMessage) GetFinal() bool {
 	return false
 }
 
+func (x *StepMessage) GetPath() *StepPath {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+// The path of a message in a wide step.
+type StepPath struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Via           []string               `protobuf:"bytes,1,rep,name=via,proto3" json:"via,omitempty"`                              // the nodes that forward it, from the caller's to the host's, whichever its direction
+	Probe         bool                   `protobuf:"varint,2,opt,name=probe,proto3" json:"probe,omitempty"`                         // the message is only for the host's agent, which returns it
+	Broken        bool                   `protobuf:"varint,3,opt,name=broken,proto3" json:"broken,omitempty"`                       // the message is only a forwarder's notice that it has no link to the next node
+	CallerKey     []byte                 `protobuf:"bytes,4,opt,name=caller_key,json=callerKey,proto3" json:"caller_key,omitempty"` // of a probe from outside the job's nodes: the grant that the agent is to keep
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepPath) Reset() {
+	*x = StepPath{}
+	mi := &file_core_wire_step_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepPath) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepPath) ProtoMessage() {}
+
+func (x *StepPath) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepPath.ProtoReflect.Descriptor instead.
+func (*StepPath) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *StepPath) GetVia() []string {
+	if x != nil {
+		return x.Via
+	}
+	return nil
+}
+
+func (x *StepPath) GetProbe() bool {
+	if x != nil {
+		return x.Probe
+	}
+	return false
+}
+
+func (x *StepPath) GetBroken() bool {
+	if x != nil {
+		return x.Broken
+	}
+	return false
+}
+
+func (x *StepPath) GetCallerKey() []byte {
+	if x != nil {
+		return x.CallerKey
+	}
+	return nil
+}
+
 type StepBody struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Kind:
@@ -245,7 +322,7 @@ type StepBody struct {
 
 func (x *StepBody) Reset() {
 	*x = StepBody{}
-	mi := &file_core_wire_step_proto_msgTypes[1]
+	mi := &file_core_wire_step_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -257,7 +334,7 @@ func (x *StepBody) String() string {
 func (*StepBody) ProtoMessage() {}
 
 func (x *StepBody) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[1]
+	mi := &file_core_wire_step_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -270,7 +347,7 @@ func (x *StepBody) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepBody.ProtoReflect.Descriptor instead.
 func (*StepBody) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *StepBody) GetKind() isStepBody_Kind {
@@ -515,7 +592,7 @@ type StartTasks struct {
 
 func (x *StartTasks) Reset() {
 	*x = StartTasks{}
-	mi := &file_core_wire_step_proto_msgTypes[2]
+	mi := &file_core_wire_step_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -527,7 +604,7 @@ func (x *StartTasks) String() string {
 func (*StartTasks) ProtoMessage() {}
 
 func (x *StartTasks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[2]
+	mi := &file_core_wire_step_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -540,7 +617,7 @@ func (x *StartTasks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTasks.ProtoReflect.Descriptor instead.
 func (*StartTasks) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StartTasks) GetArgv() []string {
@@ -645,7 +722,7 @@ type StepLaunch struct {
 
 func (x *StepLaunch) Reset() {
 	*x = StepLaunch{}
-	mi := &file_core_wire_step_proto_msgTypes[3]
+	mi := &file_core_wire_step_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -657,7 +734,7 @@ func (x *StepLaunch) String() string {
 func (*StepLaunch) ProtoMessage() {}
 
 func (x *StepLaunch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[3]
+	mi := &file_core_wire_step_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -670,7 +747,7 @@ func (x *StepLaunch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepLaunch.ProtoReflect.Descriptor instead.
 func (*StepLaunch) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StepLaunch) GetContext() *StepContext {
@@ -756,7 +833,7 @@ type TaskOptions struct {
 
 func (x *TaskOptions) Reset() {
 	*x = TaskOptions{}
-	mi := &file_core_wire_step_proto_msgTypes[4]
+	mi := &file_core_wire_step_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +845,7 @@ func (x *TaskOptions) String() string {
 func (*TaskOptions) ProtoMessage() {}
 
 func (x *TaskOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[4]
+	mi := &file_core_wire_step_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +858,7 @@ func (x *TaskOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskOptions.ProtoReflect.Descriptor instead.
 func (*TaskOptions) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TaskOptions) GetBinding() *TaskBinding {
@@ -871,7 +948,7 @@ type TaskProgram struct {
 
 func (x *TaskProgram) Reset() {
 	*x = TaskProgram{}
-	mi := &file_core_wire_step_proto_msgTypes[5]
+	mi := &file_core_wire_step_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -883,7 +960,7 @@ func (x *TaskProgram) String() string {
 func (*TaskProgram) ProtoMessage() {}
 
 func (x *TaskProgram) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[5]
+	mi := &file_core_wire_step_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -896,7 +973,7 @@ func (x *TaskProgram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskProgram.ProtoReflect.Descriptor instead.
 func (*TaskProgram) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TaskProgram) GetRanges() []uint32 {
@@ -930,7 +1007,7 @@ type StepExchange struct {
 
 func (x *StepExchange) Reset() {
 	*x = StepExchange{}
-	mi := &file_core_wire_step_proto_msgTypes[6]
+	mi := &file_core_wire_step_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -942,7 +1019,7 @@ func (x *StepExchange) String() string {
 func (*StepExchange) ProtoMessage() {}
 
 func (x *StepExchange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[6]
+	mi := &file_core_wire_step_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -955,7 +1032,7 @@ func (x *StepExchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepExchange.ProtoReflect.Descriptor instead.
 func (*StepExchange) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StepExchange) GetKind() ExchangeKind {
@@ -1024,7 +1101,7 @@ type WindowSize struct {
 
 func (x *WindowSize) Reset() {
 	*x = WindowSize{}
-	mi := &file_core_wire_step_proto_msgTypes[7]
+	mi := &file_core_wire_step_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1036,7 +1113,7 @@ func (x *WindowSize) String() string {
 func (*WindowSize) ProtoMessage() {}
 
 func (x *WindowSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[7]
+	mi := &file_core_wire_step_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1049,7 +1126,7 @@ func (x *WindowSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowSize.ProtoReflect.Descriptor instead.
 func (*WindowSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *WindowSize) GetRows() uint32 {
@@ -1082,7 +1159,7 @@ type TaskInput struct {
 
 func (x *TaskInput) Reset() {
 	*x = TaskInput{}
-	mi := &file_core_wire_step_proto_msgTypes[8]
+	mi := &file_core_wire_step_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1094,7 +1171,7 @@ func (x *TaskInput) String() string {
 func (*TaskInput) ProtoMessage() {}
 
 func (x *TaskInput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[8]
+	mi := &file_core_wire_step_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1107,7 +1184,7 @@ func (x *TaskInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskInput.ProtoReflect.Descriptor instead.
 func (*TaskInput) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TaskInput) GetData() []byte {
@@ -1175,7 +1252,7 @@ type InputTaken struct {
 
 func (x *InputTaken) Reset() {
 	*x = InputTaken{}
-	mi := &file_core_wire_step_proto_msgTypes[9]
+	mi := &file_core_wire_step_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1187,7 +1264,7 @@ func (x *InputTaken) String() string {
 func (*InputTaken) ProtoMessage() {}
 
 func (x *InputTaken) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[9]
+	mi := &file_core_wire_step_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1200,7 +1277,7 @@ func (x *InputTaken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InputTaken.ProtoReflect.Descriptor instead.
 func (*InputTaken) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *InputTaken) GetViewer() string {
@@ -1223,7 +1300,7 @@ type TaskOutput struct {
 
 func (x *TaskOutput) Reset() {
 	*x = TaskOutput{}
-	mi := &file_core_wire_step_proto_msgTypes[10]
+	mi := &file_core_wire_step_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1312,7 @@ func (x *TaskOutput) String() string {
 func (*TaskOutput) ProtoMessage() {}
 
 func (x *TaskOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[10]
+	mi := &file_core_wire_step_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1325,7 @@ func (x *TaskOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskOutput.ProtoReflect.Descriptor instead.
 func (*TaskOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TaskOutput) GetRank() uint32 {
@@ -1303,7 +1380,7 @@ type TaskEnd struct {
 
 func (x *TaskEnd) Reset() {
 	*x = TaskEnd{}
-	mi := &file_core_wire_step_proto_msgTypes[11]
+	mi := &file_core_wire_step_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1315,7 +1392,7 @@ func (x *TaskEnd) String() string {
 func (*TaskEnd) ProtoMessage() {}
 
 func (x *TaskEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[11]
+	mi := &file_core_wire_step_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1328,7 +1405,7 @@ func (x *TaskEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskEnd.ProtoReflect.Descriptor instead.
 func (*TaskEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TaskEnd) GetRank() uint32 {
@@ -1403,7 +1480,7 @@ type EndHold struct {
 
 func (x *EndHold) Reset() {
 	*x = EndHold{}
-	mi := &file_core_wire_step_proto_msgTypes[12]
+	mi := &file_core_wire_step_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1492,7 @@ func (x *EndHold) String() string {
 func (*EndHold) ProtoMessage() {}
 
 func (x *EndHold) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[12]
+	mi := &file_core_wire_step_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1505,7 @@ func (x *EndHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndHold.ProtoReflect.Descriptor instead.
 func (*EndHold) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *EndHold) GetExitCode() uint32 {
@@ -1450,7 +1527,7 @@ type StepTransit struct {
 
 func (x *StepTransit) Reset() {
 	*x = StepTransit{}
-	mi := &file_core_wire_step_proto_msgTypes[13]
+	mi := &file_core_wire_step_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1539,7 @@ func (x *StepTransit) String() string {
 func (*StepTransit) ProtoMessage() {}
 
 func (x *StepTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[13]
+	mi := &file_core_wire_step_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1552,7 @@ func (x *StepTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepTransit.ProtoReflect.Descriptor instead.
 func (*StepTransit) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StepTransit) GetMessage() *StepMessage {
@@ -1503,7 +1580,7 @@ var File_core_wire_step_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/step.proto\x12\browel.v1\x1a\x1ccore/wire/step_manager.proto\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\xef\x02\n" +
+	"\x14core/wire/step.proto\x12\browel.v1\x1a\x1ccore/wire/step_manager.proto\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\x97\x03\n" +
 	"\vStepMessage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -1519,7 +1596,14 @@ const file_core_wire_step_proto_rawDesc = "" +
 	" \x01(\v2\x12.rowel.v1.StepBodyR\x04body\x12\x18\n" +
 	"\amanager\x18\v \x01(\bR\amanager\x12\x1a\n" +
 	"\breceived\x18\f \x01(\x04R\breceived\x12\x14\n" +
-	"\x05final\x18\r \x01(\bR\x05final\"\x96\x05\n" +
+	"\x05final\x18\r \x01(\bR\x05final\x12&\n" +
+	"\x04path\x18\x0e \x01(\v2\x12.rowel.v1.StepPathR\x04path\"i\n" +
+	"\bStepPath\x12\x10\n" +
+	"\x03via\x18\x01 \x03(\tR\x03via\x12\x14\n" +
+	"\x05probe\x18\x02 \x01(\bR\x05probe\x12\x16\n" +
+	"\x06broken\x18\x03 \x01(\bR\x06broken\x12\x1d\n" +
+	"\n" +
+	"caller_key\x18\x04 \x01(\fR\tcallerKey\"\x96\x05\n" +
 	"\bStepBody\x12,\n" +
 	"\x05start\x18\x01 \x01(\v2\x14.rowel.v1.StartTasksH\x00R\x05start\x12+\n" +
 	"\x05input\x18\x02 \x01(\v2\x13.rowel.v1.TaskInputH\x00R\x05input\x12.\n" +
@@ -1657,69 +1741,71 @@ func file_core_wire_step_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_step_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_step_proto_msgTypes  = make([]protoimpl.MessageInfo, 14)
+	file_core_wire_step_proto_msgTypes  = make([]protoimpl.MessageInfo, 15)
 	file_core_wire_step_proto_goTypes   = []any{
 		ExchangeKind(0),      // 0: rowel.v1.ExchangeKind
 		(*StepMessage)(nil),  // 1: rowel.v1.StepMessage
-		(*StepBody)(nil),     // 2: rowel.v1.StepBody
-		(*StartTasks)(nil),   // 3: rowel.v1.StartTasks
-		(*StepLaunch)(nil),   // 4: rowel.v1.StepLaunch
-		(*TaskOptions)(nil),  // 5: rowel.v1.TaskOptions
-		(*TaskProgram)(nil),  // 6: rowel.v1.TaskProgram
-		(*StepExchange)(nil), // 7: rowel.v1.StepExchange
-		(*WindowSize)(nil),   // 8: rowel.v1.WindowSize
-		(*TaskInput)(nil),    // 9: rowel.v1.TaskInput
-		(*InputTaken)(nil),   // 10: rowel.v1.InputTaken
-		(*TaskOutput)(nil),   // 11: rowel.v1.TaskOutput
-		(*TaskEnd)(nil),      // 12: rowel.v1.TaskEnd
-		(*EndHold)(nil),      // 13: rowel.v1.EndHold
-		(*StepTransit)(nil),  // 14: rowel.v1.StepTransit
-		(*StepRequest)(nil),  // 15: rowel.v1.StepRequest
-		(*StepGrant)(nil),    // 16: rowel.v1.StepGrant
-		(*StepOrder)(nil),    // 17: rowel.v1.StepOrder
-		(*StepProgress)(nil), // 18: rowel.v1.StepProgress
-		(*StepResult)(nil),   // 19: rowel.v1.StepResult
-		(*StepAttach)(nil),   // 20: rowel.v1.StepAttach
-		(*StepContext)(nil),  // 21: rowel.v1.StepContext
-		(*StepShare)(nil),    // 22: rowel.v1.StepShare
-		(*TaskBinding)(nil),  // 23: rowel.v1.TaskBinding
-		(*StepUsage)(nil),    // 24: rowel.v1.StepUsage
-		(*Job)(nil),          // 25: rowel.v1.Job
+		(*StepPath)(nil),     // 2: rowel.v1.StepPath
+		(*StepBody)(nil),     // 3: rowel.v1.StepBody
+		(*StartTasks)(nil),   // 4: rowel.v1.StartTasks
+		(*StepLaunch)(nil),   // 5: rowel.v1.StepLaunch
+		(*TaskOptions)(nil),  // 6: rowel.v1.TaskOptions
+		(*TaskProgram)(nil),  // 7: rowel.v1.TaskProgram
+		(*StepExchange)(nil), // 8: rowel.v1.StepExchange
+		(*WindowSize)(nil),   // 9: rowel.v1.WindowSize
+		(*TaskInput)(nil),    // 10: rowel.v1.TaskInput
+		(*InputTaken)(nil),   // 11: rowel.v1.InputTaken
+		(*TaskOutput)(nil),   // 12: rowel.v1.TaskOutput
+		(*TaskEnd)(nil),      // 13: rowel.v1.TaskEnd
+		(*EndHold)(nil),      // 14: rowel.v1.EndHold
+		(*StepTransit)(nil),  // 15: rowel.v1.StepTransit
+		(*StepRequest)(nil),  // 16: rowel.v1.StepRequest
+		(*StepGrant)(nil),    // 17: rowel.v1.StepGrant
+		(*StepOrder)(nil),    // 18: rowel.v1.StepOrder
+		(*StepProgress)(nil), // 19: rowel.v1.StepProgress
+		(*StepResult)(nil),   // 20: rowel.v1.StepResult
+		(*StepAttach)(nil),   // 21: rowel.v1.StepAttach
+		(*StepContext)(nil),  // 22: rowel.v1.StepContext
+		(*StepShare)(nil),    // 23: rowel.v1.StepShare
+		(*TaskBinding)(nil),  // 24: rowel.v1.TaskBinding
+		(*StepUsage)(nil),    // 25: rowel.v1.StepUsage
+		(*Job)(nil),          // 26: rowel.v1.Job
 	}
 )
 
 var file_core_wire_step_proto_depIdxs = []int32{
-	2,  // 0: rowel.v1.StepMessage.body:type_name -> rowel.v1.StepBody
-	3,  // 1: rowel.v1.StepBody.start:type_name -> rowel.v1.StartTasks
-	9,  // 2: rowel.v1.StepBody.input:type_name -> rowel.v1.TaskInput
-	11, // 3: rowel.v1.StepBody.output:type_name -> rowel.v1.TaskOutput
-	12, // 4: rowel.v1.StepBody.end:type_name -> rowel.v1.TaskEnd
-	10, // 5: rowel.v1.StepBody.taken:type_name -> rowel.v1.InputTaken
-	13, // 6: rowel.v1.StepBody.end_hold:type_name -> rowel.v1.EndHold
-	15, // 7: rowel.v1.StepBody.request:type_name -> rowel.v1.StepRequest
-	16, // 8: rowel.v1.StepBody.grant:type_name -> rowel.v1.StepGrant
-	17, // 9: rowel.v1.StepBody.order:type_name -> rowel.v1.StepOrder
-	18, // 10: rowel.v1.StepBody.progress:type_name -> rowel.v1.StepProgress
-	19, // 11: rowel.v1.StepBody.result:type_name -> rowel.v1.StepResult
-	7,  // 12: rowel.v1.StepBody.exchange:type_name -> rowel.v1.StepExchange
-	20, // 13: rowel.v1.StepBody.attach:type_name -> rowel.v1.StepAttach
-	8,  // 14: rowel.v1.StartTasks.terminal:type_name -> rowel.v1.WindowSize
-	4,  // 15: rowel.v1.StartTasks.step:type_name -> rowel.v1.StepLaunch
-	21, // 16: rowel.v1.StepLaunch.context:type_name -> rowel.v1.StepContext
-	22, // 17: rowel.v1.StepLaunch.share:type_name -> rowel.v1.StepShare
-	5,  // 18: rowel.v1.StepLaunch.options:type_name -> rowel.v1.TaskOptions
-	23, // 19: rowel.v1.TaskOptions.binding:type_name -> rowel.v1.TaskBinding
-	6,  // 20: rowel.v1.TaskOptions.programs:type_name -> rowel.v1.TaskProgram
-	0,  // 21: rowel.v1.StepExchange.kind:type_name -> rowel.v1.ExchangeKind
-	8,  // 22: rowel.v1.TaskInput.resized:type_name -> rowel.v1.WindowSize
-	24, // 23: rowel.v1.TaskEnd.usage:type_name -> rowel.v1.StepUsage
-	1,  // 24: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
-	25, // 25: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
-	26, // [26:26] is the sub-list for method output_type
-	26, // [26:26] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	3,  // 0: rowel.v1.StepMessage.body:type_name -> rowel.v1.StepBody
+	2,  // 1: rowel.v1.StepMessage.path:type_name -> rowel.v1.StepPath
+	4,  // 2: rowel.v1.StepBody.start:type_name -> rowel.v1.StartTasks
+	10, // 3: rowel.v1.StepBody.input:type_name -> rowel.v1.TaskInput
+	12, // 4: rowel.v1.StepBody.output:type_name -> rowel.v1.TaskOutput
+	13, // 5: rowel.v1.StepBody.end:type_name -> rowel.v1.TaskEnd
+	11, // 6: rowel.v1.StepBody.taken:type_name -> rowel.v1.InputTaken
+	14, // 7: rowel.v1.StepBody.end_hold:type_name -> rowel.v1.EndHold
+	16, // 8: rowel.v1.StepBody.request:type_name -> rowel.v1.StepRequest
+	17, // 9: rowel.v1.StepBody.grant:type_name -> rowel.v1.StepGrant
+	18, // 10: rowel.v1.StepBody.order:type_name -> rowel.v1.StepOrder
+	19, // 11: rowel.v1.StepBody.progress:type_name -> rowel.v1.StepProgress
+	20, // 12: rowel.v1.StepBody.result:type_name -> rowel.v1.StepResult
+	8,  // 13: rowel.v1.StepBody.exchange:type_name -> rowel.v1.StepExchange
+	21, // 14: rowel.v1.StepBody.attach:type_name -> rowel.v1.StepAttach
+	9,  // 15: rowel.v1.StartTasks.terminal:type_name -> rowel.v1.WindowSize
+	5,  // 16: rowel.v1.StartTasks.step:type_name -> rowel.v1.StepLaunch
+	22, // 17: rowel.v1.StepLaunch.context:type_name -> rowel.v1.StepContext
+	23, // 18: rowel.v1.StepLaunch.share:type_name -> rowel.v1.StepShare
+	6,  // 19: rowel.v1.StepLaunch.options:type_name -> rowel.v1.TaskOptions
+	24, // 20: rowel.v1.TaskOptions.binding:type_name -> rowel.v1.TaskBinding
+	7,  // 21: rowel.v1.TaskOptions.programs:type_name -> rowel.v1.TaskProgram
+	0,  // 22: rowel.v1.StepExchange.kind:type_name -> rowel.v1.ExchangeKind
+	9,  // 23: rowel.v1.TaskInput.resized:type_name -> rowel.v1.WindowSize
+	25, // 24: rowel.v1.TaskEnd.usage:type_name -> rowel.v1.StepUsage
+	1,  // 25: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
+	26, // 26: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
+	27, // [27:27] is the sub-list for method output_type
+	27, // [27:27] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_proto_init() }
@@ -1731,7 +1817,7 @@ func file_core_wire_step_proto_init() {
 	file_core_wire_step_record_proto_init()
 	file_core_wire_task_binding_proto_init()
 	file_core_wire_types_proto_init()
-	file_core_wire_step_proto_msgTypes[1].OneofWrappers = []any{
+	file_core_wire_step_proto_msgTypes[2].OneofWrappers = []any{
 		(*StepBody_Start)(nil),
 		(*StepBody_Input)(nil),
 		(*StepBody_Output)(nil),
@@ -1747,14 +1833,14 @@ func file_core_wire_step_proto_init() {
 		(*StepBody_Attach)(nil),
 		(*StepBody_Notice)(nil),
 	}
-	file_core_wire_step_proto_msgTypes[8].OneofWrappers = []any{}
+	file_core_wire_step_proto_msgTypes[9].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_proto_rawDesc), len(file_core_wire_step_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

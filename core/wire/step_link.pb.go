@@ -352,9 +352,10 @@ func (x *LostNode) GetHealthy() bool {
 type StepPeer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"` // host:port; empty: the node is reached through the relay
-	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`         // Ed25519 public key of its agent
-	Job           uint64                 `protobuf:"varint,4,opt,name=job,proto3" json:"job,omitempty"`        // of a heterogeneous job: the component that has the node
+	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`    // host:port; empty: the node is reached through the relay
+	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`            // Ed25519 public key of its agent
+	Job           uint64                 `protobuf:"varint,4,opt,name=job,proto3" json:"job,omitempty"`           // of a heterogeneous job: the component that has the node
+	Forwards      bool                   `protobuf:"varint,5,opt,name=forwards,proto3" json:"forwards,omitempty"` // as in StepSupport
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -417,6 +418,13 @@ func (x *StepPeer) GetJob() uint64 {
 	return 0
 }
 
+func (x *StepPeer) GetForwards() bool {
+	if x != nil {
+		return x.Forwards
+	}
+	return false
+}
+
 // An agent's support for job steps, in its hello.
 type StepSupport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -425,6 +433,7 @@ type StepSupport struct {
 	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                // Ed25519 public key
 	Jobs          []*StepJob             `protobuf:"bytes,4,rep,name=jobs,proto3" json:"jobs,omitempty"`              // those that it knows, with job, attempt and digest only
 	Components    bool                   `protobuf:"varint,5,opt,name=components,proto3" json:"components,omitempty"` // steps of heterogeneous jobs
+	Forwards      bool                   `protobuf:"varint,6,opt,name=forwards,proto3" json:"forwards,omitempty"`     // step messages with a path
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -490,6 +499,13 @@ func (x *StepSupport) GetJobs() []*StepJob {
 func (x *StepSupport) GetComponents() bool {
 	if x != nil {
 		return x.Components
+	}
+	return false
+}
+
+func (x *StepSupport) GetForwards() bool {
+	if x != nil {
+		return x.Forwards
 	}
 	return false
 }
@@ -615,12 +631,13 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\bLostNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
-	"\ahealthy\x18\x03 \x01(\bR\ahealthy\"\\\n" +
+	"\ahealthy\x18\x03 \x01(\bR\ahealthy\"x\n" +
 	"\bStepPeer\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\fR\x03key\x12\x10\n" +
-	"\x03job\x18\x04 \x01(\x04R\x03job\"\xa5\x01\n" +
+	"\x03job\x18\x04 \x01(\x04R\x03job\x12\x1a\n" +
+	"\bforwards\x18\x05 \x01(\bR\bforwards\"\xc1\x01\n" +
 	"\vStepSupport\x12#\n" +
 	"\rmanaged_steps\x18\x01 \x01(\bR\fmanagedSteps\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -628,7 +645,8 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x04jobs\x18\x04 \x03(\v2\x11.rowel.v1.StepJobR\x04jobs\x12\x1e\n" +
 	"\n" +
 	"components\x18\x05 \x01(\bR\n" +
-	"components\"\x95\x02\n" +
+	"components\x12\x1a\n" +
+	"\bforwards\x18\x06 \x01(\bR\bforwards\"\x95\x02\n" +
 	"\aStepJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12,\n" +

@@ -15,7 +15,7 @@ import (
 
 const (
 	// eagerNodes is the largest job whose nodes are all dialled at once. In a wider one, a step may use only a few.
-	eagerNodes = 16
+	eagerNodes = direct.FanOut
 
 	grantRenewal = 30 * time.Second       // age at which a grant is renewed before a dial; agents keep it for a minute
 	grantRetry   = 2 * time.Second        // the same after a link has failed
@@ -126,7 +126,8 @@ func (d *DirectLinks) newRoute(node string) *direct.Route {
 		},
 		Receive: func(p *frame.Packet) { d.receive(node, p) },
 		Relay: func(p *frame.Packet) {
-			if w := d.way(p.Header.GetCaller()); w != nil && !p.Header.GetToCaller() {
+			if w := d.way(p.Header.GetCaller()); w != nil && !p.Header.GetToCaller() && !p.Header.GetPath().GetProbe() {
+				p.Header.Path = nil
 				w.relay().Post(p.Header)
 			}
 		},
@@ -191,20 +192,36 @@ func (d *DirectLinks) way(name string) *DirectWay {
 	return d.ways[name]
 }
 
-func (d *DirectLinks) receive(node string, p *frame.Packet) {
+// receive takes a packet from a node's link. An agent speaks only for its own node, and for those below it in the
+// caller's tree.
+func (d *DirectLinks) receive(from string, p *frame.Packet) {
 	m, err := p.Decode()
-	d.mu.Lock()
-	lost := d.lost[node]
-	d.mu.Unlock()
-	if err != nil || lost || !m.GetToCaller() {
+	if err != nil || !m.GetToCaller() {
 		return
 	}
-	m.Job, m.Attempt, m.Node = d.job.GetJob(), d.job.GetAttempt(), node // an agent speaks only for its own node
-	if w := d.way(m.GetCaller()); w != nil {
+	path := m.GetPath()
+	m.Job, m.Attempt = d.job.GetJob(), d.job.GetAttempt()
+	if len(path.GetVia()) == 0 {
+		m.Node = from
+	} else if path.GetVia()[0] != from || m.GetManager() {
+		return
+	}
+	d.mu.Lock()
+	w, lost := d.ways[m.GetCaller()], d.lost[from] || d.lost[m.GetNode()]
+	d.mu.Unlock()
+	isReport := path.GetProbe() || path.GetBroken()
+	switch {
+	case lost || w == nil && (isReport || m.GetUndelivered() != ""):
+	case w == nil:
+		d.routes[from].Notify(&wire.StepMessage{
+			Node: m.GetNode(), Caller: m.GetCaller(), Manager: m.GetManager(), Path: path,
+			Undelivered: "the caller has disconnected",
+		})
+	case path != nil && !w.tree.Allows(m.GetNode(), path.GetVia()):
+	case isReport:
+		w.tree.Report(m.GetNode(), path.GetVia(), path.GetBroken())
+	default:
 		w.take(m)
-	} else if m.GetUndelivered() == "" {
-		answer := &wire.StepMessage{Node: node, Caller: m.GetCaller(), Manager: m.GetManager(), Undelivered: "the caller has disconnected"}
-		d.routes[node].Notify(answer)
 	}
 }
 
@@ -213,7 +230,8 @@ type DirectWay struct {
 	links *DirectLinks
 	name  string
 	relay func() Way
-	used  map[string]bool // nodes; guarded by the mu of links
+	tree  *direct.Tree
+	used  map[string]bool // nodes whose links it uses; guarded by the mu of links
 
 	taking sync.Mutex
 	each   func(*wire.StepMessage) // called under taking
@@ -226,6 +244,7 @@ func (d *DirectLinks) NewWay(
 ) *DirectWay {
 	w := &DirectWay{links: d, name: name, each: each, used: map[string]bool{}}
 	w.relay = sync.OnceValue(func() Way { return openRelay(w.take) })
+	w.tree = direct.NewTree(w.probe)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.ways[name] = w
@@ -233,28 +252,59 @@ func (d *DirectLinks) NewWay(
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		delete(d.ways, name)
+		w.tree.Close()
 	})
 	return w
 }
 
-// Post sends a message, which must not be changed afterwards. It blocks only for back pressure.
+// Post sends a message, which it takes ownership of. It blocks only for back pressure.
 func (w *DirectWay) Post(m *wire.StepMessage) {
 	node := m.GetNode()
 	if m.GetManager() {
 		node = w.links.first
 	}
-	route := w.links.routes[node]
 	w.links.mu.Lock()
-	relayed := route == nil || w.links.finished || w.links.lost[node]
-	if !relayed {
-		w.used[node] = true
-	}
+	forwards := w.links.peers[node].GetForwards()
 	w.links.mu.Unlock()
-	if relayed {
+	var via []string
+	if forwards {
+		via = w.tree.Via(node)
+	}
+	if m.GetManager() { // it takes its place in the tree, which is the first
+		via = nil
+	}
+	route := w.use(node, via)
+	if route == nil {
 		w.relay().Post(m)
 		return
 	}
+	if len(via) > 0 {
+		m.Path = &wire.StepPath{Via: via}
+	}
 	route.Send(frame.Of(m))
+}
+
+// use returns the route with which a path begins, or nil for the relay.
+func (w *DirectWay) use(node string, via []string) *direct.Route {
+	first := node
+	if len(via) > 0 {
+		first = via[0]
+	}
+	d := w.links
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.routes[first] == nil || d.finished || d.lost[node] || d.lost[first] {
+		return nil
+	}
+	w.used[first] = true
+	return d.routes[first]
+}
+
+func (w *DirectWay) probe(node string, via []string) {
+	if route := w.use(node, via); route != nil {
+		path := &wire.StepPath{Via: via, Probe: true, CallerKey: w.links.identity.Key()}
+		route.Notify(&wire.StepMessage{Node: node, Caller: w.name, Path: path})
+	}
 }
 
 func (w *DirectWay) take(m *wire.StepMessage) {

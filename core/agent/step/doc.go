@@ -4,7 +4,8 @@
 //
 //	step manager --- srun --- agent --- (leader) --- agent --- host --- tasks
 //
-// Agents and controllers only forward messages. The two ends repeat what is lost, so a step survives their restarts.
+// Agents and controllers only forward messages, in a wide step through a tree of agents. The two ends repeat what is
+// lost, so a step survives their restarts.
 package step
 
 import "github.com/rowelhq/rowel/core/wire"

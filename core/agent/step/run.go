@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -201,15 +202,19 @@ func (r *run) hear(from *member, body *wire.StepBody) {
 // tend keeps the links alive, reports usage and failed tasks, and says once when a node stops answering.
 // A cancelled step does not wait for such a node.
 func (r *run) tend(now time.Time) {
+	timeout := killTimeout
+	if len(r.members) >= direct.FanOut { // the silent node may be one that forwards
+		timeout += direct.FailoverTime
+	}
 	r.mu.Lock()
-	killed := !r.killAt.IsZero() && now.Sub(r.killAt) >= killTimeout
+	killed := !r.killAt.IsZero() && now.Sub(r.killAt) >= timeout
 	r.mu.Unlock()
 	for _, m := range r.members {
 		if m.link == nil || closed(m.over) && m.link.Flushed() {
 			continue
 		}
 		m.link.Tend(now)
-		if killed && !m.link.Flushed() && m.link.SilentSince(now.Add(-killTimeout)) {
+		if killed && !m.link.Flushed() && m.link.SilentSince(now.Add(-timeout)) {
 			r.giveUp(m, "step "+r.name()+" was cancelled, and node "+m.node+" does not respond")
 		}
 		was := m.silent

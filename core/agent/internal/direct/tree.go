@@ -1,0 +1,141 @@
+package direct
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// FanOut is how many nodes a caller reaches directly, and how many each of them forwards to.
+	FanOut = 16
+
+	// FailoverTime is the longest time until a Tree bypasses a node that has stopped forwarding.
+	FailoverTime = (missedProbes + 1) * treeProbeInterval
+
+	treeProbeInterval = 2 * time.Second
+	missedProbes      = 2
+)
+
+// Tree chooses the agents that forward the messages of one caller. Nodes take their places in the order of their first
+// message, level by level. Once there are more than FanOut, the tree probes every node along its path. A node that
+// does not answer is bypassed for good: the caller then reaches it and its children directly.
+type Tree struct {
+	probe func(node string, via []string)
+
+	mu       sync.Mutex
+	branches []branch       // guarded by mu, like all below
+	index    map[string]int // of branches, by node
+	timer    *time.Timer    // nil: no node is forwarded to
+	closed   bool
+}
+
+type branch struct {
+	node     string
+	missed   int // probes since its last answer
+	bypassed bool
+}
+
+// NewTree returns an empty tree, which the caller must close. probe sends a probe along a path and must not block.
+func NewTree(probe func(node string, via []string)) *Tree {
+	return &Tree{probe: probe, index: map[string]int{}}
+}
+
+// Close ends the probes.
+func (t *Tree) Close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closed = true
+}
+
+// parent returns a negative number for the nodes of the first level.
+func parent(i int) int { return i/FanOut - 1 }
+
+// Via returns the nodes that forward between the caller and a node, beginning at the caller. It adds an unknown node,
+// whose agent must support forwarding.
+func (t *Tree) Via(node string) []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i, known := t.index[node]
+	if !known {
+		i = len(t.branches)
+		t.index[node], t.branches = i, append(t.branches, branch{node: node})
+		if i == FanOut {
+			t.timer = time.AfterFunc(treeProbeInterval, t.probeAll)
+		}
+	}
+	return t.via(i)
+}
+
+func (t *Tree) via(i int) (via []string) {
+	if t.branches[i].bypassed {
+		return nil
+	}
+	for i = parent(i); i >= 0 && !t.branches[i].bypassed; i = parent(i) {
+		via = append(via, t.branches[i].node)
+	}
+	slices.Reverse(via)
+	return via
+}
+
+// Allows reports whether the tree has, or may have had, this path to a node.
+func (t *Tree) Allows(node string, via []string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i, known := t.index[node]
+	for _, forwarder := range slices.Backward(via) {
+		if i = parent(i); i < 0 || t.branches[i].node != forwarder {
+			return false
+		}
+	}
+	return known
+}
+
+// Report takes the answer to a probe, or with broken a forwarder's notice that it cannot reach the next node.
+func (t *Tree) Report(node string, via []string, broken bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch i, known := t.index[node]; {
+	case !known || !slices.Equal(via, t.via(i)): // about an earlier path
+	case broken:
+		t.branches[i].bypassed = true
+	default:
+		t.branches[i].missed = 0
+	}
+}
+
+// probeAll counts rounds instead of time, so that a caller that was stopped bypasses nothing when it continues.
+func (t *Tree) probeAll() {
+	t.mu.Lock()
+	if t.closed {
+		t.mu.Unlock()
+		return
+	}
+	t.bypassSilent()
+	nodes, paths := make([]string, len(t.branches)), make([][]string, len(t.branches))
+	for i := range t.branches {
+		t.branches[i].missed++
+		nodes[i], paths[i] = t.branches[i].node, t.via(i)
+	}
+	t.timer.Reset(treeProbeInterval)
+	t.mu.Unlock()
+	for i, node := range nodes {
+		t.probe(node, paths[i])
+	}
+}
+
+// bypassSilent bypasses the first silent node of each path, and gives those below it time to answer on their new paths.
+func (t *Tree) bypassSilent() {
+	moved := make([]bool, len(t.branches))
+	for i := range t.branches {
+		b, above := &t.branches[i], parent(i)
+		switch {
+		case b.bypassed:
+		case above >= 0 && moved[above]:
+			moved[i], b.missed = true, 0
+		case above >= 0 && !t.branches[above].bypassed && t.branches[above].missed > 0: // the fault may be further up
+		case b.missed >= missedProbes:
+			moved[i], b.bypassed = true, true
+		}
+	}
+}

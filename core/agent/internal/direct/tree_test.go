@@ -1,0 +1,91 @@
+package direct
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// probedTree returns a tree of nodes "0", "1" and so on. A probe is answered unless lost says otherwise.
+func probedTree(t *testing.T, nodes int, lost func(path []string) bool) (tree *Tree) {
+	tree = NewTree(func(node string, via []string) {
+		if !lost(append(slices.Clone(via), node)) {
+			tree.Report(node, via, false)
+		}
+	})
+	t.Cleanup(tree.Close)
+	for i := range nodes {
+		tree.Via(fmt.Sprint(i))
+	}
+	return tree
+}
+
+// links counts the nodes that each node, or with "" the caller, sends to.
+func links(tree *Tree, nodes int) map[string]int {
+	counts := map[string]int{}
+	for i := range nodes {
+		via := append([]string{""}, tree.Via(fmt.Sprint(i))...)
+		counts[via[len(via)-1]]++
+	}
+	return counts
+}
+
+func elapse(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
+func TestNarrowTreeIsAStarWithoutProbes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tree := probedTree(t, FanOut, func([]string) bool { t.Error("probed"); return true })
+		elapse(time.Minute)
+		if counts := links(tree, FanOut); counts[""] != FanOut {
+			t.Errorf("links: %v", counts)
+		}
+	})
+}
+
+func TestTreeBypassesOnlyTheSilentNode(t *testing.T) {
+	const nodes = 4096
+	for silent, wantDirect := range map[string]int{"none": FanOut, "0": 2 * FanOut, "16": 2*FanOut + 1, "4000": FanOut + 1} {
+		synctest.Test(t, func(t *testing.T) {
+			tree := probedTree(t, nodes, func(path []string) bool { return slices.Contains(path, silent) })
+			for _, wait := range []time.Duration{FailoverTime, 3 * FailoverTime} {
+				elapse(wait)
+				counts := links(tree, nodes)
+				if counts[""] != wantDirect || counts[silent] != 0 {
+					t.Errorf("%s is silent: the caller has %d links, want %d; it has %d", silent, counts[""], wantDirect, counts[silent])
+				}
+				for node, count := range counts {
+					if node != "" && count > FanOut {
+						t.Errorf("node %s forwards to %d nodes", node, count)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestTreeAllowsOnlyANodesAncestors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tree := probedTree(t, 300, func([]string) bool { return false })
+		for _, tc := range []struct {
+			node string
+			via  []string
+			want bool
+		}{
+			{"272", []string{"0", "16"}, true},
+			{"272", []string{"16"}, true},
+			{"272", []string{"1", "16"}, false},
+			{"272", []string{"0"}, false},
+			{"3", []string{"0"}, false},
+			{"300", []string{"0", "17"}, false},
+		} {
+			if got := tree.Allows(tc.node, tc.via); got != tc.want {
+				t.Errorf("%s via %v: allowed is %v", tc.node, tc.via, got)
+			}
+		}
+	})
+}
