@@ -129,8 +129,8 @@ func (r *relay) hopOnPath(j *linkedJob, m *wire.StepMessage) hop {
 	}
 }
 
-// detour takes a packet for which there is no link to the next node. The leader relays those of this node. The sender
-// of another is told, unless it repeats the packet anyway and its tree finds out whether the fault lasts.
+// detour takes a packet for which there is no link to the next node. The leader relays those of this node. Of the
+// others, a host's agent is told of each, and a caller of its first, since its probes find any later fault.
 func (r *relay) detour(p *frame.Packet) {
 	m, path := p.Header, p.Header.GetPath()
 	forwarded := slices.Contains(path.GetVia(), r.node)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -54,17 +55,20 @@ func NewHost(way Way, logger hclog.Logger) *Host {
 func (h *Host) Run(ctx context.Context) uint32 {
 	ticker := time.NewTicker(hostBeat)
 	defer ticker.Stop()
+	soon := retry.New(steplink.Beat/10, hostBeat, retry.NoJitter) // on a busy node, the callers' answers take long
 	for stopping := ctx.Done(); ; {
 		select {
 		case code := <-h.over:
 			return code
 		case <-stopping:
 			stopping = nil
-			ticker.Reset(steplink.Beat / 10)
 		case <-ticker.C:
 		}
 		if busy := h.tend(time.Now(), stopping == nil); !busy && stopping == nil {
 			return core.ExitOK
+		}
+		if stopping == nil {
+			ticker.Reset(soon.Next())
 		}
 	}
 }

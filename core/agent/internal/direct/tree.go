@@ -10,11 +10,16 @@ const (
 	// FanOut is how many nodes a caller reaches directly, and how many each of them forwards to.
 	FanOut = 16
 
-	// FailoverTime is the longest time until a Tree bypasses a node that has stopped forwarding.
+	// FailoverTime is the longest time until a Tree bypasses a node that has stopped forwarding, if that is
+	// the only fault.
 	FailoverTime = (missedProbes + 1) * treeProbeInterval
 
 	treeProbeInterval = 2 * time.Second
 	missedProbes      = 2
+
+	// When many answers are late at once, the cause is more likely load than as many faults, and new links would add to it.
+	missedWhenCongested = 15
+	congestionRounds    = 3 // for which the tree stays patient afterwards
 )
 
 // Tree chooses the agents that forward the messages of one caller. Nodes take their places in the order of their first
@@ -23,16 +28,18 @@ const (
 type Tree struct {
 	probe func(node string, via []string)
 
-	mu       sync.Mutex
-	branches []branch       // guarded by mu, like all below
-	index    map[string]int // of branches, by node
-	timer    *time.Timer    // nil: no node is forwarded to
-	closed   bool
+	mu        sync.Mutex
+	branches  []branch       // guarded by mu, like all below
+	index     map[string]int // of branches, by node
+	timer     *time.Timer    // nil: no node is forwarded to
+	closed    bool
+	congested int // rounds for which missedWhenCongested applies
 }
 
 type branch struct {
 	node     string
 	missed   int // probes since its last answer
+	brokenAt int // 1 + missed at the first notice of a broken path since then; 0: none
 	bypassed bool
 }
 
@@ -95,12 +102,17 @@ func (t *Tree) Allows(node string, via []string) bool {
 func (t *Tree) Report(node string, via []string, broken bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch i, known := t.index[node]; {
-	case !known || !slices.Equal(via, t.via(i)): // about an earlier path
-	case broken:
-		t.branches[i].bypassed = true
-	default:
-		t.branches[i].missed = 0
+	i, known := t.index[node]
+	if !known || !slices.Equal(via, t.via(i)) { // it is about an earlier path
+		return
+	}
+	switch b := &t.branches[i]; {
+	case !broken:
+		b.missed, b.brokenAt = 0, 0
+	case b.brokenAt == 0: // the link may only be slow to come up
+		b.brokenAt = b.missed + 1
+	case b.missed >= max(missedProbes, b.brokenAt):
+		b.bypassed = true
 	}
 }
 
@@ -124,17 +136,41 @@ func (t *Tree) probeAll() {
 	}
 }
 
+// suspect reports whether a node has missed a probe that the node before it on its path has answered.
+func (t *Tree) suspect(i int) bool {
+	above := parent(i)
+	return !t.branches[i].bypassed && t.branches[i].missed > 0 &&
+		(above < 0 || t.branches[above].bypassed || t.branches[above].missed == 0)
+}
+
+// patience returns after how many missed probes a node is bypassed in this round.
+func (t *Tree) patience() int {
+	suspects, answered := 0, 0
+	for i, b := range t.branches {
+		if t.suspect(i) {
+			suspects++
+		} else if b.missed == 0 {
+			answered++
+		}
+	}
+	if t.congested = max(0, t.congested-1); suspects > max(2, answered/16) {
+		t.congested = congestionRounds
+	}
+	if t.congested > 0 {
+		return missedWhenCongested
+	}
+	return missedProbes
+}
+
 // bypassSilent bypasses the first silent node of each path, and gives those below it time to answer on their new paths.
 func (t *Tree) bypassSilent() {
-	moved := make([]bool, len(t.branches))
+	moved, patience := make([]bool, len(t.branches)), t.patience()
 	for i := range t.branches {
-		b, above := &t.branches[i], parent(i)
-		switch {
+		switch b, above := &t.branches[i], parent(i); {
 		case b.bypassed:
 		case above >= 0 && moved[above]:
-			moved[i], b.missed = true, 0
-		case above >= 0 && !t.branches[above].bypassed && t.branches[above].missed > 0: // the fault may be further up
-		case b.missed >= missedProbes:
+			moved[i], b.missed, b.brokenAt = true, 0, 0
+		case t.suspect(i) && b.missed >= patience:
 			moved[i], b.bypassed = true, true
 		}
 	}

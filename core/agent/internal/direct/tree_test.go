@@ -68,6 +68,27 @@ func TestTreeBypassesOnlyTheSilentNode(t *testing.T) {
 	}
 }
 
+func TestTreeWaitsLongerWhenManyNodesAreSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nodes = 256
+		tree := probedTree(t, nodes, func(path []string) bool { return len(path) > 1 })
+		broken := func() { tree.Report("100", tree.Via("100"), true) }
+		broken()
+		broken()
+		for _, want := range []int{FanOut, FanOut + 1} {
+			elapse(FailoverTime)
+			if got := links(tree, nodes)[""]; got != want {
+				t.Errorf("the caller has %d links, want %d", got, want)
+			}
+			broken()
+		}
+		elapse(missedWhenCongested * treeProbeInterval)
+		if got := links(tree, nodes)[""]; got != nodes {
+			t.Errorf("in the end the caller has %d links, want %d", got, nodes)
+		}
+	})
+}
+
 func TestTreeAllowsOnlyANodesAncestors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tree := probedTree(t, 300, func([]string) bool { return false })
