@@ -73,6 +73,11 @@ func startRowel(base system, binary, name string, port int) (*system, error) {
 	if err := c.await("", "squeue", "-h"); err != nil { // hundreds of starting agents would delay the election
 		return nil, err
 	}
+	if c.nodes > nodes {
+		if err := c.favourControllers(); err != nil {
+			return nil, err
+		}
+	}
 	for i := range c.nodes {
 		if _, err := c.start("agent", fmt.Sprint("n", i), c.agentConfig(i)); err != nil {
 			return nil, err

@@ -130,21 +130,26 @@ func measureWide(dir string, isSlurm bool, size int, rows []wideRow, o options) 
 	return s, runShell(s.system, o)
 }
 
-// prepare waits for a first small job, and measures the idle system for a while. Controllers get a high
-// priority, in place of machines of their own: among hundreds of busy nodes on few cores they would miss heartbeats.
-func (s *wideSystem) prepare(window time.Duration) error {
-	observer := *s.system
-	observer.cgroup, s.observer = nil, &observer
+// favourControllers gives controllers a high priority, in place of machines of their own: among hundreds of busy nodes
+// on few cores they would miss heartbeats.
+func (s *system) favourControllers() error {
 	controllers, err := s.controllers()
-	if err != nil {
-		return err
-	}
 	for _, pid := range slices.Concat(controllers...) {
 		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 		for _, thread := range threads {
 			id, _ := strconv.Atoi(thread.Name())
 			_ = syscall.Setpriority(syscall.PRIO_PROCESS, id, -20) // it may have exited
 		}
+	}
+	return err
+}
+
+// prepare waits for a first small job, and measures the idle system for a while.
+func (s *wideSystem) prepare(window time.Duration) error {
+	observer := *s.system
+	observer.cgroup, s.observer = nil, &observer
+	if err := s.favourControllers(); err != nil {
+		return err
 	}
 	if _, err := s.output("srun", "true"); err != nil {
 		return err
