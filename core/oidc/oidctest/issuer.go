@@ -27,7 +27,7 @@ type Issuer struct {
 	Down  atomic.Bool
 
 	t    testing.TB
-	used sync.Map // refresh tokens
+	used *sync.Map // refresh tokens
 }
 
 // New starts an Issuer.
@@ -37,7 +37,7 @@ func New(t testing.TB) *Issuer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := &Issuer{t: t, Key: key}
+	i := &Issuer{t: t, Key: key, used: new(sync.Map)}
 	answers := map[string]func() any{
 		"/.well-known/openid-configuration": func() any {
 			return map[string]any{
