@@ -59,7 +59,6 @@ func runAgent(c *cli.Context) error {
 	if c.Bool("reset") {
 		return resetAgent(c, loaded)
 	}
-	relaxTimers()
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
 	logger := newLogger(loaded, c.App.ErrWriter)
