@@ -214,6 +214,8 @@ func (s *wideSystem) exchange() (wall, cpu float64, _ error) {
 // cancel starts a job, counts the connections while all its tasks run, and times scancel until the nodes are idle.
 func (s *wideSystem) cancel() (wall, cpu float64, _ error) {
 	srun := s.command("srun", s.everyNode(), "sh", "-c", "echo $SLURM_JOB_ID; exec sleep 600")
+	complaints := new(strings.Builder)
+	srun.Stderr = complaints
 	out, err := srun.StdoutPipe()
 	if err == nil {
 		err = srun.Start()
@@ -224,7 +226,9 @@ func (s *wideSystem) cancel() (wall, cpu float64, _ error) {
 	var job string
 	for lines, started := bufio.NewScanner(out), 0; started < s.nodes; started++ {
 		if !lines.Scan() {
-			return 0, 0, fmt.Errorf("%s: only %d of %d tasks started: %v", s.title, started, s.nodes, srun.Wait())
+			err := srun.Wait()
+			logs, _ := s.output("/bin/sh", "-c", `grep 'WARN\|ERROR' ./*.log | sort -t: -k2 | head -n 40`)
+			return 0, 0, fmt.Errorf("%s: only %d of %d tasks started: %v\n%.2000s%s", s.title, started, s.nodes, err, complaints, logs)
 		}
 		job = lines.Text()
 	}
