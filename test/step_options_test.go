@@ -68,6 +68,7 @@ var stepCases = []stepCase{
 	},
 	{"time", `srun -t0:01 sleep 60 2>e; echo $?; grep -c 'CANCELLED AT .* DUE TO TIME LIMIT' e`, "143 1"},
 	{"job-name", `show SLURM_JOB_NAME -n1 -J other`, "other"},
+	{"export", `unset GOMAXPROCS; show GOMAXPROCS -N2 -n2; GOMAXPROCS=7 show GOMAXPROCS -N2 -n2`, "unset unset 7 7"},
 	{"chdir", `srun -wn2 -n1 -D /dev pwd`, "/dev"},
 	{
 		"output error open-mode",

@@ -89,7 +89,7 @@ func (r *relay) choosePath(j *linkedJob, m *wire.StepMessage, to string) bool {
 		via = path.via
 	} else if caller := r.ends[endName{j.attempt, m.GetCaller()}]; caller != nil && m.GetCaller() != "" &&
 		caller.uid == j.job.Spec.UID && j.peer(to).GetForwards() {
-		via = r.treeOf(caller, j.attempt.Message(), m.GetCaller()).Via(to)
+		via = r.treeOf(caller, j.attempt.Message(), m.GetCaller()).Via(to, m.GetNumber())
 	}
 	if len(via) > 0 && !m.GetManager() {
 		m.Path = &wire.StepPath{Via: via}

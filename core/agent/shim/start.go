@@ -13,7 +13,6 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
-	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 )
 
 // prepare finds out all that the job's first process needs. The command's files are open,
@@ -76,7 +75,7 @@ func (j *job) start(c command) (*process, error) {
 		return nil, nil
 	}
 	if j.order.GetHost() {
-		c.slack = spawn.HostSlack
+		c = asHost(c)
 	}
 	j.family.takeUsage() // that of hooks is not the job's
 	p, err := startProcess(j.family, withMemoryLimits(c))

@@ -17,6 +17,12 @@ type host struct {
 
 func (h *host) runs() bool { return h.ended != nil && len(h.ended) == 0 }
 
+// asHost makes the Go runtime of a host cheaper to start and quieter beside the job's tasks. See step.NewHost.
+func asHost(c command) command {
+	c.slack, c.environment = spawn.HostSlack, append([]string{spawn.OneThread}, c.environment...)
+	return c
+}
+
 // startHost starts the host as soon as the job's first process runs.
 func (j *job) startHost() {
 	j.mu.Lock()
@@ -40,8 +46,7 @@ func (j *job) launchHost() {
 	if err == nil {
 		defer null.Close()
 		c.path, c.argv, c.stdin, c.stdout, c.stderr = argv[0], argv, null, null, null
-		c.slack = spawn.HostSlack
-		j.host.pid, j.host.ended, err = j.family.start(c)
+		j.host.pid, j.host.ended, err = j.family.start(asHost(c))
 	}
 	if err != nil {
 		j.logger.Error("step host not started", "job", j.attempt, "error", err)

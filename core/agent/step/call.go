@@ -103,7 +103,7 @@ func (c *Call) Run(ctx context.Context) (exitCode int, err error) {
 	if err = r.start(ctx); err == nil {
 		err = r.attend(ctx)
 	}
-	result, exitCode, err := r.finish(err)
+	result, exitCode, err := r.finish(ctx, err)
 	manager.finish(ctx, result)
 	return exitCode, err
 }

@@ -268,7 +268,7 @@ func (w *DirectWay) Post(m *wire.StepMessage) {
 	w.links.mu.Unlock()
 	var via []string
 	if forwards {
-		via = w.tree.Via(node)
+		via = w.tree.Via(node, m.GetNumber())
 	}
 	if m.GetManager() { // it takes its place in the tree, which is the first
 		via = nil

@@ -26,8 +26,9 @@ func NewHold(way Way, job *core.Job, name string) *Hold {
 	h := &Hold{&holdState{
 		links: map[string]*steplink.Link{}, refused: make(chan string, 1), notices: make(chan string, steplink.Window),
 	}}
+	links := steplink.NewGroup(len(job.Placements))
 	for _, on := range job.Placements {
-		l := steplink.New(way, &wire.StepMessage{Job: uint64(job.ID), Attempt: job.Attempt, Node: on.Node, Caller: name})
+		l := links.New(way, &wire.StepMessage{Job: uint64(job.ID), Attempt: job.Attempt, Node: on.Node, Caller: name})
 		l.Send(&wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{}}})
 		h.links[on.Node] = l
 	}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"maps"
 	"os"
+	"runtime"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
@@ -43,7 +45,11 @@ type guest struct {
 }
 
 // NewHost returns a host that answers over a way. Whoever reads that hands it what comes.
+// The process may have been started with spawn.OneThread, which lasts until a step has several tasks here.
 func NewHost(way Way, logger hclog.Logger) *Host {
+	if environment := os.Environ(); len(environment) > 0 && environment[0] == spawn.OneThread {
+		_ = os.Unsetenv("GOMAXPROCS") // fails only for an invalid name
+	}
 	return &Host{
 		way: way, logger: logger, over: make(chan uint32, 1), guests: map[string]*guest{},
 		notices: make(chan *wire.StepBody, steplink.Window),
@@ -229,6 +235,9 @@ func (g *guest) start(order *wire.StartTasks) {
 	if err == nil {
 		if n := order.GetStep().GetWindowBytes(); n > 0 {
 			g.link.SetWindowBytes(int(n))
+		}
+		if order.GetCount() > 1 {
+			runtime.SetDefaultGOMAXPROCS()
 		}
 		order.Environment = placedHere(order.GetEnvironment(), os.Environ())
 		g.crew = newCrew(order, g.tell)

@@ -242,12 +242,13 @@ func (r *run) print(format string, values ...any) {
 	r.inbox.add(func() { r.outputs[0].print(format, values...) })
 }
 
-// part waits a moment for the hosts of a failed step to confirm what they were told.
-func (r *run) part() {
-	ctx, cancel := context.WithTimeout(context.Background(), partPatience)
+// part waits a moment for the hosts of a failed step to confirm what they were told. No answer can arrive once
+// ctx is done, since the way ends with it.
+func (r *run) part(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, partPatience)
 	defer cancel()
 	for _, m := range r.members {
-		if m.link != nil {
+		if m.link != nil && !closed(m.over) { // otherwise its host may have exited
 			m.link.AwaitFlushed(ctx.Done())
 		}
 	}

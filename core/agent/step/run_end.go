@@ -2,6 +2,7 @@ package step
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -251,13 +252,13 @@ func (r *run) resultOf(members []*member, err error) (result *wire.StepResult, e
 }
 
 // finish closes the step's output, and returns how it ended. With an error, it first ends the tasks that are left.
-func (r *run) finish(err error) (result *wire.StepResult, exitCode int, _ error) {
+func (r *run) finish(ctx context.Context, err error) (result *wire.StepResult, exitCode int, _ error) {
 	if err != nil {
 		r.mu.Lock()
 		r.cancelled = true // srun reports the error itself
 		r.mu.Unlock()
 		r.cancel(0, "")
-		r.part()
+		r.part(ctx)
 	}
 	r.mu.Lock()
 	if r.firstExit != nil {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
@@ -173,6 +174,7 @@ func (r *run) taskOptions(part *Call, first *wire.StepNode) *wire.TaskOptions {
 func (r *run) launch(orders []*wire.StartTasks) error {
 	c := r.call
 	var local *member
+	links := steplink.NewGroup(len(orders))
 	for i, order := range orders {
 		node := r.grant.GetNodes()[i]
 		m := &member{
@@ -189,7 +191,11 @@ func (r *run) launch(orders []*wire.StartTasks) error {
 			m.crew.synchronous = true
 			m.crew.mu.Lock() // until its tasks exist, so that no message for them is lost
 		} else {
-			m.link = steplink.New(c.Way, c.address(m.node))
+			if r.manager == nil {
+				order.Step = nil // an older controller refuses it
+			}
+			m.link = links.New(c.Way, c.address(m.node))
+			m.link.Begin(&wire.StepBody{Kind: &wire.StepBody_Start{Start: order}})
 		}
 		r.members, r.byNode[m.node] = append(r.members, m), m
 	}
@@ -197,12 +203,9 @@ func (r *run) launch(orders []*wire.StartTasks) error {
 	c.mu.Lock()
 	c.running = r
 	c.mu.Unlock()
-	for i, m := range r.members {
+	for _, m := range r.members {
 		if m.link != nil {
-			if r.manager == nil {
-				orders[i].Step = nil // an older controller refuses it
-			}
-			m.link.Send(&wire.StepBody{Kind: &wire.StepBody_Start{Start: orders[i]}})
+			m.link.Tend(time.Now())
 		}
 	}
 	if local != nil {

@@ -3,6 +3,7 @@ package step
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -77,6 +79,58 @@ func sorted(text string) []string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	slices.Sort(lines)
 	return lines
+}
+
+// stallingWay calls stall during its first message, as if the caller had no CPU time.
+type stallingWay struct {
+	Way
+	once  atomic.Bool
+	stall func()
+}
+
+func (w *stallingWay) Post(m *wire.StepMessage) {
+	if !w.once.Swap(true) {
+		w.stall()
+	}
+	w.Way.Post(m)
+}
+
+func TestNothingOvertakesTheStartOnALaterNode(t *testing.T) {
+	for name, meanwhile := range map[string]func(*member){
+		"a keepalive": func(m *member) { m.link.Tend(time.Now().Add(steplink.Keepalive)) },
+		"a signal":    func(m *member) { m.sendInput(&wire.TaskInput{Signal: int32(unix.SIGCONT)}) },
+	} {
+		call, _ := shell("true", 1, 1)
+		call.Way = &stallingWay{Way: newAir(t, 0, call, "n1", "n2"), stall: func() {
+			_, r := call.state()
+			meanwhile(r.members[1])
+		}}
+		if code, err := call.Run(t.Context()); err != nil || code != 0 {
+			t.Errorf("after %s: exit code %d, %v", name, code, err)
+		}
+	}
+}
+
+// endingWay loses all messages, and ends its call at the first.
+type endingWay struct {
+	Way
+	end func()
+}
+
+func (w endingWay) Post(*wire.StepMessage) { w.end() }
+
+func TestCallAwaitsNoConfirmationAfterItsContextEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		call, _ := shell("true", 1, 1)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		call.Way = endingWay{end: cancel}
+		began := time.Now()
+		if _, err := call.Run(ctx); !errors.Is(err, context.Canceled) || time.Since(began) != 0 {
+			t.Errorf("after %v: %v", time.Since(began), err)
+		}
+		time.Sleep(defaultKillWait)
+	})
 }
 
 func TestTasksRunOnAllNodesOverAWayThatLosesMessages(t *testing.T) {

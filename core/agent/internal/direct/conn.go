@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
@@ -38,13 +40,11 @@ func Dial(ctx context.Context, id *Identity, peer *wire.StepPeer, job *wire.Runn
 	}
 	ctx, cancel := context.WithTimeout(ctx, setupTimeout)
 	defer cancel()
-	late := time.AfterFunc(connectPatience, slow)
-	defer late.Stop()
-	tcp, err := (&net.Dialer{}).DialContext(ctx, "tcp", peer.GetAddress())
+	tcp, err := connect(ctx, peer.GetAddress(), slow)
 	if err != nil {
 		return nil, err
 	}
-	late.Reset(handshakePatience)
+	defer time.AfterFunc(handshakePatience, slow).Stop()
 	config := id.config()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		key, err := peerKey(state)
@@ -70,6 +70,30 @@ func Dial(ctx context.Context, id *Identity, peer *wire.StepPeer, job *wire.Runn
 		return nil, fmt.Errorf("link to %s: %w", peer.GetAddress(), err)
 	}
 	return c, nil
+}
+
+// connect calls slow if the kernel has no connection after connectPatience. On a busy node it may have one although
+// this process has not run since, and the relay would be no faster.
+func connect(ctx context.Context, address string, slow func()) (net.Conn, error) {
+	var socket atomic.Pointer[syscall.RawConn]
+	dialer := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
+		socket.Store(&raw)
+		return nil
+	}}
+	defer time.AfterFunc(connectPatience, func() {
+		if raw := socket.Load(); raw == nil || !isConnected(*raw) {
+			slow()
+		}
+	}).Stop()
+	return dialer.DialContext(ctx, "tcp", address)
+}
+
+func isConnected(socket syscall.RawConn) (connected bool) {
+	_ = socket.Control(func(fd uintptr) { // fails only if the socket is closed
+		_, err := syscall.Getpeername(int(fd))
+		connected = err == nil
+	})
+	return connected
 }
 
 // Run sends the packets of out and passes received ones to each, until the link fails or ctx is done. It closes the

@@ -16,6 +16,7 @@ const (
 
 	treeProbeInterval = 2 * time.Second
 	missedProbes      = 2
+	quietRounds       = 8 // between the probes of a node that forwards nothing and gives no cause for doubt
 
 	// When many answers are late at once, the cause is more likely load than as many faults, and new links would add to it.
 	missedWhenCongested = 15
@@ -23,8 +24,9 @@ const (
 )
 
 // Tree chooses the agents that forward the messages of one caller. Nodes take their places in the order of their first
-// message, level by level. Once there are more than FanOut, the tree probes every node along its path. A node that
-// does not answer is bypassed for good: the caller then reaches it and its children directly.
+// message, level by level. Once there are more than FanOut, the tree probes nodes along their paths: forwarders in
+// every round, and the others if a message had to be repeated, or else rarely. A node that does not answer is
+// bypassed for good: the caller then reaches it and its children directly.
 type Tree struct {
 	probe func(node string, via []string)
 
@@ -34,6 +36,7 @@ type Tree struct {
 	timer     *time.Timer    // nil: no node is forwarded to
 	closed    bool
 	congested int // rounds for which missedWhenCongested applies
+	round     int
 }
 
 type branch struct {
@@ -41,6 +44,9 @@ type branch struct {
 	missed   int // probes since its last answer
 	brokenAt int // 1 + missed at the first notice of a broken path since then; 0: none
 	bypassed bool
+	sent     uint64 // the highest number of a message to it
+	doubted  bool   // it is to be probed in the next round
+	probed   bool   // in the last round
 }
 
 // NewTree returns an empty tree, which the caller must close. probe sends a probe along a path and must not block.
@@ -58,9 +64,9 @@ func (t *Tree) Close() {
 // parent returns a negative number for the nodes of the first level.
 func parent(i int) int { return i/FanOut - 1 }
 
-// Via returns the nodes that forward between the caller and a node, beginning at the caller. It adds an unknown node,
-// whose agent must support forwarding.
-func (t *Tree) Via(node string) []string {
+// Via returns the nodes that forward a message from the caller to a node, beginning at the caller. number is the
+// message's, or 0. It adds an unknown node, whose agent must support forwarding.
+func (t *Tree) Via(node string, number uint64) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	i, known := t.index[node]
@@ -71,6 +77,9 @@ func (t *Tree) Via(node string) []string {
 			t.timer = time.AfterFunc(treeProbeInterval, t.probeAll)
 		}
 	}
+	b := &t.branches[i]
+	b.doubted = b.doubted || number != 0 && number <= b.sent
+	b.sent = max(b.sent, number)
 	return t.via(i)
 }
 
@@ -110,7 +119,7 @@ func (t *Tree) Report(node string, via []string, broken bool) {
 	case !broken:
 		b.missed, b.brokenAt = 0, 0
 	case b.brokenAt == 0: // the link may only be slow to come up
-		b.brokenAt = b.missed + 1
+		b.brokenAt, b.doubted = b.missed+1, true
 	case b.missed >= max(missedProbes, b.brokenAt):
 		b.bypassed = true
 	}
@@ -124,10 +133,16 @@ func (t *Tree) probeAll() {
 		return
 	}
 	t.bypassSilent()
-	nodes, paths := make([]string, len(t.branches)), make([][]string, len(t.branches))
+	t.round++
+	var nodes []string
+	var paths [][]string
 	for i := range t.branches {
-		t.branches[i].missed++
-		nodes[i], paths[i] = t.branches[i].node, t.via(i)
+		b, forwards := &t.branches[i], i <= parent(len(t.branches)-1)
+		b.probed = forwards || b.doubted || b.missed > 0 || (i+t.round)%quietRounds == 0
+		if b.probed {
+			b.missed, b.doubted = b.missed+1, false
+			nodes, paths = append(nodes, b.node), append(paths, t.via(i))
+		}
 	}
 	t.timer.Reset(treeProbeInterval)
 	t.mu.Unlock()
@@ -149,7 +164,7 @@ func (t *Tree) patience() int {
 	for i, b := range t.branches {
 		if t.suspect(i) {
 			suspects++
-		} else if b.missed == 0 {
+		} else if b.probed && b.missed == 0 {
 			answered++
 		}
 	}
@@ -169,7 +184,7 @@ func (t *Tree) bypassSilent() {
 		switch b, above := &t.branches[i], parent(i); {
 		case b.bypassed:
 		case above >= 0 && moved[above]:
-			moved[i], b.missed, b.brokenAt = true, 0, 0
+			moved[i], b.missed, b.brokenAt, b.doubted = true, 0, 0, true // the probe shows it the new path
 		case t.suspect(i) && b.missed >= patience:
 			moved[i], b.bypassed = true, true
 		}

@@ -17,7 +17,7 @@ func probedTree(t *testing.T, nodes int, lost func(path []string) bool) (tree *T
 	})
 	t.Cleanup(tree.Close)
 	for i := range nodes {
-		tree.Via(fmt.Sprint(i))
+		tree.Via(fmt.Sprint(i), 1)
 	}
 	return tree
 }
@@ -26,7 +26,7 @@ func probedTree(t *testing.T, nodes int, lost func(path []string) bool) (tree *T
 func links(tree *Tree, nodes int) map[string]int {
 	counts := map[string]int{}
 	for i := range nodes {
-		via := append([]string{""}, tree.Via(fmt.Sprint(i))...)
+		via := append([]string{""}, tree.Via(fmt.Sprint(i), 0)...)
 		counts[via[len(via)-1]]++
 	}
 	return counts
@@ -52,6 +52,9 @@ func TestTreeBypassesOnlyTheSilentNode(t *testing.T) {
 	for silent, wantDirect := range map[string]int{"none": FanOut, "0": 2 * FanOut, "16": 2*FanOut + 1, "4000": FanOut + 1} {
 		synctest.Test(t, func(t *testing.T) {
 			tree := probedTree(t, nodes, func(path []string) bool { return slices.Contains(path, silent) })
+			if silent == "4000" {
+				tree.Via(silent, 1) // it forwards nothing, so only a repeated message has it probed at once
+			}
 			for _, wait := range []time.Duration{FailoverTime, 3 * FailoverTime} {
 				elapse(wait)
 				counts := links(tree, nodes)
@@ -72,7 +75,7 @@ func TestTreeWaitsLongerWhenManyNodesAreSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const nodes = 256
 		tree := probedTree(t, nodes, func(path []string) bool { return len(path) > 1 })
-		broken := func() { tree.Report("100", tree.Via("100"), true) }
+		broken := func() { tree.Report("100", tree.Via("100", 0), true) }
 		broken()
 		broken()
 		for _, want := range []int{FanOut, FanOut + 1} {
@@ -82,9 +85,32 @@ func TestTreeWaitsLongerWhenManyNodesAreSilent(t *testing.T) {
 			}
 			broken()
 		}
-		elapse(missedWhenCongested * treeProbeInterval)
+		elapse((quietRounds + missedWhenCongested) * treeProbeInterval)
 		if got := links(tree, nodes)[""]; got != nodes {
 			t.Errorf("in the end the caller has %d links, want %d", got, nodes)
+		}
+	})
+}
+
+func TestQuietLeavesAreProbedRarelyButRegularly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nodes, forwarders = 256, 15
+		probes := make(chan string, nodes*quietRounds)
+		tree := probedTree(t, nodes, func(path []string) bool { probes <- path[len(path)-1]; return false })
+		tree.Via("200", 2)
+		elapse(quietRounds * treeProbeInterval)
+		counts := map[string]int{}
+		for len(probes) > 0 {
+			counts[<-probes]++
+		}
+		for i := range nodes {
+			want := 1
+			if i < forwarders {
+				want = quietRounds
+			}
+			if got := counts[fmt.Sprint(i)]; got != want {
+				t.Errorf("node %d was probed %d times, want %d", i, got, want)
+			}
 		}
 	})
 }

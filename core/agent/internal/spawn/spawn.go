@@ -42,6 +42,9 @@ type Command struct {
 	Limits      map[int]uint64 // soft limits by RLIMIT_ number, capped at the hard ones
 }
 
+// OneThread is the first variable of a step host. It is not for the tasks.
+const OneThread = "GOMAXPROCS=1"
+
 // Timer slacks in nanoseconds. A step host runs with HostSlack, which spares most wake-ups of the Go runtime's monitor
 // thread. The processes that it starts here get UsualSlack, the kernel's default.
 const (

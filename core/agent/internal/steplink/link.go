@@ -38,6 +38,7 @@ type Transport interface{ Post(*wire.StepMessage) }
 type Link struct {
 	transport Transport
 	address   *wire.StepMessage // copied into every message
+	group     *Group            // nil: none
 
 	mu      sync.Mutex // guards all below
 	changed sync.Cond
@@ -67,7 +68,7 @@ func New(transport Transport, address *wire.StepMessage) *Link {
 	l := &Link{transport: transport, address: address, heardAt: time.Now()}
 	l.changed.L = &l.mu
 	l.out = sender{windowBytes: defaultWindowBytes, backoff: retry.New(firstRepeat, lastRepeat, retry.NoJitter)}
-	l.out.repeat = l.out.backoff.Next()
+	l.out.repeat, l.out.activeAt = l.out.backoff.Next(), l.heardAt
 	return l
 }
 
@@ -90,6 +91,14 @@ func (l *Link) SetWindowBytes(n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.out.windowBytes = n
+}
+
+// Begin queues a caller's first message, which no keepalive or other message may precede. It is sent by the next call
+// of Tend or Send, so the link can be shared before an answer arrives.
+func (l *Link) Begin(body *wire.StepBody) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.out.queue, l.out.bytes = []*wire.StepBody{body}, size(body)
 }
 
 // Send queues a message and never blocks. It does nothing on a closed link.
@@ -200,6 +209,7 @@ func (l *Link) acknowledged(m *wire.StepMessage) {
 	o.queue, o.confirmed = o.queue[n:], m.GetConfirmed()
 	o.backoff.Reset()
 	o.repeat, o.activeAt = o.backoff.Next(), time.Now()
+	l.group.confirmed(o.activeAt)
 	l.postNew()
 	l.changed.Broadcast()
 }
@@ -220,10 +230,13 @@ func (l *Link) Tend(now time.Time) {
 	idle := now.Sub(o.activeAt)
 	switch {
 	case l.closed:
-	case len(o.queue) > 0 && idle >= o.repeat:
+	case o.posted == 0 && len(o.queue) > 0:
+		o.activeAt = now
+		l.postNew()
+	case len(o.queue) > 0 && idle >= o.repeat && (idle >= lastRepeat || !l.group.busy(now)):
 		o.repeat, o.activeAt = o.backoff.Next(), now
 		l.repeat()
-	case len(o.queue) == 0 && idle >= Keepalive:
+	case len(o.queue) == 0 && idle >= Keepalive && (o.posted > 0 || l.address.GetToCaller()): // see postNew
 		l.add(nil)
 	}
 }
