@@ -3,16 +3,26 @@ package pmi
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 )
 
 // encode joins byte strings, each after its length as four big-endian bytes. It is the format of all messages between
 // nodes and to the PMIx helper.
-func encode(fields ...string) []byte {
-	var data []byte
+func encode(fields ...string) []byte { return appendFields(nil, fields...) }
+
+func appendFields(data []byte, fields ...string) []byte {
+	data = slices.Grow(data, encodedSize(fields))
 	for _, field := range fields {
 		data = append(binary.BigEndian.AppendUint32(data, uint32(len(field))), field...)
 	}
 	return data
+}
+
+func encodedSize(fields []string) (size int) {
+	for _, field := range fields {
+		size += 4 + len(field)
+	}
+	return size
 }
 
 func decode(data []byte) ([]string, error) {

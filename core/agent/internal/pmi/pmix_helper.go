@@ -74,10 +74,12 @@ func (h *helper) run(program string, ready chan<- error) error {
 	var output firstBytes
 	command := exec.CommandContext(ctx, program, "serve", pmix.Protocol)
 	// The job's variables are meant for its MPI library, whose libpmix may be another version. hwloc's plugins would
-	// probe GPUs and displays, and its linuxio reads every PCI device. Tasks do not get this topology.
+	// probe GPUs and displays, and its other components every PCI device and CPU. Tasks do not get this topology.
 	command.Env = []string{
 		"HOME=" + dir, "TMPDIR=" + dir, "PMIX_MCA_gds=hash", "PMIX_MCA_psec=native", "HWLOC_PLUGINS_PATH=" + dir,
-		"HWLOC_COMPONENTS=-linuxio",
+		"HWLOC_COMPONENTS=no_os,stop",
+		// libpmix allocates kilobytes for every rank of the step. A thread's arena would grow by a system call for each page.
+		"GLIBC_TUNABLES=glibc.malloc.arena_max=1",
 	}
 	command.Stdout, command.Stderr, command.ExtraFiles = &output, &output, []*os.File{messages, connections}
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -158,7 +160,10 @@ func readMessage(reader io.Reader) ([]string, error) {
 }
 
 // send ignores errors: they mean that the helper has ended, which run reports.
-func (h *helper) send(fields ...string) { _, _ = h.messages.Write(encode(string(encode(fields...)))) }
+func (h *helper) send(fields ...string) {
+	size := binary.BigEndian.AppendUint32(nil, uint32(encodedSize(fields)))
+	_, _ = h.messages.Write(appendFields(size, fields...))
+}
 
 // pass hands a task's connection to libpmix, as the helper's accept function describes.
 func (h *helper) pass(conn *net.TCPConn) error {

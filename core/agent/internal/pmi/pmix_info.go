@@ -4,15 +4,24 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// attributes is a list of PMIx attributes for the helper: key, type and value. The keys are those of the PMIx standard.
-type attributes []string
+// attributes is an encoded list of PMIx attributes for the helper: key, type and value. The keys are those of the PMIx
+// standard.
+type attributes []byte
 
-func (a *attributes) add(key, kind string, value any) { *a = append(*a, key, kind, fmt.Sprint(value)) }
+func (a *attributes) add(key, kind string, value any) {
+	*a = appendFields(*a, key, kind, fmt.Sprint(value))
+}
 
-func (a attributes) String() string { return string(encode(a...)) }
+// addNumber is add for the attributes that every rank has.
+func (a *attributes) addNumber(key, kind string, value int) {
+	*a = appendFields(*a, key, kind, strconv.Itoa(value))
+}
+
+func (a attributes) String() string { return string(a) }
 
 // serverName is the PMIx namespace of the step's helpers.
 func (s Step) serverName() string { return s.name() + ".server" }
@@ -31,6 +40,9 @@ func (s Step) startMessage(dir string) []string {
 	}
 	return message
 }
+
+// processBytes is about the size of one rank's attributes, without its node's name.
+const processBytes = 280
 
 func (s Step) jobAttributes(dir string) attributes {
 	// PMIx numbers a node's ranks in ascending order.
@@ -69,18 +81,20 @@ func (s Step) jobAttributes(dir string) attributes {
 		app.add("pmix.aldr", "rank", apps[number][0])
 		job.add("pmix.app.arr", "array", app)
 	}
+	var process attributes
+	job = slices.Grow(job, size*(processBytes+len(s.Nodes[0])))
 	for node, ranks := range sorted {
 		for localRank, rank := range ranks {
-			var process attributes
-			process.add("pmix.rank", "rank", rank) // must be first
-			process.add("pmix.grank", "rank", rank)
-			process.add("pmix.appnum", "uint32", s.app(rank))
-			process.add("pmix.apprank", "rank", appRank[rank])
-			process.add("pmix.lrank", "uint16", localRank)
-			process.add("pmix.nrank", "uint16", localRank)
-			process.add("pmix.nodeid", "uint32", node)
-			process.add("pmix.hname", "string", s.Nodes[node])
-			job.add("pmix.pdata", "array", process)
+			process = process[:0]
+			process.addNumber("pmix.rank", "rank", int(rank)) // must be first
+			process.addNumber("pmix.grank", "rank", int(rank))
+			process.addNumber("pmix.appnum", "uint32", int(s.app(rank)))
+			process.addNumber("pmix.apprank", "rank", appRank[rank])
+			process.addNumber("pmix.lrank", "uint16", localRank)
+			process.addNumber("pmix.nrank", "uint16", localRank)
+			process.addNumber("pmix.nodeid", "uint32", node)
+			process = appendFields(process, "pmix.hname", "string", s.Nodes[node])
+			job = appendFields(job, "pmix.pdata", "array", string(process))
 		}
 	}
 	return job

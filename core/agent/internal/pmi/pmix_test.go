@@ -175,6 +175,30 @@ func TestPMIxPortIgnoresOtherUsers(t *testing.T) {
 	}
 }
 
+func TestQueryFindsOnlyAnEstablishedSocket(t *testing.T) {
+	listener, err := net.Listen("tcp4", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	conn, err := net.Dial("tcp4", listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, server := conn.LocalAddr().(*net.TCPAddr), conn.RemoteAddr().(*net.TCPAddr)
+	if uid, found := querySocketOwner(server, &net.TCPAddr{IP: client.IP, Port: 1}); found {
+		t.Errorf("a listener counts as a connection of user %d", uid)
+	}
+	uid, found := querySocketOwner(client, server)
+	if _, err := os.Stat("/sys/module/tcp_diag"); err == nil && !found || found && uid != os.Geteuid() {
+		t.Errorf("an own connection belongs to user %d, found: %v", uid, found)
+	}
+	_ = conn.Close()
+	if uid, found := querySocketOwner(client, server); found {
+		t.Errorf("a closed connection belongs to user %d", uid)
+	}
+}
+
 func FuzzSocketOwner(f *testing.F) {
 	local, remote := &net.TCPAddr{IP: net.IPv4(1, 0, 0, 1), Port: 16}, &net.TCPAddr{IP: net.IPv4(1, 0, 0, 1), Port: 32}
 	f.Add("0: 01000001:0010 01000001:0020 01 00000000:00000000 00:00000000 00000000  1000  0 4711")

@@ -222,7 +222,7 @@ static void on_local_data(pmix_status_t status, char *data, size_t size, void *i
 
 /* Start-up */
 
-/* attributes converts a list of keys, each with a type and a value. The result lives as long as the program. */
+/* attributes converts a list of keys, each with a type and a value. */
 static pmix_data_array_t *attributes(field list) {
     pmix_data_array_t *array = allocate(1, sizeof *array);
     for (field rest = list; rest.size; array->size++) next(&rest), next(&rest), next(&rest);
@@ -252,6 +252,15 @@ static pmix_data_array_t *attributes(field list) {
         }
     }
     return array;
+}
+
+/* release frees the arrays within a result of attributes, which take kilobytes for every rank of the step. */
+static void release(pmix_data_array_t *array) {
+    pmix_info_t *all = array->array;
+    for (size_t i = 0; i < array->size; i++)
+        if (all[i].value.type == PMIX_DATA_ARRAY) release(all[i].value.data.darray);
+    free(all);
+    free(array);
 }
 
 /*
@@ -296,6 +305,7 @@ static void start(field message) {
     for (field rest = message; rest.size; local++) next(&rest);
     sem_init(&registered, 0, 0);
     await("register the step", PMIx_server_register_nspace(step, local, job->array, job->size, on_registered, NULL));
+    release(job); /* libpmix has made its copies */
     pmix_proc_t proc = {0};
     while (message.size) {
         proc = task(next(&message));
