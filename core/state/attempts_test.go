@@ -80,9 +80,5 @@ func TestClusterWithControllersOfTheFirstVersionKeepsNoAttempts(t *testing.T) {
 	r.mustStart(r.submit(job(func(s *core.JobSpec) { s.Requeue = true }))[0], "n1")
 	r.accepted(core.MarkNodes{Marks: []core.NodeMark{{Name: "n1", Down: true, Reason: "silent"}}})
 	want(t, "attempts", len(attempts(r)), 0)
-	header, err := newSnapshotReader(bytes.NewReader(snapshot(t, r.Store))).record()
-	if err != nil {
-		t.Fatal(err)
-	}
-	want(t, "version of snapshots", header.GetHeader().GetVersion(), 5)
+	want(t, "version of snapshots", decodedSnapshot(t, r.Store)[0].GetHeader().GetVersion(), 5)
 }

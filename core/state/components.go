@@ -17,10 +17,10 @@ func holdPayload() core.Payload { return core.Payload{Argv: []string{core.HoldCo
 func completeComponents(submissions []core.Submission) {
 	for i := range submissions {
 		s := &submissions[i]
-		terms := *s.Spec.On()
-		if terms.HetSize == 0 {
+		if s.Spec.On().HetSize == 0 {
 			continue
 		}
+		terms := *s.Spec.On()
 		terms.EvenShares, s.Spec.Terms = true, &terms
 		if terms.HetOffset == 0 {
 			continue

@@ -1,9 +1,7 @@
 package state
 
 import (
-	"errors"
 	"fmt"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -29,6 +27,8 @@ func fieldTag(field int) byte {
 type payloadCodec struct {
 	packer  *delta.Packer // nil: payloads share nothing
 	decoder delta.Decoder // of the snapshot that is being read
+
+	checkers [payloadFields]fieldChecker
 
 	hasher  payloadHasher
 	encoded []byte                    // scratch
@@ -77,7 +77,7 @@ func (c *payloadCodec) read(stored *storedPayload, m *wire.StoredPayload, jobs j
 		if err != nil {
 			return err
 		}
-		size, err := checkField(field, content)
+		size, err := c.checkers[field].check(field, content)
 		if err != nil {
 			return err
 		}
@@ -86,23 +86,6 @@ func (c *payloadCodec) read(stored *storedPayload, m *wire.StoredPayload, jobs j
 	}
 	stored.hash, c.encoded = c.hasher.sum(encoded), encoded
 	return nil
-}
-
-// checkField verifies that pack could have written an encoding, and returns the size of its values.
-func checkField(field int, encoded []byte) (size int, err error) {
-	for len(encoded) > 0 {
-		value, n := protowire.ConsumeBytes(encoded[1:])
-		switch {
-		case encoded[0] != fieldTag(field) || n != protowire.SizeBytes(len(value)):
-			return 0, errors.New("a field is malformed")
-		case field == scriptField && (size > 0 || len(value) == 0):
-			return 0, errors.New("the script is empty or repeated")
-		case field != scriptField && !utf8.Valid(value):
-			return 0, errors.New("an argument or variable is not valid UTF-8")
-		}
-		size, encoded = size+len(value), encoded[1+n:]
-	}
-	return size, nil
 }
 
 // unpack returns a copy of the content.

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -209,21 +210,27 @@ func snapshot(t testing.TB, s *Store) []byte {
 // every entry.
 func snapshotRecords(t testing.TB, s *Store) []string {
 	t.Helper()
-	reader := newSnapshotReader(bytes.NewReader(snapshot(t, s)))
 	var records []string
-	for {
-		record, err := reader.record()
-		if err != nil {
-			t.Fatal(err)
+	for _, record := range decodedSnapshot(t, s) {
+		if record.GetHeader() == nil && record.GetEnd() == nil {
+			records = append(records, record.String())
 		}
-		if record.GetHeader() != nil {
-			continue
-		}
-		if record.GetEnd() != nil {
-			return records
-		}
-		records = append(records, record.String())
 	}
+	return records
+}
+
+func decodedSnapshot(t testing.TB, s *Store) (records []*wire.SnapshotRecord) {
+	t.Helper()
+	for batch := range newSnapshotReader(bytes.NewReader(snapshot(t, s))).batches {
+		for _, encoded := range batch {
+			record := new(wire.SnapshotRecord)
+			if err := errors.Join(encoded.err, wire.UnmarshalKnown(encoded.data, record)); err != nil {
+				t.Fatal(err)
+			}
+			records = append(records, record)
+		}
+	}
+	return records
 }
 
 func ids(jobs []*core.Job) []core.JobID {

@@ -6,9 +6,9 @@ import (
 	"io"
 
 	"github.com/hashicorp/go-memdb"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/readahead"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -45,18 +45,16 @@ func readSnapshot(r *snapshotReader) (*View, error) { return newRestoration().re
 
 // read takes all records of a snapshot and returns the state.
 func (b *restoration) read(r *snapshotReader) (*View, error) {
-	for !b.ended {
-		start := r.offset
-		message, err := r.record()
-		if err != nil {
-			return nil, err
+	renew := b.renew
+	for batch := range readahead.Map(r.batches, func(batch []encodedRecord) []decodedRecord { return decodeBatch(batch, renew) }) {
+		for i := range batch {
+			if err := b.addDecoded(&batch[i]); err != nil {
+				return nil, batch[i].wrap(err)
+			}
 		}
-		if err := b.add(message, r.records-1); err != nil {
-			return nil, fmt.Errorf("record %d at byte %d: %w", r.records, start, err)
-		}
-		if job := message.GetJob(); job.GetSpec() != nil && job.GetArrayId() == 0 { // b.arrays keeps the others
-			r.recycle(message)
-		}
+	}
+	if !b.ended {
+		return nil, position{r.records, r.offset}.wrap(errTruncated)
 	}
 	if err := r.trailer(); err != nil {
 		return nil, err
@@ -152,6 +150,21 @@ func newRestoration() *restoration {
 		db: db, txn: db.Txn(true), tables: newTables(), codec: newPayloadCodec(),
 		arrays: make(map[core.JobID]arraySpec), stateBytesDue: map[string]uint64{},
 	}
+}
+
+func (b *restoration) addDecoded(record *decodedRecord) error {
+	switch {
+	case record.err != nil:
+		return record.err
+	case record.job == nil:
+		return b.add(record.message, record.number-1)
+	}
+	if err := b.checkJobID(record.job); err != nil {
+		return err
+	}
+	b.shareTerms(record.job.Spec)
+	shareSpec(record.job, b.tables.jobs.ids.get)
+	return b.putJob(record.job, record.hash)
 }
 
 // add takes the next record; before is how many came before it.
@@ -266,65 +279,6 @@ func (b *restoration) addHeader(h *wire.SnapshotHeader) error {
 	b.seeded = h.GetPluginsSeeded()
 	b.restored, b.restores = h.GetRestoredIndex(), h.GetRestores()
 	return nil
-}
-
-func (b *restoration) addJob(m *wire.Job) error {
-	job, err := b.readJob(m)
-	if err != nil {
-		return err
-	}
-	if job.ArrayID == 0 {
-		shareSpec(job, b.tables.jobs.ids.get)
-	}
-	shareReason(job, b.tables.jobs.ids.get(job.ID-1))
-	b.counts.add(job)
-	b.tables.jobs.put(job)
-	return b.take(jobRecord, string(numberKey(uint64(job.ID))), job)
-}
-
-// addAttempt keeps the order in which attempts ended when all of them count as changed.
-func (b *restoration) addAttempt(m *wire.Job) error {
-	job, err := b.readJob(m)
-	if err != nil {
-		return err
-	}
-	if !job.State.Terminal() {
-		return fmt.Errorf("attempt %d of job %d is %s, which is not a final state", job.Attempt, job.ID, job.State)
-	}
-	if b.renew > 0 && b.tables.attempts.get(attemptKey(job)) != nil {
-		return nil // a job that an earlier restore cancelled while it waited after this attempt
-	}
-	ended := &attempt{*job}
-	b.tables.attempts.set(attemptKey(job), ended)
-	return b.take(attemptRecord, triple{m.GetModifyIndex(), m.GetId(), uint64(m.GetAttempt())}.bytes(), ended)
-}
-
-// readJob returns the record in m, which shares its specification with others of its array.
-func (b *restoration) readJob(m *wire.Job) (*core.Job, error) {
-	shared, known := b.arrays[core.JobID(m.GetArrayId())]
-	var job *core.Job
-	var err error
-	if known && proto.Equal(shared.message, m.GetSpec()) {
-		job, err = wire.ToJobSharing(m, shared.spec)
-	} else {
-		job, err = wire.ToJob(m)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if job.ID == 0 || job.ID >= b.nextJob {
-		return nil, fmt.Errorf("job %d is not below the next ID, %d", job.ID, b.nextJob)
-	}
-	if job.Spec != shared.spec && job.Spec.Terms != nil && !shareTerms(job.Spec, b.terms) {
-		b.terms = job.Spec.Terms
-	}
-	if job.ArrayID != 0 && !known {
-		b.arrays[job.ArrayID] = arraySpec{message: m.GetSpec(), spec: job.Spec}
-	}
-	if b.renew > 0 {
-		job.ModifyIndex = b.renew
-	}
-	return job, nil
 }
 
 func (b *restoration) addPayload(m *wire.StoredPayload) error {

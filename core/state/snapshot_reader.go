@@ -2,36 +2,51 @@ package state
 
 import (
 	"bufio"
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash"
 	"io"
 
-	"google.golang.org/protobuf/proto"
-
-	"github.com/rowelhq/rowel/core/wire"
+	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // maxRecordBytes bounds one record: far above the largest that can be written, a job
 // with its payload, and small enough for any controller's memory.
 const maxRecordBytes = 64 << 20
 
+// batchBytes is the size from which records are passed on for decoding.
+const batchBytes = 64 << 10
+
 // snapshotReader takes a snapshot's stream apart and sums what passes. Memory grows with
 // what the stream really has, not with the lengths that it claims.
 type snapshotReader struct {
 	in      *bufio.Reader
 	sum     hash.Hash64
-	buffer  bytes.Buffer // reused
-	records uint64       // read so far
-	offset  int64        // of the next byte
-
-	spare *wire.SnapshotRecord // see recycle
+	records uint64  // read so far
+	offset  int64   // of the next byte
+	last    [1]byte // for ReadByte
 }
 
 func newSnapshotReader(r io.Reader) *snapshotReader {
 	return &snapshotReader{in: bufio.NewReaderSize(r, 64<<10), sum: newChecksum()}
+}
+
+// position is the place of a record in the stream.
+type position struct {
+	number uint64 // from 1
+	offset int64
+}
+
+func (p position) wrap(err error) error {
+	return fmt.Errorf("record %d at byte %d: %w", p.number, p.offset, err)
+}
+
+// encodedRecord is a record, or the reason why it could not be read.
+type encodedRecord struct {
+	position
+	data []byte
+	err  error
 }
 
 // ReadByte reads one summed byte, for binary.ReadUvarint.
@@ -40,68 +55,55 @@ func (r *snapshotReader) ReadByte() (byte, error) {
 	if err != nil {
 		return 0, err
 	}
-	r.offset++
-	r.sum.Write([]byte{b}) // a hash never fails
+	r.offset, r.last[0] = r.offset+1, b
+	r.sum.Write(r.last[:]) // a hash never fails
 	return b, nil
 }
 
-// record reads the next record. Its error says at which byte the record began.
-func (r *snapshotReader) record() (*wire.SnapshotRecord, error) {
-	start := r.offset
-	message, err := r.readRecord()
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = fmt.Errorf("the snapshot is truncated: %w", io.ErrUnexpectedEOF)
+// batches yields the records up to the one that ends the snapshot, or to the first that cannot be read.
+func (r *snapshotReader) batches(yield func([]encodedRecord) bool) {
+	for last := false; !last; {
+		var batch []encodedRecord
+		for buffer := make([]byte, 0, batchBytes+batchBytes/8); !last && len(buffer) < batchBytes; {
+			r.records++
+			record, start := encodedRecord{position: position{r.records, r.offset}}, len(buffer)
+			buffer, record.err = r.appendRecord(buffer)
+			if errors.Is(record.err, io.EOF) || errors.Is(record.err, io.ErrUnexpectedEOF) {
+				record.err = errTruncated
+			}
+			record.data = buffer[start:]
+			field, _, _ := protowire.ConsumeTag(record.data)
+			batch, last = append(batch, record), record.err != nil || field == endField || len(record.data) == 0
+		}
+		if !yield(batch) {
+			return
+		}
 	}
-	if err != nil {
-		return nil, fmt.Errorf("record %d at byte %d: %w", r.records+1, start, err)
-	}
-	r.records++
-	return message, nil
 }
 
-func (r *snapshotReader) readRecord() (*wire.SnapshotRecord, error) {
+var errTruncated = fmt.Errorf("the snapshot is truncated: %w", io.ErrUnexpectedEOF)
+
+// endField is the number of SnapshotRecord.end.
+const endField = 7
+
+func (r *snapshotReader) appendRecord(buffer []byte) ([]byte, error) {
 	size, err := binary.ReadUvarint(r)
 	if err != nil {
-		return nil, err
+		return buffer, err
 	}
 	if size > maxRecordBytes {
-		return nil, fmt.Errorf("it claims %d bytes, the limit is %d", size, maxRecordBytes)
+		return buffer, fmt.Errorf("it claims %d bytes, the limit is %d", size, maxRecordBytes)
 	}
-	r.buffer.Reset()
-	n, err := io.CopyN(&r.buffer, r.in, int64(size))
-	r.offset += n
-	if err != nil {
-		return nil, err
+	for left := int(size); left > 0; {
+		part, err := r.in.Peek(min(left, r.in.Size()))
+		if err != nil {
+			return buffer, err
+		}
+		r.sum.Write(part)
+		buffer, left, r.offset = append(buffer, part...), left-len(part), r.offset+int64(len(part))
+		_, _ = r.in.Discard(len(part)) // cannot fail after Peek
 	}
-	r.sum.Write(r.buffer.Bytes())
-	return r.decode(r.buffer.Bytes())
-}
-
-// decode refuses unknown fields. Searching for them takes as long as decoding, so it first checks whether the known
-// ones account for all bytes. A job without tasks may be a remnant of the spare record.
-func (r *snapshotReader) decode(data []byte) (*wire.SnapshotRecord, error) {
-	message := r.spare
-	r.spare = nil
-	if message == nil {
-		message = new(wire.SnapshotRecord)
-	}
-	decoded := proto.UnmarshalOptions{Merge: true, DiscardUnknown: true}.Unmarshal(data, message) == nil
-	if job := message.GetJob(); decoded && proto.Size(message) == len(data) && (job == nil || job.GetSpec().GetTasks() > 0) {
-		return message, nil
-	}
-	if err := proto.Unmarshal(data, message); err != nil {
-		return nil, err
-	}
-	return message, wire.RefuseUnknownFields(message)
-}
-
-// recycle takes back the record of a job, whose messages are large, for the next one.
-func (r *snapshotReader) recycle(message *wire.SnapshotRecord) {
-	job := message.GetJob()
-	spec := job.GetSpec()
-	job.Reset()
-	spec.Reset()
-	job.Spec, r.spare = spec, message
+	return buffer, nil
 }
 
 // trailer reads the checksum and makes sure that nothing follows it.

@@ -299,7 +299,7 @@ func TestRecycledRecordHidesNoUnknownField(t *testing.T) {
 	known := &wire.Job{Id: 1, Spec: &wire.JobSpec{Name: "first", Tasks: 1}}
 	unknown := &wire.Job{Id: 2, Spec: &wire.JobSpec{Tasks: 1}}
 	unknown.Spec.ProtoReflect().SetUnknown([]byte{0xf8, 0x7f, 1})
-	var reader snapshotReader
+	var reader snapshotDecoder
 	for _, job := range []*wire.Job{known, {Id: 3, Spec: &wire.JobSpec{Tasks: 2}}, {Id: 4}, known, unknown} {
 		data, err := proto.Marshal(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Job{Job: job}})
 		want(t, "error", err, nil)

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"errors"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
@@ -112,10 +114,10 @@ func fromCommand(command core.Command) (*Command, error) {
 // apply would make replicas differ.
 func DecodeCommand(data []byte) (core.Command, error) {
 	var message Command
-	if err := proto.Unmarshal(data, &message); err != nil {
-		return nil, core.Errorf(core.Invalid, "decode command: %w", err)
-	}
-	if err := RefuseUnknownFields(&message); err != nil {
+	if err := UnmarshalKnown(data, &message); err != nil {
+		if _, unknown := errors.AsType[*UnknownFieldError](err); !unknown {
+			err = core.Errorf(core.Invalid, "decode command: %w", err)
+		}
 		return nil, err
 	}
 	command, err := toCommand(&message)

@@ -1,7 +1,10 @@
 package wire
 
+import "slices"
+
 // convertAll converts each item. An empty list becomes nil.
 func convertAll[From, To any](list []From, convert func(From) To) (converted []To) {
+	converted = slices.Grow(converted, len(list))
 	for _, item := range list {
 		converted = append(converted, convert(item))
 	}
@@ -18,6 +21,7 @@ func convertByPointer[From, To any](list []From, convert func(*From) To) (conver
 
 // parseAll is convertAll for a conversion that can fail. It stops at the first error.
 func parseAll[From, To any](list []From, parse func(From) (To, error)) (parsed []To, _ error) {
+	parsed = slices.Grow(parsed, len(list))
 	for _, item := range list {
 		value, err := parse(item)
 		if err != nil {

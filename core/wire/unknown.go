@@ -32,6 +32,18 @@ func RefuseUnknownFields(message proto.Message) error {
 	return refuseUnknown(message.ProtoReflect())
 }
 
+// UnmarshalKnown is proto.Unmarshal followed by RefuseUnknownFields. Searching for such fields takes as long as
+// decoding, so it first checks whether the known ones account for all bytes.
+func UnmarshalKnown(data []byte, message proto.Message) error {
+	if (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(data, message) == nil && proto.Size(message) == len(data) {
+		return nil
+	}
+	if err := proto.Unmarshal(data, message); err != nil {
+		return err
+	}
+	return RefuseUnknownFields(message)
+}
+
 func refuseUnknown(m protoreflect.Message) error {
 	if unknown := m.GetUnknown(); len(unknown) > 0 {
 		number, _, _ := protowire.ConsumeTag(unknown)

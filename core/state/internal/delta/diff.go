@@ -48,11 +48,11 @@ func (d *differ) index() {
 // diff appends the delta from the base to target to an empty buffer. It reports false if that exceeds limit bytes.
 func (d *differ) diff(delta, target []byte, limit int) ([]byte, bool) {
 	source := d.content
-	done := commonPrefix(source, target)
+	done := CommonPrefix(source, target)
 	if done == len(source) && done == len(target) {
 		return delta, true
 	}
-	tail := commonSuffix(source, target[done:])
+	tail := CommonSuffix(source, target[done:])
 	if tail < leastCopy {
 		tail = 0
 	}
@@ -91,11 +91,11 @@ func (d *differ) match(target []byte, from, giveUp int) (best match) {
 		if best.end > at && distance == best.distance {
 			continue
 		}
-		start, end := max(at, from), at+commonPrefix(source[offset:], target[at:])
+		start, end := max(at, from), at+CommonPrefix(source[offset:], target[at:])
 		if end-at < blockBytes || end-start < leastCopy {
 			continue
 		}
-		start -= commonSuffix(source[:start+distance], target[from:start])
+		start -= CommonSuffix(source[:start+distance], target[from:start])
 		if best.end == 0 {
 			last = min(last, max(at, from)+blockBytes)
 		}
@@ -123,7 +123,8 @@ func appendCopy(delta []byte, offset, length int) []byte {
 // strides are the sizes in which common parts are compared: bytes.Equal is vectorized.
 var strides = [...]int{512, 32, 1}
 
-func commonPrefix(a, b []byte) (n int) {
+// CommonPrefix returns the number of equal bytes at the start.
+func CommonPrefix(a, b []byte) (n int) {
 	most := min(len(a), len(b))
 	for _, stride := range strides {
 		for n+stride <= most && bytes.Equal(a[n:n+stride], b[n:n+stride]) {
@@ -133,7 +134,8 @@ func commonPrefix(a, b []byte) (n int) {
 	return n
 }
 
-func commonSuffix(a, b []byte) (n int) {
+// CommonSuffix returns the number of equal bytes at the end.
+func CommonSuffix(a, b []byte) (n int) {
 	most := min(len(a), len(b))
 	for _, stride := range strides {
 		for n+stride <= most && bytes.Equal(a[len(a)-n-stride:len(a)-n], b[len(b)-n-stride:len(b)-n]) {

@@ -13,13 +13,14 @@ type Record struct {
 // order, not on how the texts are stored. It keeps no copy of them. The zero value is ready.
 type Encoder struct {
 	chooser  chooser
-	expander expander
+	expander streamExpander
+	whole    []byte  // scratch
 	bases    []*base // keeps the chooser's index independent of garbage collection
 }
 
 // Encode returns the next record. Its Data is valid until the next call.
 func (e *Encoder) Encode(owner Owner, text Text) Record {
-	content := e.expander.expand(text)
+	content := e.content(text)
 	chosen := e.chooser.choose(owner, content)
 	record := Record{Data: chosen.data, Shared: chosen.shared}
 	if chosen.base != nil {
@@ -33,9 +34,19 @@ func (e *Encoder) Encode(owner Owner, text Text) Record {
 	return record
 }
 
+func (e *Encoder) content(text Text) []byte {
+	if text.base == nil {
+		e.whole = append(e.whole[:0], text.data...)
+		return e.whole
+	}
+	content, err := e.expander.patched(text.base, []byte(text.data))
+	mustPatch(err)
+	return content
+}
+
 // Decoder turns an Encoder's records into texts that share memory as the records do. The zero value is ready.
 type Decoder struct {
-	expander expander
+	expander streamExpander
 	bases    []*base
 }
 
@@ -47,13 +58,10 @@ func (d *Decoder) Decode(r Record) (Text, []byte, error) {
 	text, content := Whole(r.Data), r.Data
 	if r.Base > 0 {
 		text.base = d.bases[r.Base-1]
-		d.expander.expand(text.base.text)
-		if len(r.Data) > 0 {
-			if err := d.expander.patch(r.Data); err != nil {
-				return Text{}, nil, err
-			}
+		var err error
+		if content, err = d.expander.patched(text.base, r.Data); err != nil {
+			return Text{}, nil, err
 		}
-		content = d.expander.content
 	}
 	if r.Shared {
 		b := newBase(text, text.base, len(content))

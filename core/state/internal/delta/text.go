@@ -81,14 +81,38 @@ func (x *expander) expand(t Text) []byte {
 	}
 	x.expand(t.base.text)
 	if t.data != "" {
-		if err := x.patch([]byte(t.data)); err != nil {
-			panic(fmt.Sprintf("a delta in memory is corrupt: %v", err))
-		}
+		mustPatch(x.patch([]byte(t.data)))
+		x.content, x.spare = x.spare, x.content
 	}
 	return x.content
 }
 
-// patch applies a delta to the content.
+func mustPatch(err error) {
+	if err != nil {
+		panic(fmt.Sprintf("a delta in memory is corrupt: %v", err))
+	}
+}
+
+// streamExpander keeps the content of the last base, which the next texts of a stream usually have too.
+type streamExpander struct {
+	expander
+	base *base
+}
+
+// patched returns the content of a delta against b, which is valid until the next call.
+func (x *streamExpander) patched(b *base, delta []byte) ([]byte, error) {
+	if x.base != b {
+		x.base = b
+		x.expand(b.text)
+	}
+	if len(delta) == 0 {
+		return x.content, nil
+	}
+	err := x.patch(delta)
+	return x.spare, err
+}
+
+// patch applies a delta to the content, and leaves the result in spare.
 func (x *expander) patch(delta []byte) error {
 	out := x.spare[:0]
 	if cap(out) == 0 {
@@ -117,6 +141,6 @@ func (x *expander) patch(delta []byte) error {
 		}
 		out, delta = append(out, x.content[offset:offset+length]...), delta[n:]
 	}
-	x.content, x.spare = out, x.content
+	x.spare = out
 	return nil
 }
