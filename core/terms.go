@@ -102,9 +102,6 @@ func (t *Terms) Preferred() *Terms {
 // Empty reports whether no term is set.
 func (t *Terms) Empty() bool { return reflect.ValueOf(*t).IsZero() }
 
-// Equal reports whether all terms are the same.
-func (t *Terms) Equal(other *Terms) bool { return reflect.DeepEqual(t, other) }
-
 // The dependency types of --dependency.
 const (
 	After      = "after"      // the other job has started or was cancelled

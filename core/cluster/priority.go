@@ -95,6 +95,9 @@ func (p *Priorities) Moving() bool {
 	return w.Age|w.FairShare|w.JobSize|w.Partition|w.QOS != 0
 }
 
+// Follows reports whether the priority of a job includes that of its class; see OfClass.
+func (p *Priorities) Follows(job *core.Job) bool { return p.Moving() && !fixed(job) }
+
 // fixed reports whether an operator gave the job its priority.
 func fixed(job *core.Job) bool { return job.Priority != job.Spec.Priority() }
 

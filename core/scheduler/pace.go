@@ -15,6 +15,12 @@ const (
 	// longestRest bounds the rest, unless the cycle itself took longer.
 	longestRest = 50 * time.Millisecond
 
+	// Each part of a cycle beyond largeCycle counts largeFactor times toward the rest after starts, up to longestPause.
+	// Jobs end all the time on a large cluster, which would otherwise spend half of a CPU on cycles.
+	largeCycle   = 10 * time.Millisecond
+	largeFactor  = 6
+	longestPause = 100 * time.Millisecond
+
 	// longestCycle bounds the time that a cycle counts for. A longer one has rebuilt its caches,
 	// and jobs should not wait as long again.
 	longestCycle = time.Second
@@ -32,9 +38,10 @@ type pace struct {
 func (p *pace) rest(now time.Time, took time.Duration, started int) (least, most time.Duration) {
 	p.credit = min(p.credit+now.Sub(p.at)/idleShare, idleBurst)
 	p.at, took = now, min(took, longestCycle)
+	least = max(took, min(took+(largeFactor-1)*(took-largeCycle), longestPause))
 	if started > 0 {
 		if took > shortCycle {
-			return took, took
+			return least, least
 		}
 		return 0, 0
 	}
@@ -42,5 +49,5 @@ func (p *pace) rest(now time.Time, took time.Duration, started int) (least, most
 	if p.credit >= 0 {
 		return 0, 0
 	}
-	return took, min(-p.credit*idleShare, max(longestRest, took))
+	return least, max(least, min(-p.credit*idleShare, longestRest))
 }

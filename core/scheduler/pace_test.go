@@ -32,6 +32,7 @@ func TestPaceLeavesTimeToOthers(t *testing.T) {
 	}{
 		"short cycles that start jobs":             {time.Millisecond, 1, true, 1},
 		"long cycles that start jobs":              {time.Second, 1, true, 0.5},
+		"cycles of 25 ms that start jobs":          {25 * time.Millisecond, 1, true, 0.21},
 		"short cycles that start nothing":          {100 * time.Microsecond, 0, false, 0.11},
 		"cycles of 10 ms that start nothing":       {10 * time.Millisecond, 0, false, 0.17},
 		"cycles of 100 ms that start nothing":      {100 * time.Millisecond, 0, false, 0.51},

@@ -12,15 +12,18 @@ import (
 
 // orderAlternatives sorts the requests of one job. Those with room now come first, then the higher tier, the earlier
 // start and the higher priority. The order of the job's list only breaks ties.
-func (q *Queue) orderAlternatives(requests []Request) {
-	slices.SortStableFunc(requests, func(x, y Request) int {
-		atX, atY := q.availableAt(&x), q.availableAt(&y)
-		order := cmp.Or(cmp.Compare(min(atX, 1), min(atY, 1)), cmp.Compare(y.Tier, x.Tier), cmp.Compare(atX, atY))
-		if order != 0 {
-			return order
+// Only the order of the times from availableAt matters, and which are 0.
+func (q *Queue) orderAlternatives(requests []Request, availableAt func(*Request) int64) {
+	compare := func(x, y *Request) int {
+		atX, atY := availableAt(x), availableAt(y)
+		return cmp.Or(cmp.Compare(min(atX, 1), min(atY, 1)), cmp.Compare(y.Tier, x.Tier), cmp.Compare(atX, atY),
+			q.associations.compare(y.Association, x.Association), cmp.Compare(x.position, y.position))
+	}
+	for i := 1; i < len(requests); i++ { // lists are short, and package slices would copy a request for each comparison
+		for at := i; at > 0 && compare(&requests[at], &requests[at-1]) < 0; at-- {
+			requests[at], requests[at-1] = requests[at-1], requests[at]
 		}
-		return cmp.Or(cmp.Compare(q.Priorities.OfClass(y.Spec), q.Priorities.OfClass(x.Spec)), cmp.Compare(x.position, y.position))
-	})
+	}
 }
 
 // affordableOnly removes the requests that the allowances leave no room for, unless that is all of them.
@@ -54,13 +57,13 @@ func (q *Queue) ExpandAlternative(e *Entry, number int, c *Candidate) {
 	c.Priority, c.Alternative = e.Priority, uint32(number)+1
 	if number > 0 {
 		c.Request = r.cohort.others[number-1]
-		c.Priority = q.Priorities.At(r.weight, q.Priorities.OfClass(c.Spec))
+		c.Priority = q.Priorities.At(r.weight, q.associations.all[c.Association].priority)
 	}
 	if q.Backfill.For(c) != nil {
 		elsewhere := func(spec *core.JobSpec) bool { return spec.Partition != c.Spec.Partition }
-		q.Backfill.honour(&q.Assessor, c, slices.DeleteFunc(q.variantsOf(r.cohort.submitted), elsewhere))
+		q.Backfill.honour(&q.Assessor, c, slices.DeleteFunc(slices.Clone(q.variantsOfCohort(r.cohort)), elsewhere))
+		c.Association = q.associations.of(c.Spec, q.Priorities)
 	}
-	c.Association = q.associations.of(c.Spec, q.Priorities)
 	affordable, _ := q.affordable(&c.Request)
 	c.Count = min(c.Count, r.starts, affordable)
 	q.avoidKeptNodes(c)

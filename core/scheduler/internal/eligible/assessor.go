@@ -36,8 +36,8 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	a.Limits.update(scope.Source, scope.Now)
 	a.Match.NextCycle()
 	a.holdings = nil
-	if a.variants.nextCycle(); !sameRules {
-		a.variants.previous = nil
+	if !sameRules {
+		a.variants.rules++
 	}
 	return sameRules, a.Nodes.Update(scope.Source, scope.Hidden, scope.preemptors(), scope.Sharing, !sameRules)
 }

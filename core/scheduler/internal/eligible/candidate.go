@@ -28,6 +28,8 @@ type Request struct {
 	awaits    *partClaim     // only with the Count 0: reserved parts of nodes are full
 	spareCPUs uint32         // the part of Need that only keeps other users away
 	position  uint32         // among the job's variants
+	option    uint32         // among those that may start
+	kind      uint32         // in Groups; 0 until it has been the first of its cohort
 	reached   *cluster.Limit // the limit that makes Count 0
 
 	atNodeLimit bool // any choice from its set is within the limits on nodes, of which Takes has only the new ones

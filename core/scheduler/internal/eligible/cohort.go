@@ -5,7 +5,6 @@ import (
 	"hash/maphash"
 	"maps"
 	"math"
-	"reflect"
 	"slices"
 	"time"
 
@@ -39,6 +38,7 @@ type assessment struct {
 	request   Request
 	others    []Request // in its other partitions
 	refusal   cluster.Verdict
+	variants  cachedVariants
 	sortable  bool // when its choice changes, only the order of request and others does
 
 	unfunded cluster.Verdict // why affordable is 0
@@ -63,28 +63,26 @@ func (cs *cohorts) of(spec *core.JobSpec) *cohort {
 	if cs.known == nil {
 		cs.seed, cs.known = maphash.MakeSeed(), map[uint64]*cohort{}
 	}
-	spec = withoutSlackDeadline(spec)
-	hash := cs.hash(spec)
-	c := cs.known[hash]
-	if c == nil || !sameRequest(c.submitted, spec) {
-		c = &cohort{assessment: &assessment{submitted: spec}}
-		cs.known[hash] = c
+	hash, slack := cs.hash(spec), hasSlackDeadline(spec)
+	if c := cs.known[hash]; c != nil && sameRequest(c.submitted, spec, slack) {
+		return c
 	}
+	if slack {
+		spec = new(*spec)
+		spec.Terms = new(*spec.Terms)
+		spec.Terms.End = time.Time{}
+	}
+	c := &cohort{assessment: &assessment{submitted: spec}}
+	cs.known[hash] = c
 	return c
 }
 
-// withoutSlackDeadline removes a deadline that cannot shorten the time limit of any variant, because the job expires
-// first. The job's record follows that.
-func withoutSlackDeadline(spec *core.JobSpec) *core.JobSpec {
+// hasSlackDeadline reports whether a deadline cannot shorten the time limit of any variant, because the job expires
+// first. The job's record follows that, so its cohort needs no deadline.
+func hasSlackDeadline(spec *core.JobSpec) bool {
 	on := spec.On()
 	fixedLimit := spec.TimeLimit != core.Unlimited && (on.Partitions == "" || !spec.Omits(core.OmittedTime))
-	if on.End.IsZero() || on.HetSize > 0 || on.MinTime == 0 && !fixedLimit {
-		return spec
-	}
-	without := *spec
-	without.Terms = new(*on)
-	without.Terms.End = time.Time{}
-	return &without
+	return !on.End.IsZero() && on.HetSize == 0 && (on.MinTime != 0 || fixedLimit)
 }
 
 // hash covers the fields in which requests commonly differ. A collision only costs an extra cohort.
@@ -112,19 +110,26 @@ func (cs *cohorts) prune(update uint64) {
 	}
 }
 
-// sameRequest compares all fields except those known not to affect Assessor.assess.
-func sameRequest(a, b *core.JobSpec) bool {
+// sameRequest compares all fields except those known not to affect Assessor.assess. With slack, b's deadline is one.
+func sameRequest(a, b *core.JobSpec, slack bool) bool {
 	spec := func(s core.JobSpec) core.JobSpec {
 		s.Name, s.Comment, s.WorkDir, s.Output, s.Error = "", "", "", "", ""
 		s.Nice, s.Hold, s.Array, s.Terms, s.Origin = 0, false, nil, nil, nil
 		return s
 	}
-	terms := func(t core.Terms) core.Terms {
-		t.Begin, t.Dependencies, t.Input, t.Priority = time.Time{}, nil, "", 0
-		return t
+	if spec(*a) != spec(*b) || a.From().Omitted != b.From().Omitted {
+		return false
 	}
-	return a == b || spec(*a) == spec(*b) && a.From().Omitted == b.From().Omitted &&
-		(a.Terms == b.Terms || reflect.DeepEqual(terms(*a.On()), terms(*b.On())))
+	if a.Terms == b.Terms && !slack {
+		return true
+	}
+	x, y := *a.On(), *b.On()
+	x.Dependencies, y.Dependencies = nil, nil
+	y.Begin, y.Input, y.Priority = x.Begin, x.Input, x.Priority
+	if slack {
+		y.End = time.Time{}
+	}
+	return x.Equal(&y)
 }
 
 // refresh brings a cohort up to date with this cycle.
@@ -161,17 +166,24 @@ func (q *Queue) reassess(c *cohort) {
 	q.volatile = !c.submitted.On().End.IsZero() // a deadline shortens the time limit
 	timed := q.Timed
 	q.Timed = false
-	requests, refusal := q.assess(c.submitted)
-	c.others, c.choice, c.sortable = nil, 0, len(requests) == len(q.variants.possible)
+	requests, refusal := q.assess(c.submitted, q.variantsOfCohort(c))
+	c.others, c.choice, c.sortable = c.others[:0], 0, len(requests) == len(q.variants.possible)
+	if c.submitted.On().Partitions != "" && requests[0].Spec != nil {
+		for i := range requests {
+			requests[i].Association = q.associations.of(requests[i].Spec, q.Priorities)
+		}
+	}
 	if len(requests) > 1 {
-		q.orderAlternatives(requests)
+		q.orderAlternatives(requests, q.availableAt)
 		requests = q.affordableOnly(requests)
-		c.others = requests[1:]
+		c.others = append(c.others, requests[1:]...)
 	}
 	next := &requests[0]
 	c.reserved, q.Timed = q.Timed, q.Timed || timed
 	fresh := c.generation != q.generation
-	if fresh {
+	if fresh && next.Spec != nil && c.submitted.On().Partitions != "" {
+		c.entry = Entry{}
+	} else if fresh {
 		c.association, c.entry = q.associations.of(c.submitted, q.Priorities), Entry{}
 	}
 	if fresh || refusal != c.refusal {
@@ -192,17 +204,23 @@ func (q *Queue) reassess(c *cohort) {
 
 // reorder is reassess for a sortable cohort without limits.
 func (q *Queue) reorder(c *cohort) {
-	requests := append(append(q.variants.possible[:0], c.request), c.others...)
-	q.orderAlternatives(requests)
-	copy(c.others, requests[1:])
-	q.setRequest(c, &requests[0], false)
+	order, v := q.choices.all[c.choice-1].order, &q.variants
+	v.possible = append(append(v.possible[:0], c.request), c.others...)
+	q.orderAlternatives(v.possible, func(r *Request) int64 { return int64(order[r.option]) })
+	copy(c.others, v.possible[1:])
+	if next := &v.possible[0]; next.kind != 0 { // it was the first before
+		c.request, c.association = *next, next.Association
+		c.entry.Kind, c.entry.Association = next.kind, next.Association
+	} else {
+		q.setRequest(c, next, false)
+	}
 }
 
 // setRequest gives a cohort its first request, and the entry that follows from it.
 func (q *Queue) setRequest(c *cohort, next *Request, fresh bool) {
 	if old := &c.request; next.Spec != nil {
 		if c.submitted.On().Partitions != "" {
-			c.association = q.associations.of(next.Spec, q.Priorities)
+			c.association = next.Association
 		}
 		next.Association = c.association
 		k := q.Groups.Kinds[c.entry.Kind]
@@ -215,6 +233,7 @@ func (q *Queue) setRequest(c *cohort, next *Request, fresh bool) {
 		if c.entry.Kind == 0 || k != q.Groups.Kinds[c.entry.Kind] {
 			c.entry.Kind = q.Groups.number(k)
 		}
+		next.kind = c.entry.Kind
 	}
 	c.request = *next
 }

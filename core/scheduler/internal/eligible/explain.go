@@ -20,7 +20,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	ready := checkReady(job, scope.Now, &arrayCounts{source: scope.Source})
 	if assessed.refusal = ready.reason; ready.starts > 0 {
 		var requests []Request
-		requests, assessed.refusal = a.assess(job.Spec)
+		requests, assessed.refusal = a.assess(job.Spec, a.variantsOf(job.Spec))
 		assessed.request = a.earliest(requests)
 	}
 	r := &assessed.request

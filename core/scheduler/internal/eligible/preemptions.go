@@ -127,7 +127,7 @@ func (q *Queue) Allows(start core.Start) bool {
 		return false
 	}
 	r := &q.records.list[record]
-	request, possible := q.onReservedNodes(r.job.Spec, q.variantsOf(r.cohort.submitted), reservationOf(start))
+	request, possible := q.onReservedNodes(r.job.Spec, q.variantsOfCohort(r.cohort), reservationOf(start))
 	return possible && request.Missing == nil
 }
 

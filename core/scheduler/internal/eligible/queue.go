@@ -233,7 +233,7 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 	c.Request, c.Job, c.ID, c.Submitted = r.cohort.request, r.job, r.id, r.submitted
 	c.Priority, c.Record, c.Alternative, c.Forgoes = e.Priority, e.Record, 0, nil
 	if r.cohort.hasVariants() && q.Backfill.Of(r.id) != nil {
-		q.Backfill.honour(&q.Assessor, c, q.variantsOf(r.cohort.submitted))
+		q.Backfill.honour(&q.Assessor, c, q.variantsOfCohort(r.cohort))
 		c.Association = q.associations.of(c.Spec, q.Priorities)
 	}
 	c.Count = min(c.Count, r.starts, r.cohort.affordable)

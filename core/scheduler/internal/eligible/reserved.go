@@ -269,7 +269,7 @@ func (a *Assessor) afterReservations(job *core.Job) core.ExpectedStart {
 	next := a.advanceTo(a.Now, job)
 	for tries := 0; tries < maxForecastTimes && !next.IsZero(); tries++ {
 		next = a.advanceTo(next, job)
-		requests, _ := a.assess(job.Spec)
+		requests, _ := a.assess(job.Spec, a.variantsOf(job.Spec))
 		if r := a.earliest(requests); r.Count > 0 {
 			start := a.forecast(job.ID, &r)
 			start.Partition = (&Candidate{Request: r, Job: job}).OtherPartition()

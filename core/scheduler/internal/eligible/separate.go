@@ -101,7 +101,7 @@ func (q *Queue) avoiding(c *Candidate, nodes inventory.Set) (other Candidate, po
 	}
 	terms.Exclude, spec.Terms = core.FoldHosts(names), &terms
 	other = *c
-	requests, _ := q.assess(&spec)
+	requests, _ := q.assess(&spec, q.variantsOf(&spec))
 	other.Request = q.earliest(requests)
 	if other.Count == 0 {
 		return other, false

@@ -24,11 +24,11 @@ type variantKey struct {
 	threads   uint32 // only on nodes with this many per core; 0: any
 }
 
-// variants keeps the specs of variants for as long as each cycle uses them.
+// variants holds the scratch space and the further results of assess.
 type variants struct {
-	current, previous map[variantKey]*core.JobSpec
-	single            [1]*core.JobSpec
-	assessed          [1]Request
+	rules    uint64 // counts their changes
+	single   [1]*core.JobSpec
+	assessed []Request
 
 	// Of the last call of assess.
 	several  bool
@@ -36,13 +36,33 @@ type variants struct {
 	takes    []cluster.Take // of all variants, likewise
 }
 
-func (v *variants) nextCycle() { v.previous, v.current = v.current, map[variantKey]*core.JobSpec{} }
+// cachedVariants is the result of variantsOf for a cohort.
+type cachedVariants struct {
+	specs      []*core.JobSpec
+	rules      uint64 // as in variants
+	generation uint64 // the Queue's, if the specs depend on the nodes' threads; otherwise 0
+}
+
+// variantsOfCohort is variantsOf for a cohort's request. The caller must not change the list.
+func (q *Queue) variantsOfCohort(c *cohort) []*core.JobSpec {
+	known := &c.variants
+	if known.specs != nil && known.rules == q.variants.rules && (known.generation == 0 || known.generation == q.generation) {
+		return known.specs
+	}
+	specs := q.variantsOf(c.submitted)
+	if len(specs) == 1 && specs[0] == c.submitted {
+		return specs
+	}
+	*known = cachedVariants{specs: specs, rules: q.variants.rules}
+	if slices.ContainsFunc(specs, func(s *core.JobSpec) bool { return s.On().Layout.HoldsCores() }) {
+		known.generation = q.generation
+	}
+	return specs
+}
 
 func (a *Assessor) variant(key variantKey) *core.JobSpec {
-	v := &a.variants
-	if known := v.previous[key]; known != nil {
-		v.current[key] = known
-		return known
+	if key == (variantKey{of: key.of, partition: key.of.Partition}) && key.of.On().MinTime == 0 {
+		return key.of
 	}
 	spec := *key.of
 	if spec.Partition = key.partition; key.partition != key.of.Partition && !a.RoundUp {
@@ -60,7 +80,6 @@ func (a *Assessor) variant(key variantKey) *core.JobSpec {
 		terms.Constraint = core.JoinConstraints(terms.Constraint, fmt.Sprintf("%s=%d", core.LabelThreads, key.threads))
 		spec.Terms = &terms
 	}
-	v.current[key] = &spec
 	return &spec
 }
 
@@ -90,18 +109,20 @@ func (a *Assessor) variantsOf(spec *core.JobSpec) (specs []*core.JobSpec) {
 }
 
 // assess returns a request for each partition in which a job may start: the variant that has room first there. If there
-// is none, it returns one request with the Count 0, and perhaps a reason. A single request is valid until the next call.
-func (a *Assessor) assess(submitted *core.JobSpec) (requests []Request, reason cluster.Verdict) {
-	specs, v := a.variantsOf(submitted), &a.variants
+// is none, it returns one request with the Count 0, and perhaps a reason. They are valid until the next call.
+func (a *Assessor) assess(submitted *core.JobSpec, specs []*core.JobSpec) (requests []Request, reason cluster.Verdict) {
+	v := &a.variants
+	requests = v.assessed[:0]
+	defer func() { v.assessed = requests }()
 	v.several, v.possible, v.takes = len(specs) != 1, v.possible[:0], v.takes[:0]
 	if !v.several {
-		v.assessed[0], reason = a.assessVariant(submitted, specs[0])
-		return v.assessed[:], reason
+		only, reason := a.assessVariant(submitted, specs[0])
+		return append(requests, only), reason
 	}
 	var waiting Request
 	for i, spec := range specs {
 		r, why := a.assessVariant(submitted, spec)
-		r.position, v.takes = uint32(i), append(v.takes, r.Takes...)
+		r.position, r.option, v.takes = uint32(i), uint32(len(v.possible)), append(v.takes, r.Takes...)
 		if r.Count > 0 {
 			v.possible = append(v.possible, r)
 			a.volatile = a.volatile || a.Match.Ground(r.Region).Partial()
@@ -117,8 +138,8 @@ func (a *Assessor) assess(submitted *core.JobSpec) (requests []Request, reason c
 			requests[last] = r
 		}
 	}
-	if requests == nil {
-		return []Request{waiting}, reason
+	if len(requests) == 0 {
+		return append(requests, waiting), reason
 	}
 	return requests, cluster.Verdict{}
 }

@@ -17,9 +17,6 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// overdue is the remaining time shown for a job that has passed its time limit or is being terminated.
-const overdue = time.Second
-
 // Builder builds one policy's input. The zero value is ready for Build, which reuses its buffers.
 type Builder struct {
 	Picture  abi.Picture
@@ -28,7 +25,7 @@ type Builder struct {
 	strings dictionary
 	gres    gresTable
 	devices deviceTable
-	placed  placedRows
+	running runningCache
 	levels  levelTable
 	limits  limitTable
 
@@ -145,56 +142,6 @@ func (b *Builder) addJobs(w *window.Window) {
 		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
 		if job.Missing != nil {
 			p.Reclaims.Job = append(p.Reclaims.Job, uint32(i))
-		}
-	}
-}
-
-func (b *Builder) addRunning(q *eligible.Queue) {
-	c, soon := &b.Picture.Running, q.Now.Add(overdue).UnixMilli()
-	c.Job, c.Node, c.CPUs = c.Job[:0], c.Node[:0], c.CPUs[:0]
-	c.Memory, c.End, c.Priority = c.Memory[:0], c.End[:0], c.Priority[:0]
-	c.Demand, c.Level, c.Ending = c.Demand[:0], c.Level[:0], c.Ending[:0]
-	b.timeLimits, b.until = 0, time.Time{}
-	b.placed.begin(&q.Nodes)
-	for job := range q.Source.Allocated() {
-		b.timeLimits = mix(b.timeLimits, uint64(job.Spec.TimeLimit))
-		current, until := q.Limits.RunningLevel(job)
-		if job.InGrace() {
-			until = q.ExpireGrace(job)
-		}
-		if until.After(q.Now) && (b.until.IsZero() || until.Before(b.until)) {
-			b.until = until
-			q.WakeAt(until)
-		}
-		level, ending := b.levels.row(current, false), uint8(0)
-		end, priority := abi.Never, q.Priorities.Of(job)
-		if at, limited := job.ExpectedEnd(); limited {
-			if since := job.Paused().Since; !since.IsZero() {
-				at = at.Add(q.Now.Sub(since))
-			}
-			end = max(at.UnixMilli(), soon)
-		}
-		if job.State == core.JobCompleting {
-			end, ending = soon, 1
-		} else if job.InGrace() {
-			end, ending = min(end, max(job.Paused().Grace.Until.UnixMilli(), soon)), 1
-		}
-		first := c.Len()
-		for i, row := range b.placed.of(job) {
-			if row == unknownNode {
-				continue
-			}
-			held := q.Nodes.Held(job, job.Placements[i])
-			c.Job, c.Node = append(c.Job, uint64(job.ID)), append(c.Node, row)
-			c.CPUs, c.Memory = append(c.CPUs, held.CPUs), append(c.Memory, eligible.MiB(held.MemoryMiB))
-			c.End, c.Priority = append(c.End, end), append(c.Priority, priority)
-			holds := b.gres.withCPUs(demand{gres: held.Gres}, job.Spec.Partition, job.Placements[i].CPUs)
-			c.Demand = append(c.Demand, b.gres.demandRow(&b.Picture.Demands, holds))
-			c.Level, c.Ending = append(c.Level, level), append(c.Ending, ending)
-			b.devices.add(&b.Picture, row, &job.Placements[i].Resources, &b.gres)
-		}
-		if r := &b.Picture.Reclaims; r.Job != nil && c.Len() > first && job.Spec.On().Licenses != "" {
-			r.Holder = append(r.Holder, uint32(first))
 		}
 	}
 }

@@ -44,6 +44,11 @@ func (t *Table) withClaims(node core.Node, jobs []*core.Job) *core.Node {
 	return &node
 }
 
+// MayAdjust reports whether Held can differ from cycle to cycle for the same record of a job.
+func (t *Table) MayAdjust(job *core.Job) bool {
+	return job.State == core.JobSuspended || job.Spec.On().ExclusiveUser || job.PlacedBy().JobsPerCPU > 0
+}
+
 // Held returns a job's resources on a node as a policy sees them.
 func (t *Table) Held(job *core.Job, placement core.Placement) core.Resources {
 	held := t.Owners.Held(job, placement)

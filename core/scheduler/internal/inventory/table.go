@@ -42,6 +42,7 @@ type Table struct {
 	claimed  map[claimKey]uint32 // the CPUs that suspended jobs claim
 	hidden   map[claimKey]uint32 // the shared CPUs that a policy does not see
 	asleep   map[string]sleeper
+	wakes    bool        // see canWake
 	releases [][]release // by row, in time order; nil until needed
 }
 
@@ -58,7 +59,13 @@ func (t *Table) Update(
 	clear(t.hidden)
 	var running map[string][]*core.Job // nil until needed
 	wakes := canWake(source)
+	plain := wakes == t.wakes && suspended == nil && len(hidden) == 0 && sharing.JobsPerCPU == 0
+	t.wakes = wakes
 	for node := range source.Nodes() {
+		if plain && row < len(t.List) && t.List[row] == node { // it is shown as it is, and need not be read again
+			row++
+			continue
+		}
 		if wakes && node.Power.Asleep() {
 			var changed bool
 			node, changed = t.asAwake(node)

@@ -1,0 +1,126 @@
+package input
+
+import (
+	"math"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+)
+
+// runningCache keeps what the input needs of running jobs between cycles, in the order of their IDs. Their records are
+// far apart in memory, and reading them all took half of a cycle.
+type runningCache struct {
+	basis      runningBasis
+	priorities *cluster.Priorities
+
+	previous, current runningList
+	next              int // in previous.jobs
+
+	levels       levelTable
+	classes      []runningClass
+	classNumbers map[cluster.Key]uint32
+}
+
+// runningBasis is what all cached values depend on. The nodes get a new version with new rules too.
+type runningBasis struct {
+	nodes    *inventory.Table
+	version  uint64
+	capacity [2]uint64
+}
+
+type runningList struct {
+	jobs   []runningJob
+	shares []runningShare
+}
+
+type runningJob struct {
+	record       *core.Job // a changed job has a new one; nil: the values hold for one cycle only
+	id           core.JobID
+	timeLimit    time.Duration
+	end          int64  // Unix milliseconds; may have passed
+	priority     uint32 // without that of its class
+	class        uint32 // in classes, from 1; 0: its priority is fixed
+	level        uint32 // in levels
+	first, count uint32 // in shares
+	ending       uint8
+}
+
+// runningShare is a job's part of a known node.
+type runningShare struct {
+	row, cpus, memory uint32
+	demand            demand
+	devices           *core.Resources // nil: it has no generic resources
+}
+
+// runningClass is the part of the priority that jobs share, and that follows the fair share.
+type runningClass struct {
+	spec     *core.JobSpec
+	priority uint64
+}
+
+// begin starts a pass over the jobs.
+func (c *runningCache) begin(q *eligible.Queue) {
+	c.priorities = q.Priorities
+	clear(c.previous.jobs)
+	clear(c.previous.shares)
+	c.previous, c.current, c.next = c.current, runningList{c.previous.jobs[:0], c.previous.shares[:0]}, 0
+	basis := runningBasis{&q.Nodes, q.Nodes.Version, q.Priorities.ClusterSize()}
+	if basis != c.basis || len(c.classes)+len(c.levels.all) > 2*len(c.previous.jobs)+1024 {
+		c.basis, c.next, c.classes, c.classNumbers = basis, len(c.previous.jobs), nil, map[cluster.Key]uint32{}
+		c.levels.reset()
+	}
+	for i := range c.classes {
+		c.classes[i].priority = c.priorities.OfClass(c.classes[i].spec)
+	}
+}
+
+// reuse returns the values of an unchanged job without reading its record, or nil. They are valid until the next call.
+func (c *runningCache) reuse(job *core.Job) (*runningJob, []runningShare) {
+	for ; c.next < len(c.previous.jobs); c.next++ {
+		if known := &c.previous.jobs[c.next]; known.record == job {
+			c.next++
+			return c.current.add(*known, c.previous.shares[known.first:][:known.count])
+		} else if known.id >= job.ID {
+			break
+		}
+	}
+	return nil, nil
+}
+
+// add completes the values of a job with its priority. With lasting, they hold for as long as its record.
+func (c *runningCache) add(job *core.Job, values runningJob, shares []runningShare, lasting bool) (*runningJob, []runningShare) {
+	values.priority = c.priorities.Of(job)
+	if !lasting {
+		return c.current.add(values, shares)
+	}
+	if !c.priorities.Follows(job) {
+		values.record = job
+		return c.current.add(values, shares)
+	}
+	number, isNew := buffer.Number(c.classNumbers, cluster.KeyOf(job.Spec))
+	if isNew {
+		c.classes = append(c.classes, runningClass{job.Spec, c.priorities.OfClass(job.Spec)})
+	}
+	if values.priority < math.MaxUint32 { // otherwise the sum was cut
+		values.record, values.class = job, number+1
+		values.priority -= uint32(c.classes[number].priority)
+	}
+	return c.current.add(values, shares)
+}
+
+func (c *runningCache) priority(job *runningJob) uint32 {
+	if job.class == 0 {
+		return job.priority
+	}
+	return uint32(min(uint64(job.priority)+c.classes[job.class-1].priority, math.MaxUint32))
+}
+
+func (l *runningList) add(job runningJob, shares []runningShare) (*runningJob, []runningShare) {
+	job.first, job.count = uint32(len(l.shares)), uint32(len(shares))
+	l.jobs, l.shares = append(l.jobs, job), append(l.shares, shares...)
+	return &l.jobs[len(l.jobs)-1], l.shares[job.first:]
+}
