@@ -5,11 +5,13 @@ import (
 	"fmt"
 
 	"github.com/rowelhq/rowel/core/controller/internal/memory"
+	"github.com/rowelhq/rowel/core/probe"
 )
 
 // watchMemory runs the governor, and logs when the controller starts and stops refusing submissions.
 func (c *Controller) watchMemory(ctx context.Context) error {
 	log := c.log.Named("memory")
+	c.memory.CatchingUp = func() bool { return c.probe.Ready() == probe.CatchingUp }
 	c.memory.Run(ctx, func(usage memory.Usage) {
 		if usage.Full() {
 			log.Warn("memory is half used, rejecting submissions", "used", usage.Used, "limit", usage.Limit)

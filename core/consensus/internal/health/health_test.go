@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/membertest"
+	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 )
 
 func TestFollowerStaysReadyForTheGracePeriod(t *testing.T) {
@@ -24,6 +25,20 @@ func TestFollowerStaysReadyForTheGracePeriod(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOnlyTheFirstBacklogCountsAsReplay(t *testing.T) {
+	mon := NewMonitor(Config{Progress: raftstate.NewProgress()})
+	mon.Progress.Deliver(5)
+	for _, tc := range []struct {
+		target, commit uint64
+		caughtUp, want bool
+	}{{0, 7, false, false}, {9, 7, false, true}, {9, 5, false, false}, {3, 7, true, false}} {
+		mon.target, mon.caughtUp = tc.target, tc.caughtUp
+		if got := mon.isReplaying(tc.commit); got != tc.want {
+			t.Errorf("%+v: got %t", tc, got)
+		}
+	}
 }
 
 func TestOnlyAChangeOfLeadershipWakesItsReaders(t *testing.T) {

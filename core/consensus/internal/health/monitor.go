@@ -130,7 +130,7 @@ func (mon *Monitor) readiness(r *raft.Raft, l Leadership) string {
 		return local.ReadyRemoved
 	case !raftstate.IsListed(r, mon.Server.ID):
 		return local.ReadyJoining
-	case r.State() == raft.Leader && mon.Progress.Replaying(r.CurrentTerm(), r.CommitIndex()):
+	case r.State() == raft.Leader && mon.Progress.Replaying(r.CurrentTerm(), r.CommitIndex()), mon.isReplaying(r.CommitIndex()):
 		return local.ReadyCatchingUp
 	case !mon.hasLeader(r, l):
 		return local.ReadyNoLeader
@@ -170,6 +170,12 @@ func (mon *Monitor) hasLeader(r *raft.Raft, l Leadership) bool {
 		mon.followed = now
 	}
 	return !mon.followed.IsZero() && now.Sub(mon.followed) < mon.LeaderGrace
+}
+
+// isReplaying reports whether a member that began to catch up has committed entries left to apply. They hold up Raft's
+// main loop, so it may not hear from its leader meanwhile.
+func (mon *Monitor) isReplaying(commit uint64) bool {
+	return !mon.caughtUp && mon.target > 0 && mon.Progress.Applied(commit) < commit
 }
 
 // hasCaughtUp reports whether the state machine has reached the first commit index that this member learned.

@@ -22,6 +22,8 @@ const (
 	leastGarbage   = 32 << 20
 	leastHeap      = 80 << 20 // with the live heap
 
+	replayPercent = 80 // collections would take a third of a replay, during which the controller holds no caches
+
 	idleTicks     = 5                     // without work, before memory is returned
 	idleBytes     = 256 << 10             // a tick that allocates less is idle
 	leastReturned = 8 << 20               // of garbage
@@ -44,6 +46,9 @@ func (u Usage) Full() bool { return u.Used >= u.Most() }
 
 // Governor watches the process's memory. Usage may be called from any goroutine.
 type Governor struct {
+	// CatchingUp reports whether the log is being replayed. It may be nil.
+	CatchingUp func() bool
+
 	usage atomic.Pointer[Usage]
 
 	// Only New and Run use the rest.
@@ -96,6 +101,9 @@ func (g *Governor) Run(ctx context.Context, changed func(Usage)) {
 // pace sets GOGC, unless the environment does. It suits only the present heap, so it must be called often.
 func (g *Governor) pace(h heap) {
 	percent := gcPercent(h.live)
+	if g.CatchingUp != nil && g.CatchingUp() {
+		percent = max(percent, replayPercent)
+	}
 	if os.Getenv("GOGC") == "" && differs(percent, g.percent, 10) {
 		g.percent = percent
 		debug.SetGCPercent(percent)

@@ -56,6 +56,20 @@ func TestGarbageShrinksRelativeToAGrowingHeap(t *testing.T) {
 	}
 }
 
+func TestReplayMayLeaveMoreGarbage(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(77))
+	t.Setenv("GOGC", "")
+	catchingUp := true
+	g := Governor{CatchingUp: func() bool { return catchingUp }}
+	for _, want := range []int{80, 30} {
+		g.pace(heap{live: 2 << 30})
+		if got := debug.SetGCPercent(77); got != want {
+			t.Errorf("catching up %t: GOGC is %d, want %d", catchingUp, got, want)
+		}
+		catchingUp = false
+	}
+}
+
 func TestGarbageIsReturnedOnlyWhenIdle(t *testing.T) {
 	var g Governor
 	h, now := heap{live: 50 << 20}, time.Now()
