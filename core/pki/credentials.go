@@ -43,6 +43,8 @@ type material struct {
 	own      tls.Certificate // with its whole path: who has only the fingerprint of the root needs it
 	seen     string          // the files' stamps
 	replaced chan struct{}   // closed when the files have been read again
+
+	validFrom, validUntil time.Time // of the whole path
 }
 
 // Open reads the credentials of a process that has a name and one of these roles in a cluster.
@@ -246,8 +248,15 @@ func (m *material) complete() (Holder, error) {
 		return Holder{}, err
 	}
 	m.own.Leaf, m.own.Certificate = chain[0], nil
+	m.validFrom, m.validUntil = chain[0].NotBefore, chain[0].NotAfter
 	for _, cert := range path {
 		m.own.Certificate = append(m.own.Certificate, cert.Raw)
+		if cert.NotBefore.After(m.validFrom) {
+			m.validFrom = cert.NotBefore
+		}
+		if cert.NotAfter.Before(m.validUntil) {
+			m.validUntil = cert.NotAfter
+		}
 	}
 	return holder, nil
 }

@@ -11,7 +11,10 @@ import (
 
 // Check returns why the process's own certificate is not valid now, or nil.
 func (c *Credentials) Check() error {
-	m := c.current.Load()
+	m, now := c.current.Load(), time.Now()
+	if now.After(m.validFrom) && now.Before(m.validUntil) { // its signatures were verified when it was read
+		return nil
+	}
 	_, err := (&material{trust: m.trust, own: m.own}).complete()
 	return err
 }

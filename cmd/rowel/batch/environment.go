@@ -143,7 +143,7 @@ func splitExport(list string) ([]string, error) {
 }
 
 func variableMap(environment []string) map[string]string {
-	variables := map[string]string{}
+	variables := make(map[string]string, len(environment))
 	for _, entry := range environment {
 		if name, value, ok := strings.Cut(entry, "="); ok && name != "" {
 			variables[name] = value

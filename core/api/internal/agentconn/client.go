@@ -104,8 +104,11 @@ func (c *Client) read(p []byte) (n int, err error) {
 
 // Send sends one message. io.EOF means that the stream has ended, and that Receive returns why.
 func (c *Client) Send(message *wire.AgentMessage) error {
-	wire.RepairText(message) // it quotes file names, programs and the kernel
 	frame, err := encodeMessage(message)
+	if err != nil {
+		wire.RepairText(message) // it quotes file names, programs and the kernel
+		frame, err = encodeMessage(message)
+	}
 	if err != nil {
 		return err
 	}
