@@ -17,6 +17,10 @@ import (
 //go:embed testdata/exchange.c
 var exchangeSource string
 
+// slurmRetries bounds the repeats of a failed run of Slurm. Among hundreds of nodes on few cores, some of its tasks may
+// fail to reach their PMIx server. A failure of Rowel always ends the benchmark.
+const slurmRetries = 2
+
 // wideRow is a job with one task on every node.
 type wideRow struct {
 	title string
@@ -117,6 +121,12 @@ func measureWide(dir string, isSlurm bool, size int, rows []wideRow, o options) 
 		var walls, cpus []float64
 		for range max(1, min(o.runs, 16*o.runs/size)) {
 			wall, cpu, err := r.run(s)
+			for retry := 0; err != nil && isSlurm && retry < slurmRetries; retry++ {
+				fmt.Fprintf(os.Stderr, "repeating a run that failed: %.200q\n", err)
+				if err = s.observer.awaitIdle(); err == nil {
+					wall, cpu, err = r.run(s)
+				}
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -200,7 +210,7 @@ func (s *wideSystem) launch() (wall, cpu float64, _ error) {
 
 func (s *wideSystem) exchange() (wall, cpu float64, _ error) {
 	return s.measure(func() error {
-		out, err := s.output("srun", s.everyNode(), "--mpi=pmix", "../exchange")
+		out, err := s.output("srun", s.everyNode(), "--mpi=pmix", "--kill-on-bad-exit", "../exchange")
 		lines := strings.Split(out, "\n")
 		for rank := 0; rank < s.nodes && err == nil; rank++ {
 			if !slices.Contains(lines, fmt.Sprintf("%d of %d", rank, s.nodes)) {

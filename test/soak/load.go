@@ -139,6 +139,16 @@ func (l *latencies) add(due time.Time, took time.Duration) {
 	l.calls = append(l.calls, timedCall{due, took})
 }
 
+// table returns a line for each call: when it was due, and its milliseconds.
+func (l *latencies) table() (text []byte, _ error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, c := range l.calls {
+		text = fmt.Appendf(text, "%s\t%.1f\n", c.due.Format("15:04:05.000"), c.took.Seconds()*1000)
+	}
+	return text, nil
+}
+
 // latency is in milliseconds.
 type latency struct {
 	Median, P99 float64 // outside the failover window

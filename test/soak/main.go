@@ -67,7 +67,7 @@ func runAll() error {
 	flag.IntVar(&o.Environment, "environment", 16<<10, "size of a job's environment in `bytes`")
 	flag.IntVar(&o.Handshakes, "handshakes", 32*runtime.NumCPU(),
 		"agents that may be connecting at once, since their handshakes share this machine's CPUs; 0: all, as real agents do")
-	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs and the leader's Go profiles in this `directory` (default: none)")
+	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs, the leader's Go profiles and each submission's latency in this `directory` (default: none)")
 	tenth := flag.Bool("tenth", true, "first run a tenth of the nodes, jobs and turnover, and print the growth of each cost")
 	baseline := flag.String("baseline", "",
 		"first run the full size with this other rowel `binary` instead of a tenth, and print the ratios (default: none)")

@@ -215,6 +215,7 @@ func (r *run) verify(ctx context.Context) error {
 	l.locked(func() { out.Faults = l.faults })
 	out.Finished = len(finished)
 	out.Submit, out.Job = r.load.submit.summary(killed, r.settled), r.load.job.summary(killed, r.settled)
+	r.keep("submit.tsv", r.load.submit.table)
 	out.NodeList, out.UserList = r.load.nodes.summary(killed, r.settled), r.load.user.summary(killed, r.settled)
 	return nil
 }
