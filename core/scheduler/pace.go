@@ -15,7 +15,7 @@ const (
 	// longestRest bounds the rest, unless the cycle itself took longer.
 	longestRest = 50 * time.Millisecond
 
-	// Each part of a cycle beyond largeCycle counts largeFactor times toward the rest after starts, up to longestPause.
+	// Each part of the usual cycle beyond largeCycle counts largeFactor times toward the rest, up to longestPause.
 	// Jobs end all the time on a large cluster, which would otherwise spend half of a CPU on cycles.
 	largeCycle   = 10 * time.Millisecond
 	largeFactor  = 6
@@ -31,6 +31,7 @@ const (
 type pace struct {
 	credit time.Duration // what idle cycles may still take; below 0 after a long one
 	at     time.Time     // when credit was right
+	usual  time.Duration // of a cycle; it falls at once and rises slowly, since a busy machine stretches single cycles
 }
 
 // rest returns how long to wait after a cycle that took so long and ended now: at least, and unless jobs end meanwhile,
@@ -38,7 +39,8 @@ type pace struct {
 func (p *pace) rest(now time.Time, took time.Duration, started int) (least, most time.Duration) {
 	p.credit = min(p.credit+now.Sub(p.at)/idleShare, idleBurst)
 	p.at, took = now, min(took, longestCycle)
-	least = max(took, min(took+(largeFactor-1)*(took-largeCycle), longestPause))
+	p.usual = min(took, p.usual+(took-p.usual)/8)
+	least = max(took, min(took+(largeFactor-1)*(p.usual-largeCycle), longestPause))
 	if started > 0 {
 		if took > shortCycle {
 			return least, least

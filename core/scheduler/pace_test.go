@@ -60,6 +60,16 @@ func TestPaceKeepsAnIdleClusterPrompt(t *testing.T) {
 	}
 }
 
+func TestPaceTakesSingleLongCyclesForNoLargeCluster(t *testing.T) {
+	var p pace
+	for i := range 100 {
+		took := []time.Duration{time.Millisecond, 30 * time.Millisecond, 30 * time.Millisecond}[i%3]
+		if _, most := p.rest(time.Unix(int64(i), 0), took, 1); most > took {
+			t.Fatalf("rests for %v after a cycle of %v", most, took)
+		}
+	}
+}
+
 func TestPaceRestsAtMostASecond(t *testing.T) {
 	var p pace
 	if _, most := p.rest(time.Unix(0, 0), time.Minute, 1); most > time.Second {
