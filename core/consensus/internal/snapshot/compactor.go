@@ -59,7 +59,6 @@ type Compactor struct {
 	taken   time.Time              // when the last snapshot was begun, or the member started
 	minAge  time.Duration          // how old taken must be before the number of entries counts
 	paused  time.Time              // end of the pause after a slow snapshot
-	term    uint64                 // at the last check
 	grown   time.Time              // when changed last moved
 	changed uint64                 // the last entry that is not a probe
 	base    raftstate.SnapshotMark // the newest snapshot
@@ -101,7 +100,6 @@ func (c *Compactor) check(r *raft.Raft) error {
 	if err := c.measure(r.LastIndex(), now); err != nil {
 		return fmt.Errorf("measure log: %w", err)
 	}
-	c.followTerm(r.CurrentTerm(), now)
 	reason := c.due(now)
 	if reason == "" {
 		return nil
@@ -116,14 +114,6 @@ func (c *Compactor) check(r *raft.Raft) error {
 		c.paused = time.Now().Add(min(pauseFactor*took, idleIntervals*c.Limits.SnapshotInterval))
 	}
 	return err
-}
-
-// followTerm keeps a slow snapshot from beginning after an election, while all agents reconnect.
-func (c *Compactor) followTerm(term uint64, now time.Time) {
-	if until := now.Add(c.Limits.SnapshotInterval); term != c.term && !c.paused.IsZero() && c.paused.Before(until) {
-		c.paused = until
-	}
-	c.term = term
 }
 
 // tooLarge reports whether the size of the log calls for a snapshot now.

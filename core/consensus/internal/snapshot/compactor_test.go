@@ -32,24 +32,6 @@ func TestSlowSnapshotPostponesTheNextWithinABound(t *testing.T) {
 	}
 }
 
-func TestElectionPostponesOnlySlowSnapshots(t *testing.T) {
-	now := time.Now()
-	for _, tc := range []struct {
-		paused, want time.Time
-		term         uint64
-	}{
-		{time.Time{}, time.Time{}, 2},
-		{now, now, 1},
-		{now, now.Add(time.Minute), 2},
-		{now.Add(time.Hour), now.Add(time.Hour), 2},
-	} {
-		c := Compactor{Limits: Limits{SnapshotInterval: time.Minute}, term: 1, paused: tc.paused}
-		if c.followTerm(tc.term, now); !c.paused.Equal(tc.want) {
-			t.Errorf("term %d, paused until %v: now until %v, want %v", tc.term, tc.paused, c.paused, tc.want)
-		}
-	}
-}
-
 // smallEntries is a log of which any number of entries fits into the size limit.
 type smallEntries struct {
 	raft.LogStore
