@@ -85,7 +85,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 			transport := &http.Transport{
 				DialContext: e.dial, DialTLSContext: e.dial.withTLS(e.tls, "http/1.1", handshakeTimeout), DisableKeepAlives: true,
 			}
-			return wireconnect.NewAttachedJobServiceClient(&http.Client{Transport: transport}, e.baseURL, options)
+			return wireconnect.NewAttachedJobServiceClient(errorBodyClient{&http.Client{Transport: transport}}, e.baseURL, options)
 		}),
 	}, nil
 }
@@ -101,5 +101,5 @@ func (e *endpoint) options() connect.ClientOption {
 func lazily[C any](
 	create func(connect.HTTPClient, string, ...connect.ClientOption) C, e *endpoint, options ...connect.ClientOption,
 ) func() C {
-	return sync.OnceValue(func() C { return create(keyedClient{e.client}, e.baseURL, options...) })
+	return sync.OnceValue(func() C { return create(errorBodyClient{keyedClient{e.client}}, e.baseURL, options...) })
 }
