@@ -19,13 +19,18 @@ func (s *Server) certificateStatus(view *state.View, cert *core.AgentCertificate
 	if cert == nil || cert.Retired || s.config.Credentials == nil {
 		return nil
 	}
-	status := &core.CertificateStatus{Certificate: cert.Certificate, State: core.CertificateValid}
-	switch now := time.Now(); {
-	case view.CheckCertificate(cert.Certificate) != nil:
+	return new(s.statusOf(cert.Certificate, view.CheckCertificate(cert.Certificate), time.Now()))
+}
+
+// statusOf describes a certificate, given the state's refusal of it or nil.
+func (s *Server) statusOf(cert core.Certificate, refusal error, now time.Time) core.CertificateStatus {
+	status := core.CertificateStatus{Certificate: cert, State: core.CertificateValid}
+	switch {
+	case refusal != nil:
 		status.State = core.CertificateRevoked
 	case now.After(cert.ExpiresAt):
 		status.State = core.CertificateExpired
-	case pki.Expiring(cert.Certificate, now, s.renews()):
+	case pki.Expiring(cert, now, s.renews()):
 		status.State = core.CertificateExpiring
 	}
 	return status
@@ -33,14 +38,14 @@ func (s *Server) certificateStatus(view *state.View, cert *core.AgentCertificate
 
 // AgentCertificates returns the last known certificate of every agent, by name.
 func (s *Server) AgentCertificates() (list []core.CertificateStatus) {
-	view, count := s.config.View(), 0
-	for range view.AgentCertificates() {
-		count++
+	if s.config.Credentials == nil {
+		return nil
 	}
-	list = slices.Grow(list, count) // growing by appends would allocate five times as much at each scrape
-	for cert := range view.AgentCertificates() {
-		if status := s.certificateStatus(view, cert); status != nil {
-			list = append(list, *status)
+	view, now := s.config.View(), time.Now()
+	list = slices.Grow(list, view.NodeCount()) // growing by appends would allocate five times as much at each scrape
+	for cert, refusal := range view.CheckedAgentCertificates() {
+		if !cert.Retired {
+			list = append(list, s.statusOf(cert.Certificate, refusal, now))
 		}
 	}
 	return list

@@ -106,6 +106,23 @@ func (v *View) AgentCertificates() iter.Seq[*core.AgentCertificate] {
 	return all[core.AgentCertificate](v, tableCertificates, indexID, nil)
 }
 
+// CheckedAgentCertificates is AgentCertificates with the result of CheckCertificate for each, but much faster.
+func (v *View) CheckedAgentCertificates() iter.Seq2[*core.AgentCertificate, error] {
+	return func(yield func(*core.AgentCertificate, error) bool) {
+		txn := v.read()
+		revocations := hasRevocations(txn)
+		for cert := range v.AgentCertificates() {
+			err := checkReplaced(cert, cert.Certificate)
+			if revocations {
+				err = checkCertificate(txn, cert.Certificate)
+			}
+			if !yield(cert, err) {
+				return
+			}
+		}
+	}
+}
+
 // keepCertificates merges the present certificates and revocations into a restored state. Certificates outlive the
 // cluster that revoked them, so the revocations of both states count.
 func (e *entry) keepCertificates(now *entry) {

@@ -30,7 +30,16 @@ func (r *replica) joinToken(id string, reusable bool) {
 	}})
 }
 
-func (r *replica) revoked(cert core.Certificate) bool { return r.View().CheckCertificate(cert) != nil }
+// revoked also compares the list of all agents' certificates with the check of each.
+func (r *replica) revoked(cert core.Certificate) bool {
+	view := r.View()
+	for known, listed := range view.CheckedAgentCertificates() {
+		if checked := view.CheckCertificate(known.Certificate); (listed == nil) != (checked == nil) {
+			r.t.Errorf("certificate %s is listed with the error %v instead of %v", known.Serial, listed, checked)
+		}
+	}
+	return view.CheckCertificate(cert) != nil
+}
 
 func TestRevocationCoversRenewalsOfAKey(t *testing.T) {
 	r := newReplica(t)

@@ -92,14 +92,23 @@ func checkCertificate(txn *memdb.Txn, cert core.Certificate) error {
 	if cert.Role != core.TokenAgent {
 		return nil
 	}
-	if known := agentCertificate(txn, cert.Name); known != nil && cert.IssuedAt.Before(known.EnrolledAt) {
+	return checkReplaced(agentCertificate(txn, cert.Name), cert)
+}
+
+// checkReplaced refuses a certificate from before its agent's last enrolment. known may be nil.
+func checkReplaced(known *core.AgentCertificate, cert core.Certificate) error {
+	if known != nil && cert.IssuedAt.Before(known.EnrolledAt) {
 		return core.Refuse(core.Denied, "certificate_replaced", cert.Name, known.EnrolledAt.Format(time.RFC3339), known.Token)
 	}
 	return nil
 }
 
+func hasRevocations(txn *memdb.Txn) bool {
+	return first[core.Revocation](txn, tableRevocations, indexID+"_prefix", nil) != nil
+}
+
 func revocationOf(txn *memdb.Txn, cert core.Certificate) *core.Revocation {
-	if first[core.Revocation](txn, tableRevocations, indexID+"_prefix", nil) == nil {
+	if !hasRevocations(txn) {
 		return nil // the usual case, and each agent's certificate is checked every few seconds
 	}
 	if r := first[core.Revocation](txn, tableRevocations, indexKey+"_prefix", []byte(cert.Key+"\x00")); r != nil {
