@@ -129,7 +129,10 @@ func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	if !testenv.IsFirstRelease(c.binary) { // 0.1.0 has neither the key nor the socket
 		settings = append([]string{`socket = "none"`}, settings...) // first, as settings may open other blocks
 	}
-	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\nagent {\n  controllers = %s\n  cpus = %d\n  memory = \"8GiB\"\n  kill_wait = \"1s\"\n%s\n}\n",
+	if !strings.Contains(strings.Join(settings, "\n"), "kill_wait") {
+		settings = append([]string{`kill_wait = "1s"`}, settings...)
+	}
+	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\nagent {\n  controllers = %s\n  cpus = %d\n  memory = \"8GiB\"\n%s\n}\n",
 		name, filepath.Join(c.dir, name), c.secure.settings("agent", name), hclList(c.addresses()), cpus, strings.Join(settings, "\n"))
 	config := writeFile(c.t, c.dir, name+".hcl", text, 0o644)
 	agent := startVersion(c.t, cmp.Or(c.binary, rowel), name, "agent", "-config", config)

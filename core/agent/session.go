@@ -135,7 +135,7 @@ func (a *Agent) hello() *wire.AgentHello {
 		},
 
 		StepQueries: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "", Commands: a.commandNames(),
-		HooksAtAllocation: a.cfg.Hooks.atAllocation(), SlurmSettings: true,
+		HooksAtAllocation: a.cfg.Hooks.atAllocation(), SlurmSettings: true, ConfirmsEnds: true,
 	}
 }
 

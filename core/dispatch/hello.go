@@ -42,7 +42,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	s.calls.defined = hello.GetCommands()
 	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
 	s.hooksAtAllocation, s.takesSlurmSettings = hello.GetHooksAtAllocation(), hello.GetSlurmSettings()
-	s.hasEpilog, s.settings = hello.GetEpilog(), hello.GetSettings()
+	s.hasEpilog, s.confirmsEnds, s.settings = hello.GetEpilog(), hello.GetConfirmsEnds(), hello.GetSettings()
 	if err := s.tenure.checkCluster(hello); err != nil {
 		return err
 	}

@@ -27,6 +27,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type room struct {
 	hooks bool // agents run them at allocation
 
+	confirmsEnds bool
+
 	gres core.Gres // of the agents that dial
 
 	*dispatch.Dispatch
@@ -294,7 +296,7 @@ func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agen
 	hello.Capacity = hello.Capacity.Plus(core.Resources{Gres: r.gres}).Divided()
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{
 		Node: wire.FromRegisterNode(hello), Running: running, TimeLimits: r.timeLimits,
-		StepQueries: r.stepQueries, HooksAtAllocation: r.hooks, SlurmSettings: r.hooks,
+		StepQueries: r.stepQueries, HooksAtAllocation: r.hooks, SlurmSettings: r.hooks, ConfirmsEnds: r.confirmsEnds,
 	}}})
 	return a
 }

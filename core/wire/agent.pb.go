@@ -364,6 +364,7 @@ type AgentHello struct {
 	Epilog            bool                   `protobuf:"varint,51,opt,name=epilog,proto3" json:"epilog,omitempty"`                                                  // the node has an epilog, and the agent obeys Terminate.confirm
 	HooksAtAllocation bool                   `protobuf:"varint,52,opt,name=hooks_at_allocation,json=hooksAtAllocation,proto3" json:"hooks_at_allocation,omitempty"` // the agent wants start_host for each job whose first node is another
 	SlurmSettings     bool                   `protobuf:"varint,53,opt,name=slurm_settings,json=slurmSettings,proto3" json:"slurm_settings,omitempty"`               // the agent reads ControllerMessage.slurm
+	ConfirmsEnds      bool                   `protobuf:"varint,54,opt,name=confirms_ends,json=confirmsEnds,proto3" json:"confirms_ends,omitempty"`                  // the agent obeys Terminate.confirm, also without an epilog
 	Commands          []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                              // the names of those that it runs for a CommandCall
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -472,6 +473,13 @@ func (x *AgentHello) GetHooksAtAllocation() bool {
 func (x *AgentHello) GetSlurmSettings() bool {
 	if x != nil {
 		return x.SlurmSettings
+	}
+	return false
+}
+
+func (x *AgentHello) GetConfirmsEnds() bool {
+	if x != nil {
+		return x.ConfirmsEnds
 	}
 	return false
 }
@@ -2367,7 +2375,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"stepAnswer\x124\n" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\x91\x04\n" +
+	"\x04kind\"\xb6\x04\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2382,7 +2390,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x0eunequal_shares\x182 \x01(\bR\runequalShares\x12\x16\n" +
 	"\x06epilog\x183 \x01(\bR\x06epilog\x12.\n" +
 	"\x13hooks_at_allocation\x184 \x01(\bR\x11hooksAtAllocation\x12%\n" +
-	"\x0eslurm_settings\x185 \x01(\bR\rslurmSettings\x12\x1a\n" +
+	"\x0eslurm_settings\x185 \x01(\bR\rslurmSettings\x12#\n" +
+	"\rconfirms_ends\x186 \x01(\bR\fconfirmsEnds\x12\x1a\n" +
 	"\bcommands\x18n \x03(\tR\bcommands\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +

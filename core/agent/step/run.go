@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -117,10 +118,26 @@ func (r *run) attend(ctx context.Context) error {
 		case in := <-inputs:
 			go r.passViewerInput(in)
 		case why := <-lost:
-			// The job is over, so the nodes are ending the tasks. Their last output may still come.
-			time.AfterFunc(partPatience, func() { offer(r.done, error(core.Errorf(core.Unavailable, "%s", why))) })
+			go r.awaitLastOutput(ctx, why)
 		}
 	}
+}
+
+// awaitLastOutput fails a step whose manager has ended with the job, once the other nodes have had the time to stop
+// their tasks. Its keepalives end the wait earlier: they are refused when the job no longer holds its nodes.
+func (r *run) awaitLastOutput(ctx context.Context, why string) {
+	deadline := time.Now()
+	if r.call.Here == "" { // otherwise this process is part of the job
+		deadline = deadline.Add(r.killWait() + killTimeout)
+	}
+	for retry.Sleep(ctx, partPatience) && time.Now().Before(deadline) {
+		for _, m := range r.members {
+			if m.link != nil && !closed(m.over) {
+				m.link.Send(nil)
+			}
+		}
+	}
+	offer(r.done, error(core.Errorf(core.Unavailable, "%s", why)))
 }
 
 // signal signals the tasks in a component. Component 0 stands for all.

@@ -150,13 +150,18 @@ func (r *run) stop(signal syscall.Signal, why string, exitCode *int) {
 	}
 }
 
+// killWait returns the time from the tasks' SIGTERM to their SIGKILL.
+func (r *run) killWait() time.Duration {
+	return cmp.Or(time.Duration(r.grant.GetContext().GetKillWaitMilliseconds())*time.Millisecond, defaultKillWait)
+}
+
 // cancel terminates the tasks, or kills them at once if signal is SIGKILL. The first task's standard error says why.
 func (r *run) cancel(signal syscall.Signal, cause string) {
 	r.mu.Lock()
 	first := !r.cancelled
 	r.cancelled = true
 	killAt := time.Now()
-	wait := cmp.Or(time.Duration(r.grant.GetContext().GetKillWaitMilliseconds())*time.Millisecond, defaultKillWait)
+	wait := r.killWait()
 	if signal != syscall.SIGKILL {
 		killAt = killAt.Add(wait)
 	}

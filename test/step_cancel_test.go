@@ -1,0 +1,36 @@
+package test
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// The first node's task ends at once, and with it the step manager. The others take longer than srun waits for that.
+func TestCancelledJobDeliversTheLastOutputOfEveryNode(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	for _, node := range []string{"n1", "n2", "n3"} {
+		c.addAgent(node, 1, `kill_wait = "1m"`)
+	}
+	const task = `trap 'sleep $((SLURM_NODEID * 2)); echo "last $SLURM_NODEID"; exit 3' TERM
+echo up >> up; while :; do sleep 0.05; done`
+	srun := exec.CommandContext(t.Context(), rowel, "run", "-N3", "sh", "-c", task)
+	srun.Dir, srun.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+	var stdout, stderr strings.Builder
+	srun.Stdout, srun.Stderr = &stdout, &stderr
+	if err := srun.Start(); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitFile("up", "up", 3)
+	c.rowel("cancel", "1")
+	_ = srun.Wait() // the exit code is checked
+	got, code := strings.Join(sortedLines(stdout.String()), ", "), srun.ProcessState.ExitCode()
+	if got != "last 0, last 1, last 2" || code != 3 {
+		t.Errorf("srun printed %q and exited with %d\n%s", got, code, &stderr)
+	}
+}
