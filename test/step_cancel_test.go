@@ -30,7 +30,7 @@ echo up >> up; while :; do sleep 0.05; done`
 	c.rowel("cancel", "1")
 	_ = srun.Wait() // the exit code is checked
 	got, code := strings.Join(sortedLines(stdout.String()), ", "), srun.ProcessState.ExitCode()
-	if got != "last 0, last 1, last 2" || code != 3 {
+	if got != "last 0, last 1, last 2" || code != 3 || !strings.Contains(stderr.String(), "job 1 ended as CANCELLED") {
 		t.Errorf("srun printed %q and exited with %d\n%s", got, code, &stderr)
 	}
 }

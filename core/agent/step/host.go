@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -26,6 +27,8 @@ type Host struct {
 	logger  hclog.Logger
 	over    chan uint32         // the exit code of a job that only holds its nodes, once
 	notices chan *wire.StepBody // for the caller that holds the job, which may not have come yet
+
+	terminated atomic.Bool // Run's context is done
 
 	mu     sync.Mutex
 	guests map[string]*guest // guarded by mu; by caller. Finished ones stay for a while, so that a repeated start is ignored
@@ -68,6 +71,7 @@ func (h *Host) Run(ctx context.Context) uint32 {
 			return code
 		case <-stopping:
 			stopping = nil
+			h.terminated.Store(true)
 		case <-ticker.C:
 		}
 		if busy := h.tend(time.Now(), stopping == nil); !busy && stopping == nil {
@@ -120,6 +124,7 @@ func (h *Host) Take(m *wire.StepMessage) {
 	case m.GetBody().GetNotice() != "":
 		offer(h.notices, m.GetBody())
 		h.passNotices()
+	case m.GetBody().GetEndHold() != nil && h.terminated.Load(): // its sender then waits to learn why the job has ended
 	case g == nil && m.GetUndelivered() == "":
 		answer := steplink.Reply(m)
 		answer.Undelivered = "the step host on node " + m.GetNode() + " was lost, along with its tasks"

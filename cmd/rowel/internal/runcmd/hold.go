@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os/signal"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -40,10 +41,15 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		if err != nil {
 			return err
 		}
-		watching, unwatch := context.WithCancel(ctx)
-		defer unwatch()
+		var released atomic.Bool
+		exited := make(chan struct{}) // the job has ended because it was released
 		go func() {
-			if ended, err := client.Wait(watching, core.JobRef{ID: job.ID}); err == nil {
+			ended, err := client.Wait(ctx, core.JobRef{ID: job.ID})
+			switch {
+			case err != nil:
+			case released.Load() && (ended[0].State == core.JobCompleted || ended[0].State == core.JobFailed):
+				close(exited)
+			default:
 				p.reportEnd(ended[0])
 				cancel(errJobFinished)
 			}
@@ -56,17 +62,35 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		if context.Cause(ctx) == errJobFinished {
 			return command.ExitWith(max(code, core.ExitFailure))
 		}
-		unwatch()
+		released.Store(true)
 		p.report(stageRelinquished, job.ID)
 		jobCode := code
 		if err != nil { // such as a step that could not start
 			jobCode = max(code, core.ExitFailure)
 		}
-		if !hold.End(jobCode, 5*time.Second) {
+		if !release(ctx, hold, jobCode, exited) && context.Cause(ctx) != errJobFinished {
 			err = errors.Join(err, cancelJob(client, job.ID))
+		}
+		if context.Cause(ctx) == errJobFinished {
+			code = max(code, core.ExitFailure)
 		}
 		return errors.Join(command.ExitWith(code), err)
 	})
+}
+
+// release ends a job with an exit code, and reports whether its first node has heard of that. The node of a job that is
+// being terminated no longer answers, so it also returns when ctx is done.
+func release(ctx context.Context, hold *step.Hold, code int, exited <-chan struct{}) bool {
+	heard := make(chan bool, 1)
+	go func() { heard <- hold.End(code, 5*time.Second) }()
+	select {
+	case ok := <-heard:
+		return ok
+	case <-exited:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 func acquireHold(ctx context.Context, c *cli.Context, job *core.Job) (*step.Hold, error) {
