@@ -53,6 +53,17 @@ func procBytes(file, field string) float64 {
 	return kib * 1024
 }
 
+// stolenSeconds returns the CPU time that a hypervisor has withheld from this machine since its boot.
+func stolenSeconds() float64 {
+	text, _ := os.ReadFile("/proc/stat")
+	fields := strings.Fields(string(text))
+	if len(fields) < 9 {
+		return 0
+	}
+	ticks, _ := strconv.ParseFloat(fields[8], 64) // steal of all CPUs, in hundredths of a second
+	return ticks / 100
+}
+
 // groupUsage returns the CPU seconds, RSS and anonymous RSS of a process group: a controller and its guard.
 func groupUsage(group int) (cpu, resident, anonymous float64) {
 	processes, _ := filepath.Glob("/proc/[0-9]*")

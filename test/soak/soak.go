@@ -95,7 +95,7 @@ func (r *run) steady(ctx context.Context) error {
 	var clients sync.WaitGroup
 	clients.Go(func() { r.load.run(ctx, stop) })
 	defer func() { stopLoad(); clients.Wait() }()
-	began, quarter := time.Now(), r.Duration/4
+	began, quarter, stolen := time.Now(), r.Duration/4, stolenSeconds()
 	sleep(ctx, quarter)
 	if err := r.failover(ctx); err != nil {
 		return err
@@ -111,6 +111,7 @@ func (r *run) steady(ctx context.Context) error {
 	})
 	sleep(ctx, 2*quarter)
 	r.measure(leader, first, before)
+	r.result.StolenSeconds = stolenSeconds() - stolen
 	r.keepProfile(r.members[leader], "heap", "heap")
 	return nil
 }

@@ -30,7 +30,7 @@ type result struct {
 	FillSeconds, ResumeSeconds, ReconnectSeconds, RestartSeconds float64
 	Starts, CycleSeconds, LeaderCPU, FollowerCPU                 float64
 	LeaderMemory, FollowerMemory, MemoryGrowth, PeakRSS          float64
-	SnapshotBytes, SnapshotSeconds, Disk                         float64
+	SnapshotBytes, SnapshotSeconds, Disk, StolenSeconds          float64
 }
 
 type row struct {
@@ -61,6 +61,7 @@ func (r *result) rows() []row {
 		atMost("lost, twice-started or altered jobs", 0, float64(r.Faults), 0),
 		atMost("node-down log lines", 0, float64(r.NodesDown), 0),
 		plain("leaders elected (2 are planned; more distort CPU, job starts and memory)", 0, float64(r.Elections)),
+		plain("CPU steal time during the load, s (it distorts all times)", 0, r.StolenSeconds),
 		plain("submit, median ms", 1, r.Submit.Median),
 		atMost("submit, p99 ms", 1, r.Submit.P99, latencyTarget),
 		plain("`squeue -j`, median ms", 1, r.Job.Median),
