@@ -126,7 +126,6 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 		Machine: machine, Ops: m.ops, Progress: m.progress, Committed: &m.committed, Checkpoints: &m.checkpoints,
 		Level: m.level, Clock: &fsm.Clock{Now: cfg.Now}, ClusterID: m.server.ClusterID,
 		Header: SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
-		Urgent: func() bool { return m.server.SnapshotUrgent() || cfg.Short() },
 	}
 	m.wire(cfg)
 	return m

@@ -51,7 +51,6 @@ type FSM struct {
 	Clock       *Clock
 	ClusterID   func() string
 	Header      snapfile.SnapshotHeader // the fields that all snapshots of this member share
-	Urgent      func() bool             // reports whether a snapshot must be written without pauses
 
 	at time.Time // of the last entry; only raft's FSM goroutine, and raft.NewRaft
 }
@@ -155,7 +154,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	}
 	header := f.Header
 	header.ClusterID, header.At, header.Level = f.ClusterID(), f.at, f.Level.Cluster()
-	return &fsmSnapshot{fsm: f, state: pacedState{state, f.Urgent}, header: header}, nil
+	return &fsmSnapshot{fsm: f, state: state, header: header}, nil
 }
 
 // Restore restores a snapshot of this cluster. An error is fatal, because the machine's state is then unknown.

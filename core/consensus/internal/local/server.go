@@ -31,8 +31,7 @@ type Server struct {
 	Readiness atomic.Pointer[string] // the monitor's last verdict
 	WaitsFor  atomic.Pointer[string] // why the server has no cluster yet, or ""
 
-	Installing atomic.Bool  // a snapshot is arriving from the leader, so no entry is applied
-	awaited    atomic.Int32 // see AwaitSnapshot
+	Installing atomic.Bool // a snapshot is arriving from the leader, so no entry is applied
 
 	Ctx   context.Context // done when the member closes
 	Tasks sync.WaitGroup  // the goroutines that Close waits for
@@ -182,15 +181,4 @@ func (s *Server) Wait(ctx context.Context, done <-chan struct{}) error {
 	case <-s.Ctx.Done():
 		return s.Unavailable()
 	}
-}
-
-// AwaitSnapshot has snapshots written at full speed until done is called.
-func (s *Server) AwaitSnapshot() (done func()) {
-	s.awaited.Add(1)
-	return func() { s.awaited.Add(-1) }
-}
-
-// SnapshotUrgent reports whether a snapshot is awaited, or holds a state that is about to be replaced or closed.
-func (s *Server) SnapshotUrgent() bool {
-	return s.awaited.Load() > 0 || s.Installing.Load() || s.Stopping.Load()
 }

@@ -25,7 +25,7 @@ const (
 	// snapshot of a long queue takes. After a slow snapshot the next one waits, which keeps snapshots to a twentieth of a
 	// CPU unless the log grows very fast.
 	slowSnapshot  = time.Second
-	pauseFactor   = 4  // the pause, in durations of that snapshot, which is paced; at most idleIntervals times SnapshotInterval
+	pauseFactor   = 20 // the pause, in durations of that snapshot; at most idleIntervals times SnapshotInterval
 	overdueFactor = 16 // growth that ends the pause, in multiples of the size limit
 
 	// A follower with a long queue restarts slowly. If the log has moved on by then, it restores a second snapshot, and
@@ -109,9 +109,6 @@ func (c *Compactor) check(r *raft.Raft) error {
 		return fmt.Errorf("choose the log entries to keep: %w", err)
 	}
 	c.Logger.Info("compacting the log", "reason", reason, "entries", c.last-c.base.Index, "bytes", c.size)
-	if c.overdue(c.Limits.SnapshotSize) {
-		defer c.Server.AwaitSnapshot()()
-	}
 	err := r.Snapshot().Error()
 	if took := time.Since(now); took >= slowSnapshot {
 		c.paused = time.Now().Add(min(pauseFactor*took, idleIntervals*c.Limits.SnapshotInterval))
@@ -121,12 +118,8 @@ func (c *Compactor) check(r *raft.Raft) error {
 
 // tooLarge reports whether the size of the log calls for a snapshot now.
 func (c *Compactor) tooLarge(limit int64, now time.Time) bool {
-	return c.size >= max(limit, c.base.Bytes) && !now.Before(c.paused) || c.overdue(limit)
-}
-
-// overdue reports whether the log has grown so much that a snapshot must neither wait nor be paced.
-func (c *Compactor) overdue(limit int64) bool {
-	return c.size/overdueFactor >= max(limit, c.base.Bytes)
+	limit = max(limit, c.base.Bytes)
+	return c.size >= limit && !now.Before(c.paused) || c.size/overdueFactor >= limit
 }
 
 // measure adds the size of the new entries.

@@ -25,7 +25,6 @@ func Take(ctx context.Context, server *local.Server, store raft.SnapshotStore) (
 	if r == nil {
 		return nil, 0, server.NotLeader()
 	}
-	defer server.AwaitSnapshot()()
 	taken := make(chan raft.SnapshotFuture, 1)
 	go func() { // ends when the snapshot is written, or with raft
 		future := r.Snapshot()
