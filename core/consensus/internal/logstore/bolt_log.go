@@ -129,6 +129,7 @@ func (s *boltStore) DeleteRange(lowest, highest uint64) error {
 			from, to = max(lowest, highest-min(highest, deleteChunk)+1), highest
 			highest = from - 1
 		}
+		s.loadPages(from, to)
 		if err := s.deleteChunk(from, to, prefix); err != nil {
 			return fmt.Errorf("delete log entries %d to %d: %w", from, to, err)
 		}

@@ -6,8 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
+	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/storetest"
@@ -200,4 +202,53 @@ func TestEntriesThatFitAreCountedFromTheNewest(t *testing.T) {
 	if bytes, last, err := s.SizeFrom(7); err != nil || bytes != 3*33 || last != 9 {
 		t.Errorf("SizeFrom(7) = %d, %d, %v, want %d, 9", bytes, last, err, 3*33)
 	}
+}
+
+// storeLarge appends entries of a job with a large environment each.
+func (s *boltStore) storeLarge(t testing.TB, first, last uint64) {
+	t.Helper()
+	entries, data := storetest.Entries(first, last), make([]byte, 20<<10)
+	for _, entry := range entries {
+		entry.Data = data
+	}
+	if err := s.StoreLogs(entries); err != nil {
+		t.Error(err)
+	}
+}
+
+// evictPages takes the file out of the page cache.
+func (s *boltStore) evictPages(t testing.TB) {
+	t.Helper()
+	s.unmapPages()
+	file, err := os.Open(s.path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if err := unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// BenchmarkAppendDuringCompaction reports the longest append while 400 MB of the log are deleted that are not cached.
+func BenchmarkAppendDuringCompaction(b *testing.B) {
+	var longest time.Duration
+	for b.Loop() {
+		s, next := newStore(b), uint64(1)
+		for ; next < 20_000; next += 1000 {
+			s.storeLarge(b, next, next+999)
+		}
+		s.evictPages(b)
+		deleted := make(chan error, 1)
+		go func(highest uint64) { deleted <- s.DeleteRange(1, highest) }(next - 1000)
+		for ; len(deleted) == 0; next++ {
+			began := time.Now()
+			s.storeLarge(b, next, next)
+			longest = max(longest, time.Since(began))
+		}
+		if err := <-deleted; err != nil {
+			b.Fatal(err)
+		}
+	}
+	b.ReportMetric(longest.Seconds()*1000, "longest-ms")
 }
