@@ -233,7 +233,7 @@ func (s *boltStore) makeBuckets() error {
 	}); err != nil || !missing {
 		return err
 	}
-	return s.db.Update(func(tx *bolt.Tx) error {
+	return s.update(func(tx *bolt.Tx) error {
 		for _, name := range []string{"log", "stable", "identity"} {
 			if _, err := tx.CreateBucketIfNotExists([]byte(name)); err != nil {
 				return err
@@ -292,13 +292,12 @@ func catchFaults(f func() error) (err error) {
 
 // bounds returns the first and last index in the log, 0 for none.
 func bounds(c *bolt.Cursor) (first, last uint64) {
-	if k, _ := c.First(); k != nil {
-		first = binary.BigEndian.Uint64(k)
+	oldest, _ := c.First()
+	if oldest == nil { // Last would never return in a transaction that has emptied several pages
+		return 0, 0
 	}
-	if k, _ := c.Last(); k != nil {
-		last = binary.BigEndian.Uint64(k)
-	}
-	return first, last
+	newest, _ := c.Last()
+	return binary.BigEndian.Uint64(oldest), binary.BigEndian.Uint64(newest)
 }
 
 // findLeftovers names any log or finished snapshots in dir for an error message, or returns "" if there are none.

@@ -79,16 +79,14 @@ func (s *boltStore) flushThrough(index uint64) error {
 
 // put writes records to bbolt in one transaction.
 func (s *boltStore) put(first uint64, records [][]byte) error {
-	return catchFaults(func() error {
-		return s.db.Update(func(tx *bolt.Tx) error {
-			b := s.logBucket(tx)
-			b.FillPercent = 1.0 // keys only increase, so pages need no spare room
-			for i, record := range records {
-				if err := b.Put(logKey(first+uint64(i)), record); err != nil {
-					return err
-				}
+	return s.update(func(tx *bolt.Tx) error {
+		b := s.logBucket(tx)
+		b.FillPercent = 1.0 // keys only increase, so pages need no spare room
+		for i, record := range records {
+			if err := b.Put(logKey(first+uint64(i)), record); err != nil {
+				return err
 			}
-			return nil
-		})
+		}
+		return nil
 	})
 }

@@ -74,9 +74,7 @@ func (s *boltStore) SaveIdentity(id identity.Record) error {
 	if err != nil {
 		return err
 	}
-	return catchFaults(func() error {
-		return s.db.Update(func(tx *bolt.Tx) error { return s.identityBucket(tx).Put(identityKey, record) })
-	})
+	return s.update(func(tx *bolt.Tx) error { return s.identityBucket(tx).Put(identityKey, record) })
 }
 
 // Bootstrap uses one transaction. raft.BootstrapCluster uses several, so a crash could leave a store that is
@@ -86,24 +84,22 @@ func (s *boltStore) Bootstrap(id identity.Record, entries []*raft.Log) error {
 	if err != nil {
 		return err
 	}
-	err = catchFaults(func() error {
-		return s.db.Update(func(tx *bolt.Tx) error {
-			if k, _ := s.logBucket(tx).Cursor().First(); k != nil {
-				return raft.ErrCantBootstrap
-			}
-			if k, _ := s.stableBucket(tx).Cursor().First(); k != nil {
-				return raft.ErrCantBootstrap
-			}
-			if err := s.stableBucket(tx).Put([]byte("CurrentTerm"), addChecksum(encodeUint64(1))); err != nil {
+	err = s.update(func(tx *bolt.Tx) error {
+		if k, _ := s.logBucket(tx).Cursor().First(); k != nil {
+			return raft.ErrCantBootstrap
+		}
+		if k, _ := s.stableBucket(tx).Cursor().First(); k != nil {
+			return raft.ErrCantBootstrap
+		}
+		if err := s.stableBucket(tx).Put([]byte("CurrentTerm"), addChecksum(encodeUint64(1))); err != nil {
+			return err
+		}
+		for _, entry := range entries {
+			if err := s.logBucket(tx).Put(logKey(entry.Index), encodeRecord(entry)); err != nil {
 				return err
 			}
-			for _, entry := range entries {
-				if err := s.logBucket(tx).Put(logKey(entry.Index), encodeRecord(entry)); err != nil {
-					return err
-				}
-			}
-			return s.identityBucket(tx).Put(identityKey, record)
-		})
+		}
+		return s.identityBucket(tx).Put(identityKey, record)
 	})
 	if err != nil {
 		return fmt.Errorf("bootstrap cluster %s: %w", id.Cluster, err)

@@ -139,17 +139,15 @@ func (s *boltStore) DeleteRange(lowest, highest uint64) error {
 
 // deleteChunk deletes a prefix or suffix in one transaction.
 func (s *boltStore) deleteChunk(from, to uint64, prefix bool) error {
-	err := catchFaults(func() error {
-		return s.db.Update(func(tx *bolt.Tx) error {
-			b := s.logBucket(tx)
-			b.FillPercent = 1.0
-			for index := from; index <= to; index++ {
-				if err := b.Delete(logKey(index)); err != nil {
-					return err
-				}
+	err := s.update(func(tx *bolt.Tx) error {
+		b := s.logBucket(tx)
+		b.FillPercent = 1.0
+		for index := from; index <= to; index++ {
+			if err := b.Delete(logKey(index)); err != nil {
+				return err
 			}
-			return nil
-		})
+		}
+		return nil
 	})
 	if err != nil {
 		return err

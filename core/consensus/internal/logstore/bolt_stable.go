@@ -15,9 +15,7 @@ var ErrKeyNotFound = errors.New("not found")
 
 // Set stores a value and returns when it is on disk.
 func (s *boltStore) Set(key, value []byte) error {
-	err := catchFaults(func() error {
-		return s.db.Update(func(tx *bolt.Tx) error { return s.stableBucket(tx).Put(key, addChecksum(value)) })
-	})
+	err := s.update(func(tx *bolt.Tx) error { return s.stableBucket(tx).Put(key, addChecksum(value)) })
 	if err != nil {
 		return fmt.Errorf("store %s: %w", key, err)
 	}

@@ -119,9 +119,13 @@ func scanBolt(file io.ReaderAt, size int64, report *datadir.Report, visit func(R
 		return c
 	}
 	for _, name := range []string{"identity", "log", "stable"} {
-		if !scan.buckets[name] {
+		if _, found := scan.buckets[name]; !found {
 			report.Add(datadir.StoreFile, fmt.Errorf("%w: bucket %q is missing", datadir.ErrCorrupt, name))
 		}
+	}
+	if seal(scan.buckets["log"]).contradicts(scan.txid, c.First, c.Last) {
+		report.Add(datadir.StoreFile,
+			fmt.Errorf("%w: checksum mismatch for the log's range, entries %d to %d", datadir.ErrCorrupt, c.First, c.Last))
 	}
 	if c.Identity == nil {
 		report.Add(datadir.StoreFile, fmt.Errorf("identity: %w: it is missing", datadir.ErrCorrupt))

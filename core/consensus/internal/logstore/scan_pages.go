@@ -24,12 +24,13 @@ type pageScan struct {
 	size     int64
 	pageSize int64
 	end      uint64 // ID of the first unallocated page
+	txid     uint64 // of the newest transaction
 	report   *datadir.Report
 	visit    visitor
 
-	referenced []bool          // by page ID
-	pages      int             // number of pages read
-	buckets    map[string]bool // names of the buckets found
+	referenced []bool            // by page ID
+	pages      int               // number of pages read
+	buckets    map[string]uint64 // the sequences of the buckets found, by name
 }
 
 // visitor is called for each key of a bucket, in key order, with the value's file offset. It may keep the slices.
@@ -57,7 +58,7 @@ const (
 
 // scanPages visits every key in the file. It reports and skips corrupt pages.
 func scanPages(file io.ReaderAt, size int64, report *datadir.Report, visit visitor) *pageScan {
-	s := &pageScan{file: file, size: size, visit: visit, report: report, buckets: make(map[string]bool)}
+	s := &pageScan{file: file, size: size, visit: visit, report: report, buckets: make(map[string]uint64)}
 	s.run()
 	return s
 }
@@ -119,7 +120,7 @@ func (s *pageScan) readMetas() (root uint64, ok bool) {
 	if err0 != nil || err1 == nil && second.txid > first.txid {
 		m = second
 	}
-	s.pageSize, s.end = m.pageSize, m.end
+	s.pageSize, s.end, s.txid = m.pageSize, m.end, m.txid
 	return m.root, true
 }
 
@@ -316,7 +317,7 @@ func (s *pageScan) readPair(page pageData, e element, bucket string, depth int) 
 
 func (s *pageScan) readBucket(page pageData, e element, at int64, depth int) {
 	name := string(e.key)
-	s.buckets[name] = true
+	s.buckets[name] = native.Uint64(e.value[8:])
 	if root := native.Uint64(e.value); root != 0 {
 		s.walk(root, keyRange{}, name, depth+1)
 		return

@@ -97,6 +97,32 @@ func TestScanDetectsBitFlips(t *testing.T) {
 	t.Logf("%d of %d detected", detected, changes)
 }
 
+// The bucket's root is the only page reference that no range of keys constrains.
+func TestScanDetectsAnotherRootOfTheLog(t *testing.T) {
+	t.Parallel()
+	b := bigStore(t)
+	content, _ := digest(b)
+	for at := range b {
+		if !bytes.HasPrefix(b[at:], []byte("}log")) { // the identity's JSON, then the bucket's name and root page
+			continue
+		}
+		root := b[at+4:][:8]
+		intact := native.Uint64(root)
+		for page := range uint64(len(b) / os.Getpagesize()) {
+			native.PutUint64(root, page)
+			if now, report := digest(b); now != content && len(report) == 0 {
+				t.Errorf("page %d instead of %d changes what is read, and is not detected", page, intact)
+			}
+		}
+		native.PutUint64(root, 1)
+		if _, report := digest(b); len(report) > 0 {
+			return // this was the current copy of the page
+		}
+		native.PutUint64(root, intact)
+	}
+	t.Fatal("the root of the log was not found")
+}
+
 // mustOpen opens the file with bbolt, which crashes on a corrupt page.
 func mustOpen(t *testing.T, b []byte) {
 	t.Helper()

@@ -104,10 +104,8 @@ func (s *segmentStore) init(dir string, id identity.Record) error {
 
 // setHighWater durably records that the log ends at or after index.
 func (s *segmentStore) setHighWater(index uint64) error {
-	err := catchFaults(func() error {
-		return s.db.Update(func(tx *bolt.Tx) error {
-			return s.identityBucket(tx).Put([]byte(highWaterKey), encodeUint64(index))
-		})
+	err := s.update(func(tx *bolt.Tx) error {
+		return s.identityBucket(tx).Put([]byte(highWaterKey), encodeUint64(index))
 	})
 	if err == nil {
 		s.mu.Lock()
