@@ -8,9 +8,9 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// epilogs keeps jobs COMPLETING until their other nodes have run the epilog, or have stopped the tasks of a terminated
-// job. It holds back the first node's report, which that agent repeats until it is acknowledged. So a lost message or a
-// failover only causes a delay.
+// epilogs keeps jobs COMPLETING until their other nodes have stopped the tasks and run the epilog. It holds back the
+// first node's report, which that agent repeats until it is acknowledged. So a lost message or a failover only causes a
+// delay.
 type epilogs struct {
 	mu   sync.Mutex
 	held map[core.JobID]*heldReport // guarded by mu, with their content
@@ -66,7 +66,7 @@ func (s *session) holdForEpilogs(view *state.View, report core.JobReport) bool {
 	held.filed, held.awaited = filed{report: report, from: s}, map[string]bool{}
 	for _, on := range job.Placements[1:] {
 		other := s.tenure.session(on.Node)
-		if other != nil && other.welcomed.Load() && other.delaysEnd(view, report) && !held.cleared[on.Node] {
+		if other != nil && other.welcomed.Load() && other.delaysEnd(view) && !held.cleared[on.Node] {
 			order := e.withExit(terminate(attempt{job.ID, job.Attempt}, "the job has ended"))
 			order.GetTerminate().Confirm, held.awaited[on.Node] = true, true
 			other.push(order)
@@ -83,11 +83,10 @@ func (s *session) holdForEpilogs(view *state.View, report core.JobReport) bool {
 	return true
 }
 
-// delaysEnd reports whether the end of a job waits for the session's node, which is not its first. A job that was
-// terminated may still have tasks there, and their last output reaches srun only while it holds its nodes.
-func (s *session) delaysEnd(view *state.View, report core.JobReport) bool {
-	terminated := report.State == core.JobCancelled || report.State == core.JobTimeout
-	return s.hasEpilog || terminated && s.confirmsEnds && whyLost(view, s.node) == ""
+// delaysEnd reports whether the end of a job waits for the session's node, which is not its first. However the job
+// ends, tasks may still run there, and their last output reaches srun only while it holds its nodes.
+func (s *session) delaysEnd(view *state.View) bool {
+	return s.hasEpilog || s.confirmsEnds && whyLost(view, s.node) == ""
 }
 
 // withExit adds the job's exit to a Terminate message, if its first node has told it.

@@ -12,10 +12,12 @@ func TestEndOfAJobWaitsForOtherNodesThatMayHaveTasks(t *testing.T) {
 		end               core.JobState
 		olderAgent, waits bool
 	}{
-		"cancelled":   {end: core.JobCancelled, waits: true},
-		"out of time": {end: core.JobTimeout, waits: true},
-		"exited":      {end: core.JobCompleted},
-		"older agent": {end: core.JobCancelled, olderAgent: true},
+		"cancelled":     {end: core.JobCancelled, waits: true},
+		"out of time":   {end: core.JobTimeout, waits: true},
+		"out of memory": {end: core.JobOutOfMemory, waits: true},
+		"exited":        {end: core.JobCompleted, waits: true},
+		"failed":        {end: core.JobFailed, waits: true},
+		"older agent":   {end: core.JobCancelled, olderAgent: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inRoom(t, func(t *testing.T, r *room) {
