@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -83,36 +82,6 @@ func (k *checker) identity() {
 		k.addf("tls", "requires ca, cert and key: create them with rowel tls init and rowel tls issue")
 	case t.Enabled() && k.Insecure:
 		k.addf("insecure", "conflicts with the tls block: remove one of them")
-	}
-}
-
-func (k *checker) oidc() {
-	o := k.OIDC
-	if o.Issuer == "" {
-		if o.Audience != "" {
-			k.addf("oidc.audience", "requires oidc.issuer")
-		}
-		if o.UserDomain != "" || o.UserMapFile != "" || o.AssumeEmailVerified {
-			k.addf("oidc", "user_domain, user_map_file and assume_email_verified require oidc.issuer")
-		}
-		return
-	}
-	issuer, err := url.Parse(o.Issuer)
-	if err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !isLoopback(issuer.Host)) {
-		k.addf("oidc.issuer", "%.200q must be the provider's URL, beginning with https://", o.Issuer)
-	}
-	if o.Audience == "" {
-		k.addf("oidc.audience", "must be the client ID that the provider issues this cluster's tokens for")
-	}
-	k.notEmpty("oidc.user_claim", o.UserClaim)
-	if strings.ContainsFunc(o.UserDomain, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("@*,/", r) }) {
-		k.addf("oidc.user_domain", "%.200q must be one domain, such as example.org; list other users in oidc.user_map_file", o.UserDomain)
-	}
-	if o.AssumeEmailVerified && o.UserClaim != "email" {
-		k.addf("oidc.assume_email_verified", `requires user_claim = "email"`)
-	}
-	if !k.TLS.Enabled() && k.Web.CA == "" {
-		k.addf("oidc", "requires a tls block: tokens are never sent unencrypted")
 	}
 }
 

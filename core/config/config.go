@@ -66,17 +66,6 @@ type TLS struct {
 // Enabled reports whether the process speaks TLS.
 func (t TLS) Enabled() bool { return t != TLS{} }
 
-// OIDC says whose ID tokens people may show to a controller; without an Issuer nobody's.
-type OIDC struct {
-	Issuer    string `hcl:"issuer"`
-	Audience  string `hcl:"audience"`
-	UserClaim string `hcl:"user_claim"`
-
-	UserDomain          string `hcl:"user_domain"`
-	UserMapFile         string `hcl:"user_map_file"`
-	AssumeEmailVerified bool   `hcl:"assume_email_verified"`
-}
-
 // API is where clients and agents reach the controller. Listen and Advertise are empty when
 // they follow from other keys: use ListenAPI and AdvertiseAPI.
 type API struct {

@@ -1,0 +1,229 @@
+package controller
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/controller/internal/queuelimit"
+	"github.com/rowelhq/rowel/core/dispatch"
+	"github.com/rowelhq/rowel/core/health"
+	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/history/postgres"
+	"github.com/rowelhq/rowel/core/internal/fdlimit"
+	"github.com/rowelhq/rowel/core/mail"
+	"github.com/rowelhq/rowel/core/probe"
+	"github.com/rowelhq/rowel/core/scheduler"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func (c *Controller) open(ctx context.Context) error {
+	if err := os.MkdirAll(c.config.DataDir, 0o755); err != nil {
+		return core.Errorf(core.Unavailable, "data_dir: %w", cannotOpen(err))
+	}
+	steps := []func(context.Context) error{
+		c.openCredentials, c.openPorts, c.openProbe, c.openPlugins, c.openHistory, c.openMember, c.openSocket, c.openRooms,
+	}
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Controller) openPorts(ctx context.Context) (err error) {
+	if budget := fdlimit.Read(); budget.IsLow() {
+		c.log.Warn("the limit on open files is low, so clients and agents may be refused: raise ulimit -n or LimitNOFILE",
+			"limit", budget.Limit, "recommended", fdlimit.Recommended, "connections", budget.Connections)
+	}
+	c.listeners, err = listen(ctx, c.config)
+	return err
+}
+
+func (c *Controller) openProbe(context.Context) error {
+	log := c.log.Named("probe")
+	c.probe = probe.New(func(endpoint probe.Endpoint, from, to probe.Word) {
+		log.Info("probe changed", "probe", string(endpoint), "from", string(from), "to", string(to))
+		if endpoint == probe.Readyz {
+			c.turns.note(to)
+		}
+	})
+	if c.credentials != nil { // first, because an invalid certificate also fails the others
+		c.certified = c.probe.Check("certificate", probe.Joining)
+	}
+	c.checks = newChecks(c.probe)
+	return nil
+}
+
+func (c *Controller) openHistory(context.Context) (err error) {
+	c.history, err = history.Open(filepath.Join(c.config.DataDir, "history.db"), c.log.Named("history"))
+	if err != nil {
+		return cannotOpen(err)
+	}
+	c.history.Keeps(minimumStay(c.config.Jobs.Retention))
+	if dsn := c.config.Accounting.Postgres.DSN; dsn != "" {
+		c.archive, err = postgres.Open(postgres.Config{DSN: dsn, Cluster: c.config.Cluster, Logger: c.log.Named("postgres")})
+	}
+	return err
+}
+
+func (c *Controller) openMember(context.Context) (err error) {
+	for _, warning := range c.config.ControllerWarnings() {
+		c.log.Warn("configuration puts data at risk", "reason", warning)
+	}
+	raft := c.config.Raft
+	c.space = newSpace(c.config.DataDir, raft.DiskReserve, c.log.Named("space"))
+	settings := consensus.Config{
+		Name:            c.config.Name,
+		Cluster:         c.config.Cluster,
+		DataDir:         filepath.Join(c.config.DataDir, "raft"),
+		LogStore:        raft.LogStore,
+		Listener:        c.listeners.Raft,
+		Advertise:       advertised(c.config.AdvertiseRaft(), c.listeners.Raft),
+		Peers:           raft.Peers,
+		BootstrapExpect: raft.BootstrapExpect,
+		JoinOnly:        raft.JoinOnly,
+		FoundingDelay:   foundingDelay(raft),
+		PeersFile:       filepath.Join(c.config.DataDir, "known-peers"),
+
+		APIAddress: advertised(c.config.AdvertiseAPI(), c.listeners.API),
+		Version:    c.version,
+
+		StabilizationTime: raft.StabilizationTime,
+		CleanupDeadAfter:  raft.CleanupDeadAfter,
+		Timing: consensus.Timing{
+			Heartbeat: raft.HeartbeatTimeout,
+			Election:  raft.ElectionTimeout,
+			Stall:     raft.StallTimeout,
+		},
+		Log: consensus.Compaction{
+			SnapshotThreshold: uint64(raft.SnapshotThreshold),
+			SnapshotInterval:  raft.SnapshotInterval,
+			SnapshotSize:      int64(raft.SnapshotSize),
+			TrailingLogs:      uint64(raft.TrailingLogs),
+		},
+		Now:          c.clocks.cluster.Now,
+		Short:        c.space.low,
+		HistoryFails: func() bool { return c.history.WriteErr() != nil },
+		Level:        wire.FeatureLevel,
+		Encode:       machine{c.store}.encode,
+		Timed:        c.timings.operation,
+		Restores:     restores,
+		Logger:       c.log.Named("consensus"),
+	}
+	if c.credentials != nil {
+		c.peers = newPeers(c.credentials, c.log.Named("raft"))
+		settings.Listener = peerListener{c.listeners.Raft, c.peers, c.credentials.Peers(c.peers.turnedAway)}
+		settings.Dial, settings.PeerName = c.peers.dial, c.peers.name
+	}
+	if c.member, err = consensus.Open(settings, machine{c.store}); err != nil {
+		return cannotOpen(err)
+	}
+	return nil
+}
+
+// foundingDelay covers three calls of a cluster that misses this controller. No cluster expects a random port.
+func foundingDelay(raft config.Raft) time.Duration {
+	if strings.HasSuffix(raft.Listen, ":0") {
+		return 0
+	}
+	return 1500 * time.Millisecond
+}
+
+// openSocket comes after the data directory is locked: a socket found there is then
+// nobody's.
+func (c *Controller) openSocket(context.Context) (err error) {
+	c.listeners.Socket, err = listenSocket(filepath.Join(c.config.DataDir, SocketName))
+	return err
+}
+
+// openRooms makes the parts that work on the open state.
+func (c *Controller) openRooms(context.Context) error {
+	view := c.store.View
+	c.health = health.New(health.Config{
+		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine,
+		NoteShadow:      c.room.NoteShadow,
+		RebootTimeout:   c.config.Health.RebootTimeout,
+		PreviousTermEnd: c.member.PreviousTermEnd, HandingOver: func() bool { return c.network.verdict().HandingOver },
+	}, view, c.door(), time.Now, c.log.Named("health"))
+	c.dispatch = dispatch.New(dispatch.Config{
+		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member, History: c.history,
+	}, view, c.door(), c.health, c.log.Named("dispatch"))
+	c.scheduler = scheduler.New(scheduler.Config{
+		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
+		Loading: policies{room: c.room}, Gates: policies{room: c.room},
+	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
+	limiter := queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning)
+	c.api = api.NewServer(api.Config{
+		Name:           c.config.Name,
+		Insecure:       c.config.Insecure,
+		LoginTokenLife: c.config.API.LoginTokenLife,
+		Credentials:    c.credentials,
+		Authority:      c.authority,
+		Fleet:          api.FleetConfig{Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch},
+		TokenClock:     c.clocks.cluster,
+		SigningClock:   c.clocks.strict,
+		IDToken:        c.idToken,
+		MaxScriptBytes: int(c.config.Jobs.MaxScript),
+		SendsMail:      c.config.Mail.Program != "",
+		Replica:        limiter,
+		CheckQueue:     limiter.Check,
+		View:           view,
+		Leader:         c.leader,
+		SyncedAt:       c.member.SyncedAt,
+		Agents:         c.dispatch,
+		AgentPaths:     &c.network.agents,
+		OpenStepLinks:  c.dispatch.OpenStepLinks,
+		Attend:         c.dispatch.Attend,
+		Plugins:        c.room,
+		Members:        members{c},
+		Snapshots:      snapshots{c},
+		Cycles:         &c.audience.recorder,
+		Shadow:         c.audience.shadow.Report,
+		ShadowFindings: c.room.ShadowFindings,
+		Forecast:       c.scheduler,
+		Runs:           func() []core.Run { return c.automations.executor.Runs() },
+
+		CheckPowerOrders: func() error { return c.room.CheckPowerOrders() },
+		History:          past{c.history},
+		Archive:          c.archived(),
+		Ended:            c.history.Ended,
+		Steps:            c.stepConfig(),
+		Imports:          c.importConfig(),
+		Heard:            c.health.LastHeard,
+		Status:           c.status,
+		Statistics:       c.statistics,
+		Admit:            c.admit,
+		InFlightBytes:    c.submissionBytes,
+		Refuse:           c.refuse,
+		Answered:         c.timings.answered,
+		Logger:           c.log.Named("api"),
+
+		PeerTimeout:     2 * c.config.Raft.HeartbeatTimeout,
+		Reload:          func() ([]string, error) { return c.Reload() },
+		LiveJobs:        c.dispatch,
+		AgentSettings:   c.dispatch.AgentSettings,
+		ResetStatistics: c.resetStatistics,
+	})
+	c.mail = mail.New(mail.Config{
+		Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster,
+		Commands: c.daemon().Commands, Socket: c.daemon().Socket,
+	}, view, c.log.Named("mail"))
+	c.mail.Steps = c.history
+	c.openAutomations()
+	c.seeder = &seeder{
+		name: c.config.Name, seeds: c.config.Seeds, strict: c.config.Bootstrap.Strict, shipped: c.shipped(),
+		view: view, api: c.api, proposer: c.door(), log: c.log.Named("seeds"), release: func() {},
+	}
+	if len(c.config.Seeds) > 0 {
+		c.seeder.release = c.room.Expect("a plugin of the controller's configuration", core.PluginAdmission, core.PluginPolicy)
+	}
+	return nil
+}
