@@ -240,7 +240,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 		report = s.interpret(view, report)
 		report.Completing = false
 		subjects := s.subjectsOf(view, report)
-		if len(subjects) > 0 && subjects[0] == jobsEnd && s.holdForEpilogs(view, report) {
+		if len(subjects) > 0 && subjects[0] == jobsEnd && s.holdForOtherNodes(view, report) {
 			continue
 		}
 		for i, about := range subjects {

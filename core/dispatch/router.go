@@ -117,7 +117,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 	r.tenure.steps.jobs.observe(view, job)
 	r.settle(job)
 	r.tenure.steps.settle(job)
-	r.tenure.epilogs.forget(job)
+	r.tenure.endings.forget(job)
 	s := r.joined[firstNode(job)]
 	if s == nil || !job.State.Allocated() || job.EndHeld() {
 		return

@@ -257,7 +257,7 @@ func (s *steps) settle(job *core.Job) {
 		suspended := job.State == core.JobSuspended
 		switch {
 		case job.Attempt != known.attempt || !job.State.Allocated() || job.State == core.JobCompleting:
-			host.push(s.tenure.epilogs.withExit(terminate(attempt{job.ID, known.attempt}, why(job))))
+			host.push(s.tenure.endings.withExit(terminate(attempt{job.ID, known.attempt}, why(job))))
 			delete(s.hosts[job.ID], host)
 		case suspended != known.suspended:
 			known.suspended = suspended

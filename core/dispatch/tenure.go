@@ -26,7 +26,7 @@ type tenure struct {
 	steps   *steps
 	clients *clients
 	users   users
-	epilogs epilogs
+	endings endings
 	began   time.Time
 	outage  time.Time // when the previous leader was last at work; zero: unknown
 

@@ -8,10 +8,10 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// epilogs keeps jobs COMPLETING until their other nodes have stopped the tasks and run the epilog. It holds back the
+// endings keeps jobs COMPLETING until their other nodes have stopped the tasks and run the epilog. It holds back the
 // first node's report, which that agent repeats until it is acknowledged. So a lost message or a failover only causes a
 // delay.
-type epilogs struct {
+type endings struct {
 	mu   sync.Mutex
 	held map[core.JobID]*heldReport // guarded by mu, with their content
 
@@ -30,7 +30,7 @@ func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit
 	for _, exit := range statuses {
 		job := view.Job(core.JobID(exit.GetJob().GetJob()))
 		if !s.isLate(job, core.JobReport{Attempt: exit.GetJob().GetAttempt()}) && len(job.Placements) > 1 {
-			s.tenure.epilogs.exits.Store(job.ID, exit)
+			s.tenure.endings.exits.Store(job.ID, exit)
 		}
 	}
 	for _, message := range messages {
@@ -51,9 +51,9 @@ func (s *session) fileExit(view *state.View, report core.JobReport) {
 	}
 }
 
-// holdForEpilogs reports whether the end of a job must wait for its other nodes, and asks those for their answer.
-func (s *session) holdForEpilogs(view *state.View, report core.JobReport) bool {
-	job, e := view.Job(report.Job), &s.tenure.epilogs
+// holdForOtherNodes reports whether the end of a job must wait for its other nodes, and asks those for their answer.
+func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) bool {
+	job, e := view.Job(report.Job), &s.tenure.endings
 	if len(job.Placements) < 2 || view.Level() < state.CompletingLevel {
 		return false
 	}
@@ -90,7 +90,7 @@ func (s *session) delaysEnd(view *state.View) bool {
 }
 
 // withExit adds the job's exit to a Terminate message, if its first node has told it.
-func (e *epilogs) withExit(m *wire.ControllerMessage) *wire.ControllerMessage {
+func (e *endings) withExit(m *wire.ControllerMessage) *wire.ControllerMessage {
 	order := m.GetTerminate()
 	stored, _ := e.exits.Load(core.JobID(order.GetJob()))
 	if exit, known := stored.(*wire.JobExit); known && exit.GetJob().GetAttempt() == order.GetAttempt() {
@@ -102,7 +102,7 @@ func (e *epilogs) withExit(m *wire.ControllerMessage) *wire.ControllerMessage {
 // takeCleared notes that nothing of these attempts is left on the session's node, and files the reports that waited
 // only for that.
 func (s *session) takeCleared(attempts []*wire.RunningJob) {
-	e := &s.tenure.epilogs
+	e := &s.tenure.endings
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, run := range attempts {
@@ -119,7 +119,7 @@ func (s *session) takeCleared(attempts []*wire.RunningJob) {
 }
 
 // forget drops the report of a job that has ended otherwise.
-func (e *epilogs) forget(job *core.Job) {
+func (e *endings) forget(job *core.Job) {
 	if !job.State.Allocated() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
