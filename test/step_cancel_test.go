@@ -1,6 +1,7 @@
 package test
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -32,5 +33,39 @@ echo up >> up; while :; do sleep 0.05; done`
 	got, code := strings.Join(sortedLines(stdout.String()), ", "), srun.ProcessState.ExitCode()
 	if got != "last 0, last 1, last 2" || code != 3 || !strings.Contains(stderr.String(), "job 1 ended as CANCELLED") {
 		t.Errorf("srun printed %q and exited with %d\n%s", got, code, &stderr)
+	}
+}
+
+func TestExitCodeOfACancelledJobWhoseTasksSucceed(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	for _, node := range []string{"n1", "n2"} {
+		c.addAgent(node, 1, `kill_wait = "1m"`)
+	}
+	job := 0
+	for _, mode := range []struct {
+		strict bool
+		want   int
+	}{{false, 1}, {true, 0}} {
+		spec := fmt.Sprintf("partition \"main\" { default = true }\nslurm { strict = %t }\n", mode.strict)
+		c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec, 0o644))
+		for nodes := 1; nodes <= 2; nodes++ {
+			job++
+			task := fmt.Sprintf(`trap 'exit 0' TERM; echo up >> up%d; while :; do sleep 0.05; done`, job)
+			srun := exec.CommandContext(t.Context(), rowel, "srun", fmt.Sprint("-N", nodes), "sh", "-c", task)
+			srun.Dir, srun.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+			var stderr strings.Builder
+			srun.Stderr = &stderr
+			if err := srun.Start(); err != nil {
+				t.Fatal(err)
+			}
+			c.awaitFile(fmt.Sprint("up", job), "up", nodes)
+			c.rowel("cancel", fmt.Sprint(job))
+			_ = srun.Wait() // the exit code is checked
+			if code := srun.ProcessState.ExitCode(); code != mode.want {
+				t.Errorf("strict %t, %d nodes: srun exited with %d\n%s", mode.strict, nodes, code, &stderr)
+			}
+		}
 	}
 }

@@ -60,7 +60,7 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		}
 		code, err := use(ctx, submission, job, append(amended, variables...))
 		if context.Cause(ctx) == errJobFinished {
-			return command.ExitWith(max(code, core.ExitFailure))
+			return command.ExitWith(p.terminatedCode(code, err))
 		}
 		released.Store(true)
 		p.report(stageRelinquished, job.ID)
@@ -72,7 +72,7 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 			err = errors.Join(err, cancelJob(client, job.ID))
 		}
 		if context.Cause(ctx) == errJobFinished {
-			code = max(code, core.ExitFailure)
+			code = p.terminatedCode(code, err)
 		}
 		return errors.Join(command.ExitWith(code), err)
 	})

@@ -20,7 +20,7 @@ import (
 // slurmName returns sbatch, srun or salloc.
 func slurmName(c *cli.Context) string { return c.Command.Aliases[0] }
 
-// isStrict reports whether the cluster is in strict mode. It only selects wording, so an error counts as no.
+// isStrict reports whether the cluster is in strict mode. An error counts as no.
 func isStrict(c *cli.Context, client *api.Client) bool {
 	ctx, cancel := context.WithTimeout(c.Context, 10*time.Second) // the calls of an attached client never give up
 	defer cancel()
@@ -85,6 +85,15 @@ func (p progress) reportEnd(job *core.Job) {
 	if !p.report(s, job.ID) || job.State != core.JobTimeout && job.State != core.JobCancelled {
 		command.Warn(p.c.App.ErrWriter, cmp.Or(endMessage(job), errJobFinished.Error()))
 	}
+}
+
+// terminatedCode returns the exit code after the job was terminated, given the result of its command. Slurm passes on
+// the 0 of tasks that handled the signal.
+func (p progress) terminatedCode(code int, err error) int {
+	if err == nil && p.strict() {
+		return code
+	}
+	return max(code, core.ExitFailure)
 }
 
 // failPending returns the error for a job that has ended before it got its nodes.
