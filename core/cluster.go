@@ -279,6 +279,10 @@ type PriorityRules struct {
 	// strict mode. It applies to the weights of partitions too, and requires feature level 6.
 	ProrateShards *bool `json:"prorate_shards,omitempty"`
 
+	// SlurmSprio has sprio omit the base priority and ineligible jobs. Unset, it is true only in strict mode. It requires
+	// feature level 7.
+	SlurmSprio *bool `json:"slurm_sprio,omitempty"`
+
 	// BillingMode combines the weighted resources, also in partitions. Empty: BillingSum. It requires feature level 6.
 	BillingMode string `json:"billing_mode,omitempty"`
 }

@@ -124,6 +124,15 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 	}
 }
 
+// PreserveStrictDefaults sets the unset keys whose defaults in strict mode have changed with feature level 6 to their
+// earlier values.
+func (s *ClusterSpec) PreserveStrictDefaults() {
+	if s.Slurm.Strict {
+		s.Jobs.DenyOnLimit = cmp.Or(s.Jobs.DenyOnLimit, new(true))
+		s.Priority.SlurmSprio = cmp.Or(s.Priority.SlurmSprio, new(false))
+	}
+}
+
 // ProratesShards returns PriorityRules.ProrateShards, with strict mode resolved.
 func (s *ClusterSpec) ProratesShards() bool {
 	return *cmp.Or(s.Priority.ProrateShards, new(!s.Slurm.Strict))

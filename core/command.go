@@ -114,7 +114,12 @@ type Reported struct {
 }
 
 // ReportUsage records the resource usage of jobs on nodes other than their first. Result: nil.
-type ReportUsage struct{ Nodes []NodeUsage }
+type ReportUsage struct {
+	Nodes []NodeUsage
+
+	// Cleared releases nodes on which nothing is left of a COMPLETING job. Their usage is ignored. Feature level 7.
+	Cleared []NodeUsage
+}
 
 // NodeUsage is the usage of one attempt on one node.
 type NodeUsage struct {

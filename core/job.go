@@ -138,7 +138,11 @@ type Placement struct {
 	Node string `json:"node"`
 	Resources
 	Tasks uint32 `json:"-"` // 0: the job's tasks are spread evenly. It is set from feature level 5
-	Usage Usage  `json:"-"` // of its tasks on this node, unless it is the first; included in Job.Usage
+
+	// Released means that nothing of the COMPLETING job is left on this node, which is free for others. It is set from
+	// feature level 7.
+	Released bool  `json:"-"`
+	Usage    Usage `json:"-"` // of its tasks on this node, unless it is the first; included in Job.Usage
 
 	// SystemTime is the job's CPU time in the kernel on this node, also on the first. It is recorded from feature
 	// level 4. As a field of Usage it would enlarge every pending job.
@@ -326,6 +330,9 @@ func (j *Job) Startable() uint32 {
 
 // Holds returns the resources that the job currently holds in one of its placements.
 func (j *Job) Holds(p Placement) Resources {
+	if p.Released {
+		return Resources{}
+	}
 	if !j.Paused().Since.IsZero() {
 		p.CPUs = 0
 	}

@@ -16,6 +16,9 @@ func (j *Job) Elapsed(at time.Time) time.Duration {
 	return max(time.Duration(end-j.StartedAt.Unix())*time.Second-j.Paused().Earlier, 0).Truncate(time.Second)
 }
 
+// Accounted is Elapsed for a reader whose clock may be behind the cluster's: only an unfinished attempt depends on now.
+func (j *Job) Accounted(now time.Time) time.Duration { return j.Elapsed(cmp.Or(j.EndedAt, now)) }
+
 // Named returns what an attempt is allocated, by Slurm's names of the resources.
 func (j *Job) Named() map[string]uint64 {
 	held := map[string]uint64{}

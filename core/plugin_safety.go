@@ -29,7 +29,7 @@ func (k PluginKind) FailureModes() []string {
 // neither, the limit is half of the nodes, and at least two. It requires feature level 5.
 type DrainLimit struct {
 	Nodes   *uint32 `json:"nodes,omitempty"`
-	Percent *uint32 `json:"percent,omitempty"` // of the registered nodes, rounded up
+	Percent *uint32 `json:"percent,omitempty"` // of the registered nodes that are not powered down, rounded up
 }
 
 // Of returns the limit for a cluster of so many nodes.

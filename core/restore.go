@@ -15,6 +15,10 @@ type RestoreState struct {
 	Foreign bool   // the snapshot is from another cluster, so equal job IDs are unrelated jobs
 	By      string
 	NextJob JobID // the next job gets this ID or a higher one; 0: no minimum
+
+	// HistoryBytes of the upload precede the state. They hold the history's records of the snapshot's started jobs, which
+	// the state may have forgotten. Feature level 7.
+	HistoryBytes uint64
 }
 
 // Restored is the result of RestoreState.
@@ -29,5 +33,20 @@ type Restored struct {
 	// from feature level 6.
 	DroppedWork string
 }
+
+// RestoreEffect is what a restore does to one record of the queue.
+type RestoreEffect struct {
+	Effect string `json:"effect"` // kill: its processes are ended; drop: it leaves the queue; rerun: it is pending again
+	Job    string `json:"job"`    // as squeue prints its ID
+	User   string `json:"user"`   // its owner
+	Name   string `json:"name"`   // the job's name
+}
+
+// The values of RestoreEffect.Effect.
+const (
+	RestoreKills  = "kill"
+	RestoreDrops  = "drop"
+	RestoreReruns = "rerun"
+)
 
 func (RestoreState) command() {}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -133,4 +134,30 @@ func TestOperatorSkipsAndReplaysARun(t *testing.T) {
 		t.Errorf("the runs of a misspelled automation: %v", err)
 	}
 	runs("waiting,running,retrying,failed,skipped", 0)
+}
+
+func TestBrokenAutomationHoldsNoEnd(t *testing.T) {
+	t.Parallel()
+	const script = `rowel.automation {
+  grants = { "action:hold_end" },
+  run = function(request)
+    for _, e in ipairs(request.events) do
+      if e.job and e.job.name == "odd" then error("odd job") end
+    end
+  end,
+  inputs = { "job-ends" },
+}`
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 2)
+	c.rowel("plugin", "activate", writeFile(t, c.dir, "broken.lua", script, 0o644), "--grant", "action:hold_end")
+	for _, name := range []string{"odd", "next"} {
+		id := c.submit(c.script(name, "true"))[0]
+		job := c.finish(id, hangTimeout)
+		if waited := time.Since(job.EndedAt); waited >= 30*time.Second { // the time for an answer
+			t.Errorf("the end of job %q was held for %v", name, waited)
+		}
+	}
+	if status := c.rowel("status"); !strings.Contains(status, "automation broken") {
+		t.Errorf("status:\n%s", status)
+	}
 }

@@ -53,6 +53,32 @@ func TestFullDiskKeepsJobsOffItsNodeUntilThereIsRoom(t *testing.T) {
 	c.cancel(running)
 }
 
+// The check has no fault in its activation test. On the node, its command is not defined.
+func TestCheckThatIsNotRunningIsReported(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 1)
+	check := c.install(t, buildGuest(t, "../../plugins/check/command")).String()
+	c.rowel("plugin", "activate", check, "--grant", "command:nhc", "--interval", "1s")
+	eventually(t, hangTimeout, "the node has a fault", func() bool { return strings.Contains(c.rowel("node", "show", "n1"), "Fault=") })
+	for command, want := range map[string]string{
+		"status":               "health check " + check + " is not running (nodes: 1): node n1: undefined command nhc",
+		"plugin list":          " failed ",
+		"plugin show " + check: "node n1: undefined command nhc",
+	} {
+		if stdout, stderr, _ := cli(t, c, "", strings.Fields(command)...); !strings.Contains(stdout+stderr, want) {
+			t.Errorf("rowel %s: want %q in:\n%s%s", command, want, stdout, stderr)
+		}
+	}
+	if nodes := c.replicas[0].metric(t, "rowel_check_fault_nodes"); nodes != 1 {
+		t.Errorf("the metric counts %v nodes", nodes)
+	}
+	c.rowel("plugin", "deactivate", "command")
+	if stdout, stderr, _ := cli(t, c, "", "status"); strings.Contains(stdout+stderr, "health check") {
+		t.Errorf("the warning outlasts the check:\n%s%s", stdout, stderr)
+	}
+}
+
 // node returns a node as the leader has it.
 func (c *cluster) node(name string) *core.Node {
 	c.t.Helper()

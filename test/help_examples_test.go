@@ -63,7 +63,7 @@ var exampleSteps = []exampleStep{
 	{command: "node drain"},
 	{command: "node resume"},
 
-	{command: "import slurm", before: slurmSite, after: `rowel config check --role agent imported/agent-n001.hcl`},
+	{command: "import slurm", before: slurmSite, after: `rowel config check imported/agent-n001.hcl`},
 	{command: "simulate", before: slurmSite + `; cp "$site"/podfile/testdata/*.csv .`, replace: []string{"--runs 10", "--runs 2"}},
 	{command: "plugin install", after: `rowel plugin install disk.wasm`},
 	{command: "plugin shadow"},
@@ -104,6 +104,9 @@ var exampleSteps = []exampleStep{
 	}},
 	{command: "tls revoked"},
 
+	{command: "backup save", after: `rowel backup save saved; mv saved backup/rowel-2026-12-01.backup`},
+	{command: "backup inspect"},
+	{command: "backup restore"},
 	{command: "snapshot save", after: `rowel snapshot save saved; mv saved backup/rowel-2026-12-01.snap`},
 	{command: "snapshot inspect"},
 	{command: "snapshot restore"},

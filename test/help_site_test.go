@@ -21,6 +21,7 @@ import (
 // exampleSite is a cluster and a working directory with the hosts, files and names that help examples mention.
 type exampleSite struct {
 	*cluster
+	added       *replica // ctl-4
 	work        string
 	environment []string
 	names       *strings.Replacer // from those of the examples to this site's
@@ -83,6 +84,7 @@ func newExampleSite(t *testing.T) *exampleSite {
 	}
 	s := &exampleSite{cluster: c, work: t.TempDir(), controllers: []*process{c.replicas[0].process}}
 	ports := freePorts(t, 12)
+	s.added = &replica{probes: ports[10]}
 	s.configureDaemons(t, ports)
 	writeFile(t, s.work, "id-token", issuer.Token(map[string]any{"account": "nobody"}), 0o600)
 	for _, dir := range []string{"check/disk", "automation/power", "automation/export"} {
@@ -150,7 +152,8 @@ func (s *exampleSite) awaitVoterCount(t testing.TB, n int) {
 }
 
 func (s *exampleSite) stopControllers() {
-	s.awaitVoterCount(s.t, 3) // so ctl-4 has the log
+	s.awaitVoterCount(s.t, 3)
+	eventually(s.t, hangTimeout, "ctl-4 has the log", s.added.ready) // a new voter may still be catching up
 	for _, p := range s.controllers {
 		p.kill()
 	}

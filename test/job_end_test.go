@@ -3,6 +3,7 @@ package test
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -46,6 +47,72 @@ func TestNextJobWaitsForTheTasksOnOtherNodes(t *testing.T) {
 			order, _ := os.ReadFile(filepath.Join(c.dir, "order"))
 			if got := c.finish(id, hangTimeout).State; got != end || string(order) != "task\nnext\n" {
 				t.Errorf("the job ended as %s, and the order was %q", got, order)
+			}
+		})
+	}
+}
+
+// freeze stops an agent until the returned function is called.
+func freeze(t *testing.T, agent *process) (thaw func()) {
+	pid := agent.daemon()
+	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	thaw = func() { _ = syscall.Kill(pid, syscall.SIGCONT) } // it may have exited
+	t.Cleanup(thaw)
+	return thaw
+}
+
+func TestHungNodeHoldsNoOtherNode(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	for hung, healthy := range map[int]string{0: "n2", 1: "n1"} {
+		t.Run(healthy, func(t *testing.T) {
+			t.Parallel()
+			c := newCluster(t, 1, "health { down_after = \"1h\" }\n")
+			c.addAgent("n1", 1)
+			c.addAgent("n2", 1)
+			c.rowel("sbatch", "-N2", "-o/dev/null", "--wrap", "touch up; "+awaitFile("go"))
+			c.waitForFile("up")
+			thaw, want := freeze(t, c.agents[hung]), core.JobCompleted
+			if hung == 0 {
+				c.rowel("scancel", "1")
+				want = core.JobCancelled
+			} else {
+				writeFile(t, c.dir, "go", "", 0o644)
+			}
+			c.rowel("sbatch", "--exclusive", "-w", healthy, "-o/dev/null", "--wrap", "true")
+			c.finish(2, hangTimeout)
+			if got := c.rowel("squeue", "-ho%T"); got != "COMPLETING\n" {
+				t.Errorf("the first job is %q", got)
+			}
+			thaw()
+			if job := c.finish(1, hangTimeout); job.State != want {
+				t.Errorf("the first job is %s", job.State)
+			}
+		})
+	}
+}
+
+func TestLateResultReachesAllComponents(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	for _, option := range []string{"--requeue", "--no-requeue"} {
+		t.Run(option, func(t *testing.T) {
+			t.Parallel()
+			c := newCluster(t, 1, "health { down_after = \"12s\" }\n")
+			first := c.addAgent("n1", 1)
+			c.addAgent("n2", 1)
+			c.rowel("sbatch", option, "-o/dev/null", "-wn1", ":", "-wn2", writeFile(t, c.dir, "job.sh", "#!/bin/sh\ntouch up\n"+awaitFile("go"), 0o755))
+			c.rowel("sbatch", "-o/dev/null", "-dafterok:2", "--wrap", "true")
+			c.waitForFile("up")
+			thaw := freeze(t, first)
+			writeFile(t, c.dir, "go", "", 0o644)
+			eventually(t, hangTimeout, "both components are stopped", func() bool { return c.rowel("squeue", "-htR,CG") == "" })
+			thaw()
+			c.finish(3, hangTimeout)
+			if got := c.rowel("sacct", "-nPXD", "-oJobID,State,ExitCode"); got != "1+0|COMPLETED|0:0\n1+1|COMPLETED|0:0\n3|COMPLETED|0:0\n" {
+				t.Errorf("sacct shows:\n%s", got)
 			}
 		})
 	}

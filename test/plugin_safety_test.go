@@ -58,6 +58,46 @@ func TestOutdatedRuleIsShadowedAndUpgraded(t *testing.T) {
 	says("Rolled back to limits@0.1.0", "plugin", "rollback", "limits")
 }
 
+func TestUpgradeKeepsTheMeaningOfAConfiguration(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	const added, kept = `{"outage_jobs":0}`, `{"outage_jobs":0,"percent_of":"one"}`
+	step := func(printed, config string, words ...string) {
+		t.Helper()
+		_, stderr, code := cli(t, c, "", words...)
+		if code != 0 || !strings.Contains(stderr, printed) || printed == "" && strings.Contains(stderr, "outage_jobs") {
+			t.Errorf("rowel %s: exit %d, want %q in:\n%s", strings.Join(words, " "), code, printed, stderr)
+		}
+		if shown := c.rowel("plugin", "show", "idle"); !strings.Contains(shown, "Config="+config+"\n") {
+			t.Fatalf("rowel %s: want the configuration %s in:\n%s", strings.Join(words, " "), config, shown)
+		}
+	}
+	const written = `{"percent_of":"one"}`
+	specWith := func(version string) string {
+		return writeFile(t, c.dir, "spec.hcl", `partition "main" {}`+"\n"+`plugin "idle" {`+"\nversion = \""+version+"\"\n"+
+			`grants = ["action:cancel", "action:notify"]`+"\nconfig = "+written+"\n}", 0o644)
+	}
+	current := buildGuest(t, "../../plugins/automation/idle")
+	ref := c.install(t, current)
+	step(added, kept, "apply", "--yes", specWith("0.1.0")) // which is not installed
+	module, err := os.ReadFile(current)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The same code under the first version, whose schema does not name that version.
+	old := strings.NewReplacer(`{"0.1.0"`, `{"0.0.1"`, ref.Version, "0.1.0").Replace(string(module))
+	c.install(t, writeFile(t, c.dir, "old.wasm", old, 0o644))
+	step("", written, "apply", "--yes", specWith("0.1.0"))
+	step(added, kept, "plugin", "upgrade", "idle")
+	step("", written, "plugin", "rollback", "idle")
+	step(added, kept, "plugin", "activate", ref.String())
+	step("", written, "plugin", "rollback", "idle")
+	step("", written, "plugin", "activate", ref.String(), "--config", writeFile(t, c.dir, "idle.json", written, 0o644))
+	step("", written, "plugin", "rollback", "idle")
+	step(added, written, "apply", "--yes", specWith(ref.Version))
+	step("", written, "apply", "--yes", specWith(ref.Version))
+}
+
 func TestDrainLimitKeepsNodesInServiceAndWarns(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")

@@ -10,17 +10,26 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/oidc/oidctest"
 )
 
 // checkServiceToken needs the account daemon to be an admin, and a partition.
 func (w *webServer) checkServiceToken() {
-	id, secret := w.token(client.TokenRequest{Name: "root"})
+	_, plain := w.token(client.TokenRequest{Name: "root"})
+	w.want(401, "--acts-for users", restPing, "X-Slurm-User-Token: "+plain, "X-Slurm-User-Name: bin")
+	id, secret := w.token(client.TokenRequest{Name: "root", Most: "admin", ActsFor: core.ActsForUsers})
+	if list := w.cluster.admin("token", "list"); strings.Count(list, "user root (acts for users)") != 1 {
+		w.t.Errorf("token list:\n%s", list)
+	}
 	token := "X-Slurm-User-Token: " + secret
 	const submit = `POST /slurm/v0.0.42/job/submit {"job":{"script":"#!/bin/sh","name":"of-bin","hold":true,` +
 		`"current_working_directory":"/","environment":["A=b"]}}`
 	w.want(200, `"job_id"`, submit, token, "X-Slurm-User-Name: bin", "Content-Type: application/json")
+	for _, name := range []string{"", "root"} {
+		w.want(500, "name a user other than root", submit, token, "X-Slurm-User-Name: "+name, "Content-Type: application/json")
+	}
 	if jobs := w.cluster.admin("squeue", "-h", "-n", "of-bin", "-o", "%u"); jobs != "bin\n" {
 		w.t.Errorf("the job belongs to %q", jobs)
 	}
@@ -58,7 +67,7 @@ func checkBehindProxy(t *testing.T, c *cluster, issuer *oidctest.Issuer, oidc st
 	if to := signedIn.Header.Get("Location"); to != prefix+"/jobs" {
 		t.Errorf("the sign-in leads to %s", to)
 	}
-	w.awaitMatch(`user=ann method=GET path=/hpc/rowel/login/callback status=303 addr=192.0.2.7 .* proxy=`)
+	w.awaitMatch(`user=nobody method=GET path=/hpc/rowel/login/callback status=303 addr=192.0.2.7 .* proxy=`)
 	w.want(401, "Sign in", "GET /jobs") // the cookies stay below the prefix
 
 	address, _ := url.Parse(w.url + prefix)
@@ -73,7 +82,7 @@ func checkBehindProxy(t *testing.T, c *cluster, issuer *oidctest.Issuer, oidc st
 	issuer.Down.Store(true)
 	w.want(503, "cannot renew", "GET "+prefix)
 	issuer.Down.Store(false)
-	if renewed := w.want(200, "ann <small>", "GET "+prefix).Cookies(); len(renewed) != 2 {
+	if renewed := w.want(200, "nobody <small>", "GET "+prefix).Cookies(); len(renewed) != 2 {
 		t.Errorf("the renewal set %d cookies", len(renewed))
 	}
 

@@ -107,7 +107,7 @@ func TestWebAcceptsOpenIDConnectAndPortals(t *testing.T) {
 	const key = "0123456789abcdef0123456789abcde\n"
 	issuer := oidctest.New(t)
 	oidc := fmt.Sprintf("oidc {\nissuer = %q\naudience = \"rowel\"\nuser_domain = \"example.org\"\nuser_map_file = %q\n}\n",
-		issuer.URL, writeFile(t, t.TempDir(), "users", "ann ann\n", 0o644))
+		issuer.URL, writeFile(t, t.TempDir(), "users", "ann nobody\n", 0o644))
 	c := (&cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}).form(1, "", oidc)
 	c.secure.tls("issue", "agent", "portal")
 	w := c.startWeb(fmt.Sprintf("jwt_key_file = %q\nnode_cert = %q\nnode_key = %q",
@@ -141,16 +141,18 @@ func TestWebAcceptsOpenIDConnectAndPortals(t *testing.T) {
 	}
 	w.want(200, `"bin"`, restPing, named("Bin@example.org"))
 	w.want(401, "NAME@example.org", restPing, named("bin@other.example"))
+	w.want(401, "no account", restPing, named("student@example.org"))
 	w.want(401, "who is root here", restPing, named("root@example.org"))
 	w.want(401, "cannot act for", restPing, named("bin@example.org"), "X-Slurm-User-Name: daemon")
-	w.want(200, `"ann"`, restPing, "X-Slurm-User-Token: "+issuer.Token(nil))
+	w.want(200, `"nobody"`, restPing, "X-Slurm-User-Token: "+issuer.Token(nil))
 	w.want(401, "expired", restPing, "X-Slurm-User-Token: "+issuer.Token(claims{"exp": 1}))
+	issuer.Minimal.Store(true) // the name is only in UserInfo
 	w.http.Jar, _ = cookiejar.New(nil)
 	w.want(303, "", "GET /login/oidc")
 	w.want(401, "another browser", "GET /login/callback?state=other&code=x")
 	w.http.CheckRedirect = nil
 	w.want(200, "No node has registered", "GET /login/oidc?next=/nodes")
-	w.want(200, "ann <small>user", "GET /")
+	w.want(200, "nobody <small>user", "GET /")
 	w.want(200, "single sign-on", "POST /logout")
 	w.want(401, "", "GET /")
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
 )
 
 const smallSlurmConf = "SlurmctldHost=ctl\nNodeName=n[1-2] CPUs=4\nPartitionName=p Nodes=ALL Default=YES AllocNodes=login1\n"
@@ -23,7 +24,9 @@ func TestImportSlurmWritesFilesOnce(t *testing.T) {
 		!strings.Contains(text, agent+" for n[1-2]\n") || !strings.Contains(text, conf+": ReturnToService=0 (Slurm's default): ") {
 		t.Errorf("output:\n%s\nreport.txt:\n%s", text, saved)
 	}
-	rowel(t, "config", "check", "--role", "agent", agent).ok(t)
+	if loaded, err := config.Load(agent); err != nil || loaded.CheckAgent() != nil { // its certificates do not exist yet
+		t.Errorf("%s is not valid for an agent: %v", agent, err)
+	}
 
 	writeFile(t, agent, "# edited")
 	rowel(t, "import", "slurm", conf, "-o", out).fails(t, core.ExitCannotOpen, "file exists")

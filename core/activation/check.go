@@ -85,10 +85,14 @@ func rehearseCheck(ctx context.Context, p *plugin.Plugin, data *abi.Data) error 
 }
 
 // Examine asks a check that is active on the leader about what was measured on a node, as
-// abi.Facts in JSON. It returns false where the check is not at work here, and after ctx is done.
+// abi.Facts in JSON. It returns false where the check is not at work here, unless it failed to load, and after ctx is done.
 func (r *Room) Examine(ctx context.Context, active *core.Activation, node string, facts []byte) (core.CheckReport, bool) {
 	r.mu.Lock()
 	s := r.seats[place{core.PluginCheck, active.Name}]
+	if s != nil && s.failed != nil && s.failed.index == active.Index {
+		defer r.mu.Unlock()
+		return core.CheckReport{Check: active.Name, Index: active.Index, Fault: s.failed.err.Error(), At: time.Now()}, true
+	}
 	if s == nil || s.guest == nil || s.at.Index != active.Index {
 		r.mu.Unlock()
 		return core.CheckReport{}, false

@@ -1,6 +1,7 @@
 package activation
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -48,5 +49,15 @@ func TestCheckOnTheLeaderIsAskedAboutTheFactsOfNodes(t *testing.T) {
 	}
 	if standing := s.standing("moody"); standing.State != StandingActive || standing.Strikes != 1 {
 		t.Errorf("it is %+v", standing)
+	}
+}
+
+func TestCheckThatCannotLoadOnTheLeaderReportsTheFault(t *testing.T) {
+	s := newSite(t)
+	active := s.activate(core.ActivatePlugin{Plugin: s.moody(), Routine: core.Routine{On: core.CheckOnLeader}})
+	s.fail(s.config.View().PluginSlot(core.PluginCheck, "moody"), errors.New("out of memory"))
+	got, asked := s.Examine(t.Context(), &active, "n1", []byte(`{}`))
+	if !asked || got.Fault != "out of memory" || got.Verdict != "" {
+		t.Errorf("got %+v, %v", got, asked)
 	}
 }

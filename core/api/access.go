@@ -39,6 +39,9 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 	if err := s.mayCreate(id, &token); err != nil {
 		return nil, err
 	}
+	if err := s.server.grantActsFor(id, &token, q.GetActsFor()); err != nil {
+		return nil, err
+	}
 	life := time.Duration(q.GetLifeSeconds()) * time.Second
 	if life == 0 && token.Role == core.TokenUser {
 		if life = tokenLife; id.limitedByNode() {
@@ -59,7 +62,7 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 		made = rpc.NewToken(pki.Fingerprint(s.server.config.Credentials.Root()))
 	}
 	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), s.server.config.TokenClock.Now().Add(life).UTC().Truncate(time.Second)
-	answer := &wire.CreateTokenResponse{Token: toldToken(&token), Secret: made.String()}
+	answer := &wire.CreateTokenResponse{Token: s.toldToken(&token), Secret: made.String()}
 	writeOf(ctx).setReply(answer)
 	if _, err := s.server.config.Replica.Propose(ctx, core.CreateToken{Token: token}); err != nil {
 		return nil, err
@@ -126,10 +129,10 @@ func (s *Server) authority() (*pki.Authority, error) {
 	return s.config.Authority()
 }
 
-// toldToken is a token's message without its hash.
-func toldToken(t *core.Token) *wire.Token {
+// toldToken is a token's message without its hash, and with the right that it has in effect.
+func (s accessService) toldToken(t *core.Token) *wire.Token {
 	m := wire.FromToken(t)
-	m.Hash = ""
+	m.Hash, m.ActsFor = "", cmp.Or(t.ActsFor, s.server.formerRight(t))
 	return m
 }
 
@@ -139,7 +142,7 @@ func (s accessService) ListTokens(ctx context.Context, request *connect.Request[
 		func(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
 			answer := &wire.ListTokensResponse{}
 			for _, token := range s.server.config.View().Tokens(ownAlone(callerOf(ctx))) {
-				answer.Tokens = append(answer.Tokens, toldToken(token))
+				answer.Tokens = append(answer.Tokens, s.toldToken(token))
 			}
 			return answer, nil
 		})

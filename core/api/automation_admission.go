@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -52,14 +53,14 @@ func (m *ActionAdmission) End() {
 func (d drafter) admitSubmitAction(ctx context.Context, job *core.Submission) error {
 	s := d.server
 	if job.Spec.UID == core.DelegatedUID {
-		if uid, _ := s.accounts.find(job.Spec.User); uid == noID {
+		if found := s.accountNamed(job.Spec.User); found.uid == noID && !found.unverified {
 			return core.Refuse(core.Denied, "user_unknown", job.Spec.User, s.config.Name)
 		}
 		if err := s.delegate(d.caller, &job.Spec); err != nil {
 			return err
 		}
 	}
-	if err := s.config.Admit(); err != nil {
+	if err := cmp.Or(s.config.Admit(), s.checkGroups(d.view, &job.Spec)); err != nil {
 		return err
 	}
 	d.normalizeJob(job)

@@ -24,6 +24,9 @@ func ledgerOf(view *state.View, now time.Time) *ledger.Ledger {
 	spent := ledger.Open(new(plugindata.Reader).Read(view, core.BudgetPlugin, []string{abi.InputState}))
 	for batch := range view.EventsFrom(cursor.Next) {
 		for _, e := range batch.Events[max(cursor.Next, batch.First)-batch.First:] {
+			if e.Slot != "" && e.Slot != core.BudgetPlugin {
+				continue
+			}
 			if e.Kind == core.EventUsageReset {
 				spent.Reset(plugindata.Reset(rules, &e), batch.At.UnixMilli())
 			}
@@ -32,14 +35,14 @@ func ledgerOf(view *state.View, now time.Time) *ledger.Ledger {
 			}
 			if job := view.RecordOf(batch.Index, &e); job != nil && len(job.Placements) > 0 {
 				if !e.Split {
-					e.RunSeconds = uint64(job.Elapsed(now) / time.Second)
+					e.RunSeconds = uint64(job.Accounted(now) / time.Second)
 				}
 				spent.Charge(plugindata.Charge(rules, job), e.RunSeconds, job.EndedAt.UnixMilli())
 			}
 		}
 	}
 	for job := range view.Allocated() {
-		spent.Charge(plugindata.Charge(rules, job), uint64(job.Elapsed(now)/time.Second), now.UnixMilli())
+		spent.Charge(plugindata.Charge(rules, job), uint64(job.Accounted(now)/time.Second), now.UnixMilli())
 	}
 	return spent
 }

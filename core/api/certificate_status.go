@@ -107,7 +107,7 @@ func (s *Server) rotationWarnings(valid []core.CertificateStatus) []string {
 	}
 	authority, err := s.authority()
 	if err != nil {
-		return []string{"certificates cannot be renewed: " + err.Error()}
+		return nil // the controller reports an unusable key
 	}
 	var behind []core.CertificateStatus
 	for _, cert := range valid {

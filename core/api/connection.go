@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/lobby"
 	"github.com/rowelhq/rowel/core/pki"
@@ -21,7 +20,6 @@ import (
 // connection is what a connection itself tells of its other end.
 type connection struct {
 	credentials *unix.Ucred // of a Unix socket's other end, by the kernel's word
-	user        string      // whose they are
 	secure      *tls.Conn   // nil: in the clear
 	address     string      // of the other end
 	guest       *lobby.Guest
@@ -56,9 +54,7 @@ func withConnection(ctx context.Context, conn net.Conn) context.Context {
 	if c.guest, _ = conn.(*lobby.Guest); c.guest != nil {
 		conn = c.guest.Conn
 	}
-	if c.credentials = credentialsOf(conn); c.credentials != nil {
-		c.user = rpc.UserName(c.credentials.Uid)
-	}
+	c.credentials = credentialsOf(conn)
 	return context.WithValue(ctx, connectionKey{}, c)
 }
 

@@ -31,7 +31,7 @@ const (
 // isRecovery reports whether a call is needed to diagnose and repair a cluster without a quorum.
 func isRecovery(call string) bool {
 	return call == wireconnect.ClusterServiceStatusProcedure || call == wireconnect.MemberServiceListProcedure ||
-		call == wireconnect.SnapshotServiceSaveProcedure
+		call == wireconnect.SnapshotServiceSaveProcedure || call == wireconnect.BackupServiceHistoryProcedure
 }
 
 // staleness returns an Unavailable error if the state is too old to be trusted, and whether it ever was current.

@@ -53,8 +53,8 @@ func (r *replica) certified(role pki.Role, name string) *connection {
 	return conn
 }
 
-func onSocket(user string, uid uint32) credential {
-	return credential{conn: &connection{credentials: &unix.Ucred{Uid: uid}, user: user}}
+func onSocket(uid uint32) credential {
+	return credential{conn: &connection{credentials: &unix.Ucred{Uid: uid}}}
 }
 
 // leaderless returns a follower without a leader, whose operator is ann, and the revocable credentials that it knows.
@@ -62,12 +62,13 @@ func leaderless(t *testing.T, synced time.Time) (*replica, map[string]credential
 	r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
 	r.server.config.Credentials, r.server.self = newSite(t).credentials("ctl-1"), 990
 	r.must(core.ReplaceSpec{Spec: core.ClusterSpec{Rights: core.Rights{Operators: []string{"ann"}, AdminNodes: "n1"}}})
+	r.server.accounts.add("ann", 7001)
 	token := r.issueToken("ann").String()
 	r.leads.Store(false)
 	r.server.config.SyncedAt = func() time.Time { return synced }
 	return r, map[string]credential{
 		"a token":       {r.shows(pki.Holder{}), http.Header{rpc.TokenHeader: {rpc.TokenScheme + token}}},
-		"rowel web":     {onSocket("root", 0).conn, http.Header{rpc.DelegatedHeader: {token}}},
+		"rowel web":     {onSocket(0).conn, http.Header{rpc.DelegatedHeader: {token}}},
 		"a certificate": {r.certified(pki.User, "ann"), nil},
 		"an agent's socket": {r.certified(pki.Agent, "n1"), http.Header{
 			rpc.NodeCallerHeader: {`{"uid":0,"user":"root"}`}, rpc.AnyReplicaHeader: {"true"},
@@ -89,14 +90,14 @@ func TestReplicaThatHasNotCaughtUpServesOnlyLocalRecovery(t *testing.T) {
 				t.Errorf("%s with %s: %v", call, name, err)
 			}
 		}
-		if _, err := r.admitted(onSocket("root", 0), call); isRecovery(call) != (err == nil) || err != nil && core.KindOf(err) != core.Unavailable {
+		if _, err := r.admitted(onSocket(0), call); isRecovery(call) != (err == nil) || err != nil && core.KindOf(err) != core.Unavailable {
 			t.Errorf("%s as root on the socket: %v", call, err)
 		}
 	}
 	if _, err := r.admitted(credential{conn: r.certified(pki.Agent, "n1")}, wireconnect.AgentServiceConnectProcedure); core.KindOf(err) != core.Unavailable {
 		t.Errorf("an agent connects: %v", err)
 	}
-	if _, err := r.admitted(onSocket("bob", 7001), wireconnect.ClusterServiceStatusProcedure); err != nil {
+	if _, err := r.admitted(onSocket(7001), wireconnect.ClusterServiceStatusProcedure); err != nil {
 		t.Errorf("a local user's status: %v", err)
 	}
 }
@@ -105,7 +106,7 @@ func TestCutOffReplicaTrustsCredentialsForALimitedTime(t *testing.T) {
 	const list, revoked = wireconnect.JobServiceListProcedure, wireconnect.CertificateServiceListRevokedProcedure
 	for age, trusted := range map[time.Duration]bool{time.Second: true, MaxStaleness + time.Second: false} {
 		r, credentials := leaderless(t, time.Now().Add(-age))
-		credentials["an operator's role"] = onSocket("ann", 7001)
+		credentials["an operator's role"] = onSocket(7001)
 		for name, c := range credentials {
 			if _, err := r.admitted(c, revoked); (err == nil) != trusted || err != nil && core.KindOf(err) != core.Unavailable {
 				t.Errorf("%s after %v: %v", name, age, err)
@@ -114,9 +115,9 @@ func TestCutOffReplicaTrustsCredentialsForALimitedTime(t *testing.T) {
 				t.Errorf("a stream with %s after %v: %v", name, age, err)
 			}
 		}
-		for _, c := range []credential{onSocket("root", 0), onSocket("bob", 7002)} {
+		for _, c := range []credential{onSocket(0), onSocket(7002)} {
 			if _, err := r.admitted(c, list); err != nil {
-				t.Errorf("a stale read by %s after %v: %v", c.conn.user, age, err)
+				t.Errorf("a stale read by %d after %v: %v", c.conn.credentials.Uid, age, err)
 			}
 		}
 	}
@@ -130,7 +131,7 @@ func TestDenialRequiresAStateThatIsNewerThanTheRequest(t *testing.T) {
 	if _, err := r.admitted(unknown, list); core.KindOf(err) != core.Unavailable {
 		t.Errorf("an unknown token without a leader: %v", err)
 	}
-	if _, err := r.admitted(onSocket("bob", 7002), wireconnect.NodeServiceDrainProcedure); core.KindOf(err) != core.Unavailable {
+	if _, err := r.admitted(onSocket(7002), wireconnect.NodeServiceDrainProcedure); core.KindOf(err) != core.Unavailable {
 		t.Errorf("a missing role without a leader: %v", err)
 	}
 	if _, err := r.admitted(credential{conn: r.shows(pki.Holder{})}, list); core.KindOf(err) != core.Denied {

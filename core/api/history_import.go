@@ -22,6 +22,8 @@ type ImportConfig struct {
 
 	LowSpace    func() bool     // this controller's disk is nearly full
 	OtherVoters func() []string // their API addresses
+
+	OtherMembers func() []string // likewise, with the non-voters
 }
 
 const (
@@ -87,11 +89,14 @@ func (s *historyService) importBatch(ctx context.Context, batch *wire.ImportBatc
 	if err != nil {
 		return nil, err
 	}
+	if hasOwnJobs(batch) {
+		return s.restoreOwn(ctx, config, batch)
+	}
 	size, err := config.History.Size()
 	if err != nil {
 		return nil, err
 	}
-	if len(batch.GetJobs()) > 0 && config.MaxSize > 0 && size > config.MaxSize-config.MaxSize/10 { // a tenth is left for new jobs
+	if len(batch.GetJobs()) > 0 && batch.GetBackupIndex() == 0 && config.MaxSize > 0 && size > config.MaxSize-config.MaxSize/10 { // a tenth is left for new jobs
 		return nil, core.Refuse(core.Conflict, "history_import_too_large", size>>20, config.MaxSize>>20)
 	}
 	answer, err := s.store(config, batch)
@@ -107,6 +112,10 @@ func (s *historyService) importBatch(ctx context.Context, batch *wire.ImportBatc
 func (s *historyService) store(config *ImportConfig, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
 	if config.LowSpace() {
 		return nil, core.Refuse(core.Conflict, "history_import_disk_full", s.server.config.Name)
+	}
+	if hasOwnJobs(batch) {
+		stored, err := config.History.RestoreOwn(batch, false)
+		return &wire.ImportResponse{Stored: uint32(stored)}, err
 	}
 	stored, err := config.History.Import(batch)
 	return &wire.ImportResponse{Stored: uint32(stored)}, err

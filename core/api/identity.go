@@ -42,6 +42,7 @@ type identity struct {
 	agent      string // the node whose agent it is; empty: a person, or a controller
 	controller bool   // that speaks for itself
 	local      bool   // the kernel of this machine vouches for it
+	unverified bool   // see account
 	attempt    *attempt
 }
 
@@ -146,17 +147,33 @@ func (s *Server) tokenHolder(ctx context.Context, token string) (identity, error
 // person returns somebody who is known by name alone, with the account of that name on this
 // machine, if it has one.
 func (s *Server) person(name string) identity {
-	id := identity{User: name, UID: noID, GID: noID, Role: s.config.View().Rules().RoleOf(name), RoleFromSpec: true}
-	id.UID, id.GID = s.accounts.find(name)
-	return id
+	found, role := s.accountNamed(name), s.config.View().Rules().RoleOf(name)
+	return identity{User: name, UID: found.uid, GID: found.gid, Role: role, RoleFromSpec: true, unverified: found.unverified}
+}
+
+// requireAccountOrRole refuses a name from a provider or a portal that neither this machine nor the specification knows.
+func (s *Server) requireAccountOrRole(id identity) error {
+	if id.UID != noID || id.Role != core.RoleUser || s.config.View().Rules().Coordinator(id.User) {
+		return nil
+	}
+	return s.noAccount(id)
+}
+
+// noAccount returns the refusal of a person whose UID is noID.
+func (s *Server) noAccount(id identity) error {
+	if id.unverified {
+		return s.accountUnavailable(id.User)
+	}
+	return core.Refuse(core.Denied, "user_unknown_on_controller", id.User, s.config.Name)
 }
 
 // localIdentity returns who is at the other end of a Unix socket.
 func (s *Server) localIdentity(conn *connection) identity {
-	id := identity{User: conn.user, UID: conn.credentials.Uid, GID: conn.credentials.Gid, From: "socket", local: true}
+	found := s.accountOf(conn.credentials.Uid)
+	id := identity{User: found.name, UID: found.uid, GID: conn.credentials.Gid, From: "socket", local: true, unverified: found.unverified}
 	id.Role, id.RoleFromSpec = s.config.View().Rules().RoleOf(id.User), true
-	if id.UID == 0 || id.UID == s.self {
-		id.Role, id.RoleFromSpec = core.RoleAdmin, false
+	if s.privileged(id.UID) {
+		id.Role, id.RoleFromSpec, id.unverified = core.RoleAdmin, false, false
 	}
 	id.Anybody = id.UID == 0
 	return id
@@ -173,17 +190,20 @@ func (s *Server) bearer(text string) (identity, error) {
 	}
 	id := s.person(token.Name)
 	id.ByToken, id.TokenID = true, token.ID
-	if shown.Pin == rpc.NoPin && (id.UID == 0 || id.UID == s.self) { // as on the socket, so that "rowel dev" needs no rights
+	if shown.Pin == rpc.NoPin && s.privileged(id.UID) { // as on the socket, so that "rowel dev" needs no rights
 		id.Role, id.RoleFromSpec = core.RoleAdmin, false
 	}
 	if most, err := core.ParseRole(token.Most); err == nil {
 		id.Role = min(id.Role, most)
 	}
+	if token.ActsFor == core.ActsForUsers { // its own user is privileged, so it needs another's name to do more than read
+		id.UID, id.GID, id.Role = noID, noID, core.RoleViewer
+	}
 	return id, nil
 }
 
-// signedIn returns whom the site's OpenID provider vouches for. Root is nobody's to vouch for
-// from elsewhere.
+// signedIn returns whom the site's OpenID provider vouches for. That is never root or the
+// controller's user.
 func (s *Server) signedIn(ctx context.Context, token string) (identity, error) {
 	name, err := s.config.IDToken(ctx, token)
 	if err != nil {
@@ -194,8 +214,11 @@ func (s *Server) signedIn(ctx context.Context, token string) (identity, error) {
 		return stranger, core.Refuse(core.Denied, "id_token_name_invalid", err)
 	}
 	id := s.person(name)
-	if id.UID == 0 || name == "root" {
+	if s.privileged(id.UID) || name == "root" {
 		return stranger, core.Refuse(core.Denied, "id_token_root", name)
+	}
+	if err := s.requireAccountOrRole(id); err != nil {
+		return stranger, err
 	}
 	id.ByToken = true
 	return id, nil
@@ -259,8 +282,11 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 		return core.Refuse(core.Denied, "submit_uid_denied", id.User, job.UID)
 	}
 	job.User, job.UID = id.User, id.UID // limits are counted by the name
-	if job.GID == id.GID || id.Anybody || s.accounts.inGroup(id.UID, job.GID) {
+	if job.GID == id.GID || id.Anybody {
 		return nil
+	}
+	if member, err := s.inOwnGroup(job); member || err != nil {
+		return err
 	}
 	if inCluster {
 		return core.Refuse(core.Denied, "submit_group_denied", id.User, job.GID)
@@ -271,16 +297,18 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 
 // delegate makes a job that of the user whom it names, for an admin such as the Kubernetes operator.
 func (s *Server) delegate(id identity, job *core.JobSpec) error {
-	const nobody = 65534
 	if id.Role < core.RoleAdmin {
 		return core.Refuse(core.Denied, "submit_for_other_needs_admin", id.User, job.User)
 	}
-	job.UID, job.GID = s.accounts.find(job.User)
+	found := s.accountNamed(job.User)
+	job.UID, job.GID = found.uid, found.gid
 	switch {
+	case found.unverified:
+		return s.accountUnavailable(job.User)
 	case job.UID == 0 || job.User == "root":
 		return core.Refuse(core.Denied, "submit_for_superuser", job.User)
 	case job.UID == noID:
-		job.UID, job.GID = nobody, nobody
+		job.UID, job.GID = nobodyID, nobodyID
 	}
 	return nil
 }

@@ -1,10 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"net/netip"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -36,21 +38,22 @@ func clientAddress(header http.Header) string {
 }
 
 // impersonate returns the user for whom a service acts. As in Slurm, only the API tokens of root and of the controller's
-// user may. The user has their own role, as far as the token allows.
+// user may, and only if they have that right or predate it. The user has their own role, as far as the token allows.
 func (s *Server) impersonate(service identity, name string) (identity, error) {
 	token := s.config.View().Token(service.TokenID)
-	if token == nil || service.UID != 0 && service.UID != s.self || token.Most == core.RoleViewer.String() {
+	owner := s.accountNamed(service.User).uid
+	if token == nil || token.ActsFor == core.ActsForSelf || !s.privileged(owner) || token.Most == core.RoleViewer.String() {
 		return service, core.Refuse(core.Denied, "impersonation_denied", service.User, name)
 	}
 	if (pki.Holder{Cluster: "any", Role: pki.User, Name: name}).Validate() != nil {
 		return service, core.Refuse(core.Denied, "user_unknown_on_controller", name, s.config.Name)
 	}
 	id := s.person(name)
-	switch {
-	case id.UID == 0 && service.UID != 0:
+	if id.UID == 0 && owner != 0 || token.ActsFor == core.ActsForUsers && s.privileged(id.UID) {
 		return service, core.Refuse(core.Denied, "impersonation_denied", service.User, name)
-	case id.UID == noID && id.Role <= core.RoleUser: // an operator needs no account
-		return service, core.Refuse(core.Denied, "user_unknown_on_controller", name, s.config.Name)
+	}
+	if err := s.requireAccountOrRole(id); err != nil {
+		return service, err
 	}
 	if most, err := core.ParseRole(token.Most); err == nil {
 		id.Role = min(id.Role, most)
@@ -58,4 +61,47 @@ func (s *Server) impersonate(service identity, name string) (identity, error) {
 	id.ByToken, id.TokenID = true, token.ID
 	id.From = fmt.Sprintf("%s, token %s of %s", service.From, token.ID, service.User)
 	return id, nil
+}
+
+// grantActsFor gives a new token the right that its creator asks for, if the token's user can have it.
+func (s *Server) grantActsFor(creator identity, token *core.Token, asked string) error {
+	switch asked = cmp.Or(asked, core.ActsForSelf); {
+	case asked == core.ActsForSelf:
+	case asked != core.ActsForUsers && asked != core.ActsForRoot:
+		return core.Refuse(core.Invalid, "acts_for_invalid", asked)
+	case creator.Role < core.RoleAdmin:
+		return core.Refuse(core.Denied, "acts_for_needs_admin", creator.User, creator.Role)
+	case s.formerRight(token) != asked && s.formerRight(token) != core.ActsForRoot:
+		return core.Refuse(core.Invalid, "acts_for_denied", token.Name, asked)
+	case asked == core.ActsForUsers:
+		token.Most = cmp.Or(token.Most, core.RoleUser.String()) // an admin can become root
+	}
+	if token.Role == core.TokenUser && s.config.View().Level() >= core.ActsForLevel {
+		token.ActsFor = asked
+	}
+	return nil
+}
+
+// formerRight returns for whom a token acts if it was stored without that right. No token of its user can have more.
+func (s *Server) formerRight(token *core.Token) string {
+	switch {
+	case token.Role != core.TokenUser:
+		return ""
+	case token.Most != core.RoleViewer.String() && token.Name == s.accountOf(0).name:
+		return core.ActsForRoot
+	case token.Most != core.RoleViewer.String() && token.Name == s.accountOf(s.self).name:
+		return core.ActsForUsers
+	}
+	return core.ActsForSelf
+}
+
+// rootTokenWarnings tells an admin of the tokens that act as root without having asked for it.
+func (s *Server) rootTokenWarnings(id identity) (warnings []string) {
+	for _, token := range s.config.View().Tokens(s.accountOf(0).name) {
+		if id.Role >= core.RoleAdmin && token.ActsFor == "" && s.formerRight(token) == core.ActsForRoot && token.ExpiresAt.After(time.Now()) {
+			warnings = append(warnings, fmt.Sprintf(`token %s can act as root and for any user: at feature level 7, replace it `+
+				`(for a portal, with "rowel token create root --acts-for users") and revoke it`, token.ID))
+		}
+	}
+	return warnings
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -9,11 +10,12 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestOnlyServiceTokensActForUsers(t *testing.T) {
 	r, _ := withNodes(t, nil, "")
-	r.server.accounts.ids.known["rowel"] = cached[[2]uint32]{[2]uint32{990, 990}, time.Now().Add(time.Hour)}
+	r.server.accounts.add("rowel", 990)
 	const denied, unknown = "impersonation_denied", "user_unknown_on_controller"
 	for _, tc := range []struct{ owner, most, user, want string }{
 		{"root", "", "alice", fmt.Sprint("user ", ownerUID)},
@@ -52,6 +54,83 @@ func TestOnlyServiceTokensActForUsers(t *testing.T) {
 		if _, err := r.server.recheck(id); err == nil {
 			t.Errorf("%+v: the leader accepts the revoked token", tc)
 		}
+	}
+}
+
+func TestTokensActOnlyForWhomTheyAsked(t *testing.T) {
+	r, _ := withNodes(t, nil, "")
+	r.server.accounts.add("rowel", 990)
+	admin := identity{User: "eve", Role: core.RoleAdmin}
+	create := func(by identity, q *wire.CreateTokenRequest) (*wire.CreateTokenResponse, error) {
+		return accessService{r.server}.createToken(t.Context(), by, q)
+	}
+	const denied, viewer = "impersonation_denied", "viewer 4294967295"
+	for _, tc := range []struct{ owner, asked, user, want string }{
+		{"root", "", "", "admin 0"},
+		{"root", "", "alice", denied},
+		{"rowel", "", "alice", denied},
+		{"root", "users", "alice", "user 7001"},
+		{"root", "users", "eve", "user 7012"},
+		{"root", "users", "", viewer},
+		{"root", "users", "root", viewer},
+		{"root", "users", "toor", denied},
+		{"root", "users", "rowel", denied},
+		{"rowel", "users", "alice", "user 7001"},
+		{"rowel", "users", "rowel", viewer},
+		{"rowel", "users", "root", denied},
+		{"root", "root", "", "admin 0"},
+		{"root", "root", "rowel", "user 990"},
+		{"rowel", "root", "", "acts_for_denied"},
+		{"alice", "users", "", "acts_for_denied"},
+		{"root", "all", "", "acts_for_invalid"},
+	} {
+		made, err := create(admin, &wire.CreateTokenRequest{Name: tc.owner, ActsFor: tc.asked})
+		var id identity
+		if err == nil {
+			value := strings.TrimPrefix("for "+tc.user+" "+made.GetSecret(), "for  ")
+			id, err = r.server.delegated(t.Context(), http.Header{rpc.DelegatedHeader: {value}}, "socket")
+		}
+		if got := cmp.Or(string(core.CodeOf(err)), fmt.Sprint(id.Role, " ", id.UID)); got != tc.want {
+			t.Errorf("%+v: got %s, %v", tc, got, err)
+		}
+	}
+	for want, tc := range map[core.Code]struct {
+		by   identity
+		most string
+	}{
+		"acts_for_needs_admin": {identity{User: "root", Role: core.RoleOperator}, ""},
+		"token_from_token":     {identity{User: "root", Role: core.RoleAdmin, ByToken: true}, ""},
+		"acts_for_denied":      {admin, "viewer"},
+	} {
+		if _, err := create(tc.by, &wire.CreateTokenRequest{Name: "root", Most: tc.most, ActsFor: core.ActsForUsers}); core.CodeOf(err) != want {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+	if warnings := r.server.rootTokenWarnings(admin); len(warnings) > 0 {
+		t.Errorf("tokens that asked cause the warnings %q", warnings)
+	}
+}
+
+func TestOlderTokensOfRootAreShownAndWarnedOf(t *testing.T) {
+	r, _ := withNodes(t, nil, "")
+	r.server.accounts.add("rowel", 990)
+	var ofRoot string
+	for _, tc := range []struct{ owner, most, want string }{
+		{"root", "viewer", core.ActsForSelf}, {"alice", "", core.ActsForSelf}, {"rowel", "", core.ActsForUsers}, {"root", "user", core.ActsForRoot},
+	} {
+		secret := rpc.NewToken(rpc.NoPin + rpc.NoPin)
+		token := core.Token{ID: secret.ID, Hash: secret.Hash(), Role: core.TokenUser, Name: tc.owner, Most: tc.most, ExpiresAt: time.Now().Add(time.Hour)}
+		r.must(core.CreateToken{Token: token})
+		if got := (accessService{r.server}).toldToken(&token).GetActsFor(); got != tc.want {
+			t.Errorf("%+v: listed as %q", tc, got)
+		}
+		ofRoot = token.ID
+	}
+	if got := r.server.rootTokenWarnings(identity{Role: core.RoleAdmin}); len(got) != 1 || !strings.Contains(got[0], ofRoot) {
+		t.Errorf("an admin's warnings: %q", got)
+	}
+	if got := r.server.rootTokenWarnings(identity{Role: core.RoleUser}); len(got) != 0 {
+		t.Errorf("a user's warnings: %q", got)
 	}
 }
 

@@ -11,11 +11,43 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// groupsOf returns the value of core.Terms.Groups for a job.
+// inOwnGroup reports whether a job's user is a member of the job's group. The error is Unavailable if the user's groups
+// cannot be listed, unless the user has had no account here.
+func (s *Server) inOwnGroup(job *core.JobSpec) (bool, error) {
+	groups, err := s.accounts.lookupGroupsOf(job.UID)
+	if err == nil {
+		return slices.Contains(groups, decimal(job.GID)), nil
+	}
+	byName, _ := s.accounts.lookupName(job.User) // these are the last known accounts
+	byUID, _ := s.accounts.lookupUID(job.UID)
+	if isNotFound(err) && byUID.name == "" && (byName.name == "" || byName.uid != job.UID) {
+		return false, nil
+	}
+	return false, s.accountUnavailable(job.User)
+}
+
+// checkGroups returns Unavailable if a job's admission may depend on groups that cannot be looked up now.
+func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
+	named := view.Rules().Groups()
+	if len(named) == 0 && len(view.ActiveSlots(core.PluginAdmission)) == 0 {
+		return nil
+	}
+	for _, name := range named {
+		if _, err := s.accounts.lookupGroup(name); err != nil && !isNotFound(err) {
+			return s.accountUnavailable(job.User)
+		}
+	}
+	_, err := s.inOwnGroup(job)
+	return err
+}
+
+// groupsOf returns the value of core.Terms.Groups for a job. Where a lookup fails, the job keeps the groups that it has.
 func (s *Server) groupsOf(view *state.View, job *core.JobSpec) string {
 	var joined []string
 	for _, name := range view.Rules().Groups() {
-		if gid := s.accounts.findGroup(name); gid != noID && (gid == job.GID || s.accounts.inGroup(job.UID, gid)) {
+		gid, groupErr := s.accounts.lookupGroup(name)
+		groups, userErr := s.accounts.lookupGroupsOf(job.UID)
+		if gid == decimal(job.GID) || slices.Contains(groups, gid) || (groupErr != nil || userErr != nil) && job.InGroup([]string{name}) {
 			joined = append(joined, name)
 		}
 	}
@@ -24,7 +56,7 @@ func (s *Server) groupsOf(view *state.View, job *core.JobSpec) string {
 
 // recordGroups sets a submission's groups, in place of any that the client has sent.
 func (d drafter) recordGroups(job *core.JobSpec) {
-	if groups := d.server.groupsOf(d.view, job); groups != job.On().Groups {
+	if groups := d.server.groupsOf(d.view, &core.JobSpec{UID: job.UID, GID: job.GID}); groups != job.On().Groups {
 		job.Terms = new(*job.On())
 		job.Terms.Groups = groups
 	}
@@ -72,9 +104,13 @@ func (s *Server) updateGroups(ctx context.Context, view *state.View) error {
 		p, err := view.Rules().Partition(name)
 		return err == nil && len(p.Allow.Groups)+len(p.Deny.Groups) > 0
 	}
-	present, stale := map[[2]uint32]string{}, map[string][]core.JobRef{}
+	type membership struct {
+		uid, gid uint32
+		recorded string
+	}
+	present, stale := map[membership]string{}, map[string][]core.JobRef{}
 	for job := range view.Pending() {
-		owner := [2]uint32{job.Spec.UID, job.Spec.GID}
+		owner := membership{job.Spec.UID, job.Spec.GID, job.Spec.On().Groups}
 		groups, known := present[owner]
 		if !known {
 			groups = s.groupsOf(view, job.Spec)
@@ -104,7 +140,8 @@ func (s *Server) keptOut(view *state.View, preview *state.UpdatePreview) error {
 		return nil
 	}
 	job := *preview.Jobs[0].Spec
-	drafter{server: s, view: view}.recordGroups(&job)
+	job.Terms = new(*job.On())
+	job.Terms.Groups = s.groupsOf(view, &job)
 	var why cluster.Verdict
 	for _, name := range job.Partitions() {
 		p, err := view.Rules().Partition(name)

@@ -25,6 +25,9 @@ func (d drafter) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ er
 		if err := d.server.sign(d.caller, &job.Spec); err != nil {
 			return command, err
 		}
+		if err := d.server.checkGroups(d.view, &job.Spec); err != nil {
+			return command, err
+		}
 		d.normalizeJob(&job)
 		command.Jobs = append(command.Jobs, job)
 	}

@@ -143,6 +143,9 @@ func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View,
 		if payload := view.Payload(job.PayloadID()); payload != nil {
 			submission.Payload = *payload
 		}
+		if err := s.checkGroups(view, job.Spec); err != nil {
+			return asked, nil, err
+		}
 		update := activation.Update{Old: view.Job(job.ID), Changes: asked.Changes, User: id.User, UID: id.UID, Role: id.Role}
 		said, err := s.askRulesOnUpdate(ctx, update, &submission)
 		if err == nil && preview.Pending {
@@ -158,7 +161,7 @@ func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View,
 			return asked, nil, core.Refuse(core.KindOf(err), "in_job", preview.Ref, err)
 		}
 		amended := amendUpdate(asked, job.Spec, &submission.Spec, preview.Pending)
-		s.refreshGroups(view, job.Spec, &amended.Changes)
+		s.refreshGroups(view, update.Old.Spec, &amended.Changes)
 		if i > 0 && !sameChanges(&command, &amended) {
 			return asked, nil, core.Refuse(core.Conflict, "array_amended_unevenly", preview.Ref)
 		}

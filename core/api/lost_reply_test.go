@@ -30,7 +30,7 @@ import (
 // noWrites matches the methods that change nothing for a user: reads, streams, and messages whose senders retransmit
 // them and whose receivers deduplicate.
 var noWrites = regexp.MustCompile(`QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
-	`Limits|Shares|Show|Fetch|Save|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents)$|HistoryService/`)
+	`Limits|Shares|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents)$|HistoryService/`)
 
 // What populate creates.
 const (
@@ -107,7 +107,7 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 			moved, _ := core.ParseArray("0")
 			job := core.ExternalJob{ID: 50, Moved: moved.Indices, SubmittedAt: time.Unix(1000, 0)}
 			adopt := []core.Adoption{{Job: job, Parts: []core.Submission{sleepJob(65534)}}}
-			adopt[0].Parts[0].Spec.GID = 65534
+			adopt[0].Parts[0].Spec.User, adopt[0].Parts[0].Spec.GID = "tenant", 65534
 			refusals, err := c.MoveJobs(ctx, core.MoveJobs{Adopt: adopt, Return: []core.ExternalJob{{ID: 51}}}, false)
 			return fmt.Sprint(refusals), err
 		},

@@ -1,11 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -49,29 +49,44 @@ func (s *Server) nodeUser(sender identity, header string) (identity, error) {
 }
 
 func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (identity, error) {
-	// A job of the controller's own user could use the controller's socket as an admin, so that user counts as root.
-	privileged := claim.UID == 0 || claim.UID == s.self
+	if claim.UID == noID { // "rowel web" has only the name
+		id := s.person(claim.User)
+		if id.UID == noID {
+			return stranger, s.noAccount(id)
+		}
+		claim.UID = id.UID
+	}
+	privileged := s.privileged(claim.UID)
 	switch {
 	case privileged && trust == cluster.AdminNode:
-		id := s.person(rpc.UserName(claim.UID))
-		id.UID, id.Role, id.Anybody, id.RoleFromSpec = claim.UID, core.RoleAdmin, claim.UID == 0, false
-		return id, nil
+		found := s.accountOf(claim.UID)
+		return identity{User: found.name, UID: claim.UID, GID: found.gid, Role: core.RoleAdmin, Anybody: claim.UID == 0}, nil
 	case privileged: // with neither root's name nor its UID, it owns none of root's jobs and tokens
-		name := rpc.UserName(claim.UID) + "@" + claim.Node
+		name := s.accountOf(claim.UID).name + "@" + claim.Node
 		return identity{User: name, UID: noID, GID: noID, Role: core.RoleViewer, NodeRoot: true}, nil
-	case claim.User == "":
-		return stranger, core.Refuse(core.Denied, "uid_unknown_on_node", claim.UID, claim.Node)
 	case trust == cluster.ComputeNode:
 		return s.jobOwner(claim)
+	case claim.User == "":
+		return s.unverifiedUser(claim)
 	}
 	id := s.person(claim.User)
 	switch {
 	case id.UID == noID:
-		return stranger, core.Refuse(core.Denied, "user_unknown_on_controller", claim.User, s.config.Name)
+		return s.unverifiedUser(claim)
 	case id.UID != claim.UID:
 		return stranger, core.Refuse(core.Denied, "uid_mismatch", claim.User, claim.UID, claim.Node, id.UID, s.config.Name)
 	}
 	return id, nil
+}
+
+// unverifiedUser returns a user of a login node whom that node or this controller cannot look up. The claimed name
+// gives no rights, because it may be a local account of the node.
+func (s *Server) unverifiedUser(claim rpc.NodeCaller) (identity, error) {
+	name := s.accountOf(claim.UID).name
+	if claim.User != "" && name != claim.User && name != decimal(claim.UID) { // the UID is another user's
+		return stranger, core.Refuse(core.Denied, "user_unknown_on_controller", claim.User, s.config.Name)
+	}
+	return identity{User: name, UID: claim.UID, GID: noID, Role: s.config.View().Rules().RoleOf(name), RoleFromSpec: true, unverified: true}, nil
 }
 
 // jobOwner returns the claimed user if they have a job on the node. A job counts from before its prolog until the node
@@ -85,7 +100,7 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 			continue
 		}
 		// A job is named after its UID if that has no account on the controller.
-		if spec.User == claim.User || spec.User == strconv.FormatUint(uint64(spec.UID), 10) {
+		if claim.User == "" || spec.User == claim.User || spec.User == decimal(spec.UID) {
 			return identity{User: spec.User, UID: spec.UID, GID: spec.GID, Role: view.Rules().RoleOf(spec.User), RoleFromSpec: true}, nil
 		}
 		renamed = true
@@ -93,7 +108,7 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 	if renamed {
 		return stranger, core.Refuse(core.Denied, "user_name_mismatch", claim.UID, claim.User, claim.Node)
 	}
-	return stranger, core.Refuse(core.Denied, "node_not_for_login", claim.User, claim.Node)
+	return stranger, core.Refuse(core.Denied, "node_not_for_login", cmp.Or(claim.User, decimal(claim.UID)), claim.Node)
 }
 
 // onOwnNode reports whether the caller is root on one of a job's nodes, and so can read the job there anyway.
@@ -112,10 +127,10 @@ func (s *Server) authorizeOnNode(call string, id identity, decision error) error
 	case call == wireconnect.AccessServiceCreateTokenProcedure && // a token would outlast the trust in the node
 		(s.config.LoginTokenLife == 0 || id.NodeTrust != cluster.LoginNode || id.NodeRoot):
 		return core.Refuse(core.Denied, "token_through_node", id.Node)
-	case decision != nil:
+	case core.KindOf(decision) == core.Denied:
 		return core.Refuse(core.Denied, "node_not_for_admins", decision, id.Node)
 	}
-	return nil
+	return decision
 }
 
 // requireLeader returns an error if this replica should leave a node's request to the leader, and otherwise the result

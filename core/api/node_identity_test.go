@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -28,10 +27,10 @@ func withNodes(t testing.TB, credentials *pki.Credentials, others string) (*repl
 	t.Helper()
 	r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
 	r.server.self, r.server.config.Cycles, r.server.config.Credentials = 990, noCycles{}, credentials
-	r.server.accounts.ids.known = map[string]cached[[2]uint32]{}
-	for name, id := range map[string]uint32{"alice": ownerUID, "bob": otherUID, "eve": adminUID, "toor": 0} {
-		r.server.accounts.ids.known[name] = cached[[2]uint32]{[2]uint32{id, id}, time.Now().Add(time.Hour)}
+	for name, id := range map[string]uint32{"alice": ownerUID, "bob": otherUID, "eve": adminUID} {
+		r.server.accounts.add(name, id)
 	}
+	remember(&r.server.accounts.byName, "toor", account{name: "toor"}, nil)
 	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Rights: core.Rights{
 		Admins: []string{"eve", "root"}, LoginNodes: "login[1-2]", AdminNodes: "mgmt", OthersJobs: others,
 	}}})
@@ -128,8 +127,11 @@ func TestNodeClaimsAreChecked(t *testing.T) {
 	}{
 		{"login2", "bob", otherUID, "bob 7002 user"},
 		{"login3", "bob", otherUID, "no job on node login3"},
-		{"login1", "", otherUID, "uid 7002 has no account on node login1"},
-		{"login1", "no-such-user", 7099, "no account on controller ctl-1"},
+		{"login1", "", otherUID, "bob 7002 user"},
+		{"login1", "", 7099, "7099 7099 user"},
+		{"login1", "no-such-user", 7099, "7099 7099 user"},
+		{"login1", "no-such-user", ownerUID, "no account on controller ctl-1"},
+		{"login1", "toor", noID, "root@login1 4294967295 viewer"},
 		{"login1", "no-such-user", noID, "no account on controller ctl-1"},
 		{"login1", "bob", ownerUID, "uid 7001 on node login1 but 7002 on controller"},
 		{"login1", "toor", 7050, "but 0 on controller"},
@@ -138,7 +140,8 @@ func TestNodeClaimsAreChecked(t *testing.T) {
 		{"n1", "root", 0, "root@n1 4294967295 viewer"},
 		{"n1", "eve", adminUID, "eve 7012 user"},
 		{"n1", "eve", ownerUID, "another name in its job"},
-		{"n1", "", ownerUID, "no account on node n1"},
+		{"n1", "", ownerUID, "alice 7001 user"},
+		{"n1", "", otherUID, "no job on node n1"},
 		{"n1", "local", 7020, "7020 7020 user"},
 		{"mgmt", "eve", otherUID, "but 7012 on controller"},
 	} {
@@ -156,7 +159,7 @@ func TestOnlyAgentsForwardForUsers(t *testing.T) {
 	for name, conn := range map[string]*connection{
 		"no certificate":       r.shows(pki.Holder{}),
 		"a user's certificate": r.shows(pki.Holder{Cluster: "prod", Role: pki.User, Name: "mgmt"}),
-		"a local user":         {user: "bob", credentials: &unix.Ucred{Uid: otherUID}},
+		"a local user":         {credentials: &unix.Ucred{Uid: otherUID}},
 	} {
 		_, header := r.claim("mgmt", "root", 0)
 		answer := r.callWith(t, conn, header, methodOf(t, wireconnect.JobServiceListProcedure), job).Body.String()

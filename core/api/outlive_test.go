@@ -108,6 +108,7 @@ func TestAgentIsHeardUntilItsAuthorityIsGone(t *testing.T) {
 		ctx, release := r.server.whileAllowed(ctx, wireconnect.AgentServiceConnectProcedure, http.Header{})
 		defer release()
 		time.Sleep(2 * time.Hour)
+		synctest.Wait() // a check of the stream is due at the same instant
 		if ctx.Err() != nil {
 			t.Errorf("it ends with its certificate: %v", context.Cause(ctx))
 		}

@@ -63,7 +63,7 @@ func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (
 	jobs = weighed(order, jobs)
 	slices.SortStableFunc(jobs, queueOrder)
 	answer := &wire.PrioritiesResponse{Weights: fromFactors(order.Weights())}
-	answer.AsInSlurm = view.Rules().Spec().Slurm.Strict && !view.Rules().Denies()
+	answer.AsInSlurm = view.Rules().SlurmSprio()
 	for i, job := range jobs {
 		stored := *job
 		stored.Priority = view.Job(job.ID).Priority

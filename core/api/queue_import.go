@@ -149,8 +149,9 @@ func (d drafter) draftAdopted(job *core.Submission) error {
 		if err := d.server.delegate(d.caller, &owner); err != nil {
 			return err
 		}
-		if owner.UID != spec.UID || owner.GID != spec.GID && !d.server.accounts.inGroup(spec.UID, spec.GID) {
-			return core.Refuse(core.Denied, "adopted_owner_differs", spec.User, spec.UID, spec.GID)
+		member, err := d.server.inOwnGroup(spec)
+		if owner.UID != spec.UID || owner.GID != spec.GID && !member {
+			return cmp.Or(err, core.Refuse(core.Denied, "adopted_owner_differs", spec.User, spec.UID, spec.GID))
 		}
 	}
 	d.normalizeJob(job)

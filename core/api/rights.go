@@ -1,6 +1,8 @@
 package api
 
 import (
+	"cmp"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -124,6 +126,8 @@ var rights = map[string]right{
 	// Everybody's scripts and environments are in a snapshot.
 	wireconnect.SnapshotServiceSaveProcedure:    {does: "save a snapshot", takes: core.RoleAdmin, aside: true},
 	wireconnect.SnapshotServiceRestoreProcedure: {does: "restore a snapshot", takes: core.RoleAdmin},
+	wireconnect.BackupServiceHistoryProcedure:   {does: "back up the job history", takes: core.RoleAdmin, aside: true},
+	wireconnect.BackupServicePreviewProcedure:   {does: "preview a restore", takes: core.RoleAdmin},
 
 	wireconnect.PluginServiceListProcedure:         {does: "list plugins", takes: core.RoleViewer},
 	wireconnect.PluginServiceShowProcedure:         {does: "show a plugin", takes: core.RoleViewer},
@@ -150,6 +154,10 @@ var rights = map[string]right{
 func (s *Server) authorize(call string, id identity) error {
 	err := allow(call, id)
 	switch {
+	case id.unverified && (writes[call] == submission || call == wireconnect.AccessServiceCreateTokenProcedure):
+		return cmp.Or(err, s.accountUnavailable(id.User)) // the account may have been deleted
+	case id.unverified && id.User == decimal(id.UID) && err != nil:
+		return s.accountUnavailable(id.User) // its name may have a role
 	case err == nil || !rights[call].feedWriters || id.User == stranger.User:
 		return err
 	case len(s.feedPatterns(id)) > 0:

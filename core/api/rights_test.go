@@ -157,7 +157,7 @@ func TestRightsOfMachines(t *testing.T) {
 // call makes a call over the socket as a user.
 func (r *replica) call(t *testing.T, method protoreflect.MethodDescriptor, uid uint32, job core.JobID) string {
 	t.Helper()
-	return r.callOn(t, &connection{user: fmt.Sprint(uid), credentials: &unix.Ucred{Uid: uid, Gid: uid}}, method, job)
+	return r.callOn(t, &connection{credentials: &unix.Ucred{Uid: uid, Gid: uid}}, method, job)
 }
 
 // callOn makes a call without a network and returns the answer's bytes.

@@ -229,6 +229,7 @@ func (s *Server) Handler() http.Handler {
 	mux.Handle(wireconnect.NewClusterServiceHandler(clusterService{s}, options...))
 	mux.Handle(wireconnect.NewMemberServiceHandler(memberService{s}, options...))
 	mux.Handle(wireconnect.NewSnapshotServiceHandler(snapshotService{s}, options...))
+	mux.Handle(wireconnect.NewBackupServiceHandler(backupService{s}, options...))
 	mux.Handle(wireconnect.NewPluginServiceHandler(pluginService{s}, options...))
 	mux.Handle(wireconnect.NewCycleServiceHandler(cycleService{s}, options...))
 	mux.Handle(wireconnect.NewDataServiceHandler(newDataService(s), options...))

@@ -9,62 +9,101 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Restore replaces the cluster's state. A controller that does not lead takes all of the
-// snapshot before it passes it on: it need not know by then who leads at the end.
+// Restore replaces the cluster's state.
 func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.RestoreSnapshotResponse], error) {
-	id := callerOf(ctx)
-	select {
-	case s.server.restores <- struct{}{}:
-		defer func() { <-s.server.restores }()
-	default:
-		return nil, rpc.Unread(core.Refuse(core.Exhausted, "restore_in_progress", s.server.config.Name))
-	}
-	header, snapshot, err := rpc.SnapshotUpload.Receive(stream)
-	if err != nil {
-		return nil, err
-	}
-	return uploadOnLeader(ctx, s.server, stream, rpc.SnapshotUpload, header, snapshot, wireconnect.SnapshotServiceClient.Restore,
-		func(ctx context.Context) (*wire.RestoreSnapshotResponse, error) {
-			return s.server.restore(ctx, id, header, snapshot)
-		})
+	return takeSnapshot(ctx, s.server, stream, rpc.SnapshotUpload, wireconnect.SnapshotServiceClient.Restore, s.server.restore)
 }
 
-// restore checks a snapshot, sends its state through the log and has it applied. Until
-// the last step nothing has changed.
-func (s *Server) restore(ctx context.Context, id identity, header *wire.RestoreSnapshotHeader, snapshot []byte) (*wire.RestoreSnapshotResponse, error) {
-	if next := header.GetNextJob(); next > core.MaxNextJob {
-		return nil, core.Refuse(core.Invalid, "next_job_id_invalid", next, uint64(core.MaxNextJob))
+// Restoring reports whether a snapshot is being restored. No job may be forgotten meanwhile, because the restore has
+// read the history without it.
+func (s *Server) Restoring() bool { return len(s.restores) > 0 }
+
+// takeSnapshot receives a snapshot, and has the leader check it and call do. A controller that does not lead takes all
+// of it before it passes it on: it need not know by then who leads at the end.
+func takeSnapshot[C, A any](
+	ctx context.Context, s *Server, stream *connect.ClientStream[wire.RestoreSnapshotRequest],
+	upload rpc.Upload[wire.RestoreSnapshotHeader, wire.RestoreSnapshotRequest, A],
+	open func(C, context.Context) *connect.ClientStreamForClient[wire.RestoreSnapshotRequest, A],
+	do func(context.Context, core.RestoreState, UnpackedSnapshot) (*A, error),
+) (*connect.Response[A], error) {
+	id := callerOf(ctx)
+	select {
+	case s.restores <- struct{}{}:
+		defer func() { <-s.restores }()
+	default:
+		return nil, rpc.Unread(core.Refuse(core.Exhausted, "restore_in_progress", s.config.Name))
 	}
-	if err := s.config.Replica.Barrier(ctx); err != nil {
-		return nil, err
-	}
-	unpacked, err := s.config.Snapshots.UnpackSnapshot(bytes.NewReader(snapshot))
+	header, snapshot, err := upload.Receive(stream)
 	if err != nil {
 		return nil, err
 	}
-	if unpacked.Foreign && !header.GetForeign() {
-		return nil, core.Refuse(core.Conflict, "snapshot_foreign", unpacked.ClusterID)
+	return uploadOnLeader(ctx, s, stream, upload, header, snapshot, open, func(ctx context.Context) (*A, error) {
+		unpacked, err := s.unpack(ctx, header, snapshot)
+		if err != nil {
+			return nil, err
+		}
+		past, err := s.historySince(ctx, unpacked.View)
+		if err != nil {
+			return nil, core.Refuse(core.KindOf(err), "nothing_restored", err)
+		}
+		unpacked.State, unpacked.View = append(past, unpacked.State...), nil
+		return do(ctx, core.RestoreState{
+			Foreign: unpacked.Foreign, By: id.User, NextJob: core.JobID(header.GetNextJob()), HistoryBytes: uint64(len(past)),
+		}, unpacked)
+	})
+}
+
+func (s *Server) unpack(ctx context.Context, header *wire.RestoreSnapshotHeader, snapshot []byte) (UnpackedSnapshot, error) {
+	if next := header.GetNextJob(); next > core.MaxNextJob {
+		return UnpackedSnapshot{}, core.Refuse(core.Invalid, "next_job_id_invalid", next, uint64(core.MaxNextJob))
 	}
+	if err := s.config.Replica.Barrier(ctx); err != nil {
+		return UnpackedSnapshot{}, err
+	}
+	unpacked, err := s.config.Snapshots.UnpackSnapshot(bytes.NewReader(snapshot))
+	if err == nil && unpacked.Foreign && !header.GetForeign() {
+		err = core.Refuse(core.Conflict, "snapshot_foreign", unpacked.ClusterID)
+	}
+	return unpacked, err
+}
+
+// historySince returns what the history knows of the jobs that had started in a snapshot, packed for the log.
+func (s *Server) historySince(ctx context.Context, saved *state.View) ([]byte, error) {
+	view := s.config.View()
+	if s.config.Imports == nil || saved == nil || view.Level() < state.EndsLevel {
+		return nil, nil
+	}
+	if err := s.config.Imports.History.AwaitComplete(ctx, view.Index()); err != nil {
+		return nil, err
+	}
+	later, err := s.config.Imports.History.Since(saved)
+	if err != nil {
+		return nil, err
+	}
+	return state.PackHistory(later)
+}
+
+// restore sends a state through the log and has it applied. Until the last step nothing has changed.
+func (s *Server) restore(ctx context.Context, command core.RestoreState, upload UnpackedSnapshot) (*wire.RestoreSnapshotResponse, error) {
 	if err := s.config.Admit(); err != nil {
 		return nil, core.Refuse(core.KindOf(err), "nothing_restored", err)
 	}
-	name := rand.Text()
-	s.log.Warn("restoring state from a snapshot", "user", id.User, "cluster_id", unpacked.ClusterID, "sha256", unpacked.SHA256, "bytes", len(snapshot))
-	if err := s.proposePieces(ctx, core.BeginUpload{Upload: name, SHA256: unpacked.SHA256, Snapshot: true}, unpacked.State); err != nil {
+	command.Upload = rand.Text()
+	s.log.Warn("restoring state from a snapshot", "user", command.By, "cluster_id", upload.ClusterID, "sha256", upload.SHA256, "bytes", len(upload.State))
+	if err := s.proposePieces(ctx, core.BeginUpload{Upload: command.Upload, SHA256: upload.SHA256, Snapshot: true}, upload.State); err != nil {
 		return nil, nothingRestored(err)
 	}
-	result, err := s.config.Replica.Propose(ctx, core.RestoreState{
-		Upload: name, Foreign: unpacked.Foreign, By: id.User, NextJob: core.JobID(header.GetNextJob()),
-	})
+	result, err := s.config.Replica.Propose(ctx, command)
 	if err != nil {
 		return nil, err
 	}
 	restored := result.(core.Restored)
-	s.log.Warn("state restored from a snapshot", "user", id.User, "jobs", restored.Jobs, "stopped", restored.Stopped, "next_job", restored.NextJob)
+	s.log.Warn("state restored from a snapshot", "user", command.By, "jobs", restored.Jobs, "stopped", restored.Stopped, "next_job", restored.NextJob)
 	return wire.FromRestored(restored), nil
 }
 

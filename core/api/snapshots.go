@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -28,6 +29,8 @@ type UnpackedSnapshot struct {
 	Foreign   bool   // that is not this cluster
 	SHA256    string // hex; "" if it has none
 	State     []byte // what the state is read from, compressed with DEFLATE
+
+	View *state.View // the same state; nil: the restore does not consult the history
 }
 
 // snapshotService answers rowel.v1.SnapshotService; see core/wire/snapshot.proto for the

@@ -27,7 +27,7 @@ func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetS
 func (s specService) get(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
 	view := s.server.config.View()
 	spec, index := view.Spec()
-	answer := &wire.GetSpecResponse{Index: index, ChangedAtLevel: view.SpecLevel()}
+	answer := &wire.GetSpecResponse{Index: index, ChangedAtLevel: view.SpecLevel(), Preserves: view.Preserves()}
 	if q.GetOnlyUsers() {
 		spec.Users = usersNamed(spec.Users, q.GetUsers())
 	}

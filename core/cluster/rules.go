@@ -28,6 +28,7 @@ type Rules struct {
 	accrues, timed bool // some limit is on Accruing, or on the Minutes of running jobs
 	hasBudgets     bool
 	denies         bool // see Denies
+	slurmSprio     bool
 
 	reservations []reservation             // by name
 	parts        map[string][]reservedPart // by node
@@ -48,19 +49,19 @@ type account struct {
 // change any more.
 func New(spec *core.ClusterSpec) *Rules { return NewDenying(spec, false) }
 
-// NewDenying is New, except that with denies core.JobRules.DenyOnLimit is true by default in strict mode too. That is
+// NewDenying is New, except that with denies it takes the defaults of core.ClusterSpec.PreserveStrictDefaults. That is
 // so in a cluster that entered strict mode below feature level 6.
 func NewDenying(spec *core.ClusterSpec, denies bool) *Rules {
 	sets, defaults := hostSets{}, *spec
 	if denies {
-		defaults.Jobs.DenyOnLimit = cmp.Or(spec.Jobs.DenyOnLimit, &denies)
+		defaults.PreserveStrictDefaults()
 	}
 	r := &Rules{
 		spec: spec, partitions: make(map[string]*Partition, len(spec.Partitions)), qos: make(map[string]*core.QOS, len(spec.QOS)),
 		accounts: make(map[string]*account, len(spec.Accounts)), groups: spec.NamedGroups(),
 		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations, sets),
 		trust: trustedNodes(&spec.Rights), jobs: defaults.JobRulesOf(&core.Partition{}), proratesShards: spec.ProratesShards(),
-		denies: denies && spec.Slurm.Strict,
+		denies: denies && spec.Slurm.Strict, slurmSprio: *cmp.Or(defaults.Priority.SlurmSprio, &spec.Slurm.Strict),
 	}
 	for i := range spec.Partitions {
 		p := newPartition(&spec.Partitions[i], sets)
@@ -111,6 +112,9 @@ func (r *Rules) JobRules(partition string) *core.JobRules {
 
 // Denies reports whether NewDenying has changed the default of strict mode.
 func (r *Rules) Denies() bool { return r.denies }
+
+// SlurmSprio returns core.PriorityRules.SlurmSprio, with its default resolved.
+func (r *Rules) SlurmSprio() bool { return r.slurmSprio }
 
 // Default returns the partition where jobs go that name none.
 func (r *Rules) Default() *Partition { return r.byDefault }

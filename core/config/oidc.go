@@ -14,6 +14,7 @@ type OIDC struct {
 	UserDomain          string `hcl:"user_domain"`
 	UserMapFile         string `hcl:"user_map_file"`
 	AssumeEmailVerified bool   `hcl:"assume_email_verified"`
+	RequiredClaim       string `hcl:"required_claim"` // NAME=VALUE
 }
 
 func (k *checker) oidc() {
@@ -22,10 +23,14 @@ func (k *checker) oidc() {
 		if o.Audience != "" {
 			k.addf("oidc.audience", "requires oidc.issuer")
 		}
-		if o.UserDomain != "" || o.UserMapFile != "" || o.AssumeEmailVerified {
-			k.addf("oidc", "user_domain, user_map_file and assume_email_verified require oidc.issuer")
+		if o.UserDomain != "" || o.UserMapFile != "" || o.AssumeEmailVerified || o.RequiredClaim != "" {
+			k.addf("oidc", "user_domain, user_map_file, required_claim and assume_email_verified require oidc.issuer")
 		}
 		return
+	}
+	if name, value, _ := strings.Cut(o.RequiredClaim, "="); o.RequiredClaim != "" &&
+		(name == "" || value == "" || strings.TrimSpace(name)+"="+strings.TrimSpace(value) != o.RequiredClaim) {
+		k.addf("oidc.required_claim", "%.200q must be NAME=VALUE, such as hd=example.org", o.RequiredClaim)
 	}
 	issuer, err := url.Parse(o.Issuer)
 	if err != nil || issuer.Host == "" || issuer.Scheme != "https" && (issuer.Scheme != "http" || !isLoopback(issuer.Host)) {

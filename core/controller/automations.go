@@ -30,6 +30,7 @@ func (c *Controller) openAutomations() {
 	c.automations.executor = &automation.Executor{
 		Signal: c.dispatch.Signal, Barrier: c.member.Barrier, Clock: c.clocks.cluster.Now,
 		RunOnNode: c.dispatch.RunOnNode, Mail: c.mail.Notify, View: c.store.View, Proposer: c.automations.supervisor, Logger: log,
+		Stopped: c.stoppedAutomations,
 	}
 	c.automations.supervisor.Runs = c.automations.executor
 	c.automations.supervisor.BeginAdmission = func(ctx context.Context) (automation.Admission, error) { return c.api.BeginAdmission(ctx) }
@@ -104,16 +105,24 @@ func automationRuns(c *Controller) map[string]float64 {
 	return values
 }
 
+// stoppedAutomations says of each active automation whether it has failed to start or its circuit breaker is open.
+func (c *Controller) stoppedAutomations() map[string]bool {
+	stopped := map[string]bool{}
+	for _, s := range c.room.Standings() {
+		if s.Kind == core.PluginAutomation && s.Slot != core.ShadowSlot {
+			stopped[s.Name] = s.State == activation.StandingFailed || s.State == activation.StandingOpen
+		}
+	}
+	return stopped
+}
+
 // automationStopped is the metric rowel_automation_circuit_open.
 func automationStopped(c *Controller) map[string]float64 {
 	values := map[string]float64{}
-	for _, s := range c.room.Standings() {
-		if s.Kind != core.PluginAutomation || s.Slot == core.ShadowSlot {
-			continue
-		}
-		values[s.Name] = 0
-		if s.State == activation.StandingFailed || s.State == activation.StandingOpen {
-			values[s.Name] = 1
+	for name, stopped := range c.stoppedAutomations() {
+		values[name] = 0
+		if stopped {
+			values[name] = 1
 		}
 	}
 	return values

@@ -49,7 +49,7 @@ func (c *Controller) recoverCertificate(replace func(*pki.Authority) (string, er
 	}
 	var authority *pki.Authority
 	if c.authority != nil {
-		authority, _ = c.authority() // the start and the renewal report an unusable key
+		authority, _ = c.authority() // inputErrors reports an unusable key
 	}
 	path, err := replace(authority)
 	if path != "" {

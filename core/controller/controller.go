@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/history/postgres"
 	"github.com/rowelhq/rowel/core/mail"
+	"github.com/rowelhq/rowel/core/oidc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/probe"
@@ -51,7 +52,9 @@ type Controller struct {
 	credentials *pki.Credentials               // nil: without TLS
 	authority   func() (*pki.Authority, error) // nil: no machine can join with a token
 
-	idToken func(ctx context.Context, token string) (user string, _ error) // nil: there is no OpenID provider
+	idToken    func(ctx context.Context, token string) (user string, _ error) // nil: there is no OpenID provider
+	provider   *oidc.Provider                                                 // nil likewise
+	archiveErr error                                                          // why a configured archive is nil
 
 	listeners    *Listeners
 	probe        *probe.Probe

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/oidc"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -15,13 +14,7 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 	if !files.Enabled() {
 		return nil
 	}
-	if err := c.openProvider(); err != nil {
-		return err
-	}
 	own := pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key, State: filepath.Join(c.config.DataDir, "controller-tls")}
-	if files.CAKey != "" {
-		c.authority = func() (*pki.Authority, error) { return pki.OpenAuthority(files.CA, files.CAKey) }
-	}
 	if err := c.recoverCertificate(own.Recover); err != nil {
 		c.log.Named("tls").Warn("invalid certificate cannot be replaced", "error", err)
 	}
@@ -29,21 +22,7 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 		return err
 	}
 	c.credentials.RefuseRevoked(func(cert core.Certificate) error { return c.store.View().CheckCertificate(cert) })
-	if c.authority != nil {
-		_, err = c.authority()
-	}
-	return err
-}
-
-// openProvider sets idToken if there is an OpenID provider.
-func (c *Controller) openProvider() error {
-	settings := c.config.OIDC
-	if settings.Issuer == "" {
-		return nil
-	}
-	provider := oidc.New(oidc.Config(settings))
-	c.idToken = provider.User
-	return provider.CheckUserMap()
+	return nil
 }
 
 func certificateExpiry(c *Controller) map[string]float64 {

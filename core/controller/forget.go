@@ -22,6 +22,7 @@ type forgetter struct {
 	retention time.Duration
 	view      func() *state.View
 	history   func() uint64 // the index that the history has on disk
+	paused    func() bool   // may be nil
 	proposer  proposer
 	clock     func() time.Time
 	log       hclog.Logger
@@ -72,7 +73,7 @@ func (f *forgetter) run(ctx context.Context) error {
 
 func (f *forgetter) once(ctx context.Context) error {
 	before, settled := f.clock().Add(-f.retention), f.settledIndex()
-	if !f.due(before) {
+	if !f.due(before) || f.paused != nil && f.paused() {
 		return nil
 	}
 	for {

@@ -14,6 +14,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 		retention: c.config.Jobs.Retention,
 		view:      c.store.View,
 		history:   func() uint64 { return min(c.history.Index(), c.store.View().ConsumedIndex()) },
+		paused:    c.api.Restoring,
 		proposer:  c.door(),
 		clock:     c.clocks.strict.Now,
 		log:       c.log.Named("forget"),

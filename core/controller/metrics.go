@@ -155,7 +155,7 @@ func newMetrics(c *Controller) *metrics {
 		return one(float64(index - min(index, c.history.Index())))
 	})
 	gauge("archive_ok", "0 while this leader cannot copy job history to its PostgreSQL database.", "", func(c *Controller) map[string]float64 {
-		return flag(c.archive == nil || c.archive.Trouble() == "")
+		return flag(c.archiveErr == nil && (c.archive == nil || c.archive.Trouble() == ""))
 	})
 	counter("scheduler_cycles", "Scheduling cycles in which a policy was called.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Cycles)) })
 	counter("scheduler_fallbacks", "Cycles that fell back to the embedded policy because another policy failed.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Fallbacks)) })
@@ -180,6 +180,7 @@ func newMetrics(c *Controller) *metrics {
 	gauge("plugin_feed_age_seconds", "Time since a data feed was last updated.", "feed", ofFeeds(feedAge))
 	gauge("plugin_memory_bytes", "Memory of a plugin's instance after its last successful call.", "plugin", ofPlugins(func(s activation.Standing) float64 { return float64(s.Memory) }))
 	gauge("check_nodes", "Nodes by the last verdict of each health check, as seen by the leader.", "check,verdict", checkVerdicts)
+	gauge("check_fault_nodes", "Nodes on which a health check is not running, as seen by the leader.", "check", checkFaultNodes)
 	counter("admission_rulings", "Admission decisions by verdict.", "verdict", admissionRulings)
 	return m
 }

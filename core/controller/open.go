@@ -15,7 +15,6 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
-	"github.com/rowelhq/rowel/core/history/postgres"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/probe"
@@ -26,6 +25,10 @@ import (
 func (c *Controller) open(ctx context.Context) error {
 	if err := os.MkdirAll(c.config.DataDir, 0o755); err != nil {
 		return core.Errorf(core.Unavailable, "data_dir: %w", cannotOpen(err))
+	}
+	c.openOptionalInputs()
+	for _, err := range c.inputErrors() {
+		c.log.Error("optional input is unusable", "error", err)
 	}
 	steps := []func(context.Context) error{
 		c.openCredentials, c.openPorts, c.openProbe, c.openPlugins, c.openHistory, c.openMember, c.openSocket, c.openRooms,
@@ -68,10 +71,7 @@ func (c *Controller) openHistory(context.Context) (err error) {
 		return cannotOpen(err)
 	}
 	c.history.Keeps(minimumStay(c.config.Jobs.Retention))
-	if dsn := c.config.Accounting.Postgres.DSN; dsn != "" {
-		c.archive, err = postgres.Open(postgres.Config{DSN: dsn, Cluster: c.config.Cluster, Logger: c.log.Named("postgres")})
-	}
-	return err
+	return nil
 }
 
 func (c *Controller) openMember(context.Context) (err error) {
@@ -182,7 +182,7 @@ func (c *Controller) openRooms(context.Context) error {
 		AgentPaths:     &c.network.agents,
 		OpenStepLinks:  c.dispatch.OpenStepLinks,
 		Attend:         c.dispatch.Attend,
-		Plugins:        c.room,
+		Plugins:        pluginsWithChecks{c.room, c.health},
 		Members:        members{c},
 		Snapshots:      snapshots{c},
 		Cycles:         &c.audience.recorder,

@@ -44,16 +44,19 @@ func (c *Controller) stepConfig() *api.StepConfig {
 func (c *Controller) importConfig() *api.ImportConfig {
 	return &api.ImportConfig{
 		History: c.history, MaxAge: c.config.Accounting.MaxAge, MaxSize: int64(c.config.Accounting.MaxSize),
-		LowSpace: c.space.low,
-		OtherVoters: func() (addresses []string) {
-			for _, m := range c.portray(c.member.Status().Servers) {
-				if m.GetVoter() && m.GetServerId() != c.member.ServerID() {
-					addresses = append(addresses, m.GetApiAddress())
-				}
-			}
-			return addresses
-		},
+		LowSpace:     c.space.low,
+		OtherVoters:  func() []string { return c.otherAddresses(true) },
+		OtherMembers: func() []string { return c.otherAddresses(false) },
 	}
+}
+
+func (c *Controller) otherAddresses(onlyVoters bool) (addresses []string) {
+	for _, m := range c.portray(c.member.Status().Servers) {
+		if (m.GetVoter() || !onlyVoters) && m.GetServerId() != c.member.ServerID() {
+			addresses = append(addresses, m.GetApiAddress())
+		}
+	}
+	return addresses
 }
 
 // importSources returns the controllers to copy imported jobs from: none while the disk is nearly full.
@@ -68,6 +71,9 @@ func (c *Controller) importSources() []history.Other {
 // to have is not dropped before.
 func (c *Controller) retention() history.Retention {
 	keep := history.Retention{MaxAge: c.config.Accounting.MaxAge, MaxSize: int64(c.config.Accounting.MaxSize)}
+	if c.archiveErr != nil {
+		keep = history.Retention{}
+	}
 	keep.Now = c.pruningTime
 	if c.archive != nil {
 		keep.Kept = func(ctx context.Context) (history.Mark, error) {

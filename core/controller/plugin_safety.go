@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -26,6 +28,32 @@ func pluginDrains(c *Controller) map[string]float64 {
 	return map[string]float64{
 		"drained": float64(drains.Nodes), "limit": float64(drains.Limit), "withheld": float64(c.health.Withheld()),
 	}
+}
+
+// checkWarnings names the health checks that are not running on some nodes.
+func (c *Controller) checkWarnings() (warnings []string) {
+	failed, _ := c.health.CheckFaults()
+	for _, s := range failed {
+		warnings = append(warnings, fmt.Sprintf("health check %s is %s", s.PluginRef, s.Fault))
+	}
+	return warnings
+}
+
+// checkFaultNodes is the metric rowel_check_fault_nodes.
+func checkFaultNodes(c *Controller) map[string]float64 {
+	_, nodes := c.health.CheckFaults()
+	return nodes
+}
+
+// pluginsWithChecks adds the health checks that are not running to the statuses of this controller's plugins.
+type pluginsWithChecks struct {
+	*activation.Room
+	health *health.Monitor
+}
+
+func (p pluginsWithChecks) Standings() []core.PluginStatus {
+	failed, _ := p.health.CheckFaults()
+	return append(p.Room.Standings(), failed...)
 }
 
 // idleWaitSeconds is the metric rowel_scheduler_idle_wait_seconds.

@@ -147,27 +147,30 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 		Logger:   c.log.Named("activation"),
 	})
 	c.audience.shadow = shadow.New(c.room)
-	return c.readConfiguredPolicy()
+	module, err := c.readPolicyFile()
+	if module != nil {
+		c.configured = &configuredPolicy{module, c.room.Expect("the policy "+c.config.Plugins.Policy, core.PluginPolicy)}
+	}
+	return err
 }
 
 // CompileInChild keeps the compiler out of this process: see [plugin.Host.CompileInChild]. Call it before Run.
 func (c *Controller) CompileInChild(args ...string) { c.plugins.CompileInChild(args...) }
 
-// readConfiguredPolicy reads plugins.policy, and refuses a file that is not a WebAssembly module.
-func (c *Controller) readConfiguredPolicy() error {
+// readPolicyFile reads plugins.policy if it is set, and refuses a file that is not a WebAssembly module.
+func (c *Controller) readPolicyFile() ([]byte, error) {
 	path := c.config.Plugins.Policy
 	if path == "" {
-		return nil
+		return nil, nil
 	}
 	module, err := os.ReadFile(path)
 	if err == nil {
 		err = plugin.CheckFormat(path, module)
 	}
 	if err != nil {
-		return core.Errorf(core.Invalid, "plugins.policy: %w", err)
+		return nil, core.Errorf(core.Invalid, "plugins.policy: %w", err)
 	}
-	c.configured = &configuredPolicy{module, c.room.Expect("the policy "+path, core.PluginPolicy)}
-	return nil
+	return module, nil
 }
 
 // loadPolicies compiles the policies that are not in the state. An invalid plugins.policy ends the controller.

@@ -73,9 +73,10 @@ func (s snapshots) UnpackSnapshot(r io.Reader) (api.UnpackedSnapshot, error) {
 			snapshot.Header.Level, level)
 	}
 	var packed bytes.Buffer
+	var view *state.View
 	w, err := flate.NewWriter(&packed, flate.BestSpeed)
 	if err == nil {
-		_, err = readState(snapshot, io.TeeReader(snapshot, w))
+		view, err = readState(snapshot, io.TeeReader(snapshot, w))
 	}
 	if err == nil {
 		err = w.Close()
@@ -86,6 +87,7 @@ func (s snapshots) UnpackSnapshot(r io.Reader) (api.UnpackedSnapshot, error) {
 	id := snapshot.Header.ClusterID
 	return api.UnpackedSnapshot{
 		ClusterID: id, Foreign: id != s.member.ClusterID(), SHA256: hex.EncodeToString(snapshot.SHA256()), State: packed.Bytes(),
+		View: view,
 	}, nil
 }
 

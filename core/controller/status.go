@@ -61,6 +61,9 @@ func (c *Controller) status() *wire.StatusResponse {
 			status.Warnings = append(status.Warnings, warning)
 		}
 	}
+	for _, err := range c.inputErrors() {
+		status.Warnings = append(status.Warnings, err.Error())
+	}
 	if warning := c.clockWarning(); warning != "" {
 		status.Warnings = append(status.Warnings, warning)
 	}
@@ -100,7 +103,7 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 		warnings = append(warnings, name+" is still loading: pending jobs wait for it")
 	}
 	if leading {
-		warnings = slices.Concat(warnings, c.drainWarnings(), outdatedWarnings(c.store.View()))
+		warnings = slices.Concat(warnings, c.drainWarnings(), c.checkWarnings(), outdatedWarnings(c.store.View()))
 	}
 	decides := policy{c.room.Deciding()}.Name()
 	for _, s := range c.room.Standings() {
@@ -112,6 +115,7 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 			warnings = append(warnings, fmt.Sprintf("policy %s has failed and its on_failure is wait, so its jobs do not start: %s; fix it, then run rowel plugin reset %s", s.PluginRef, s.Fault, s.Name))
 		case s.Kind == core.PluginAutomation && (s.State == activation.StandingFailed || s.State == activation.StandingOpen):
 			warnings = append(warnings, automationWarning(&s))
+		case s.Kind == core.PluginCheck && s.Slot != core.ShadowSlot: // see checkWarnings
 		case s.Kind == core.PluginGate && s.Slot != core.ShadowSlot:
 			warnings = append(warnings, gateWarnings(s, leading)...)
 		case s.State == activation.StandingFailed && rule:

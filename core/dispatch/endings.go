@@ -14,6 +14,7 @@ import (
 type endings struct {
 	mu   sync.Mutex
 	held map[core.JobID]*heldReport // guarded by mu, with their content
+	slow map[core.JobID]*slowEnd    // likewise
 
 	exits sync.Map // the *wire.JobExit of jobs with several nodes, by core.JobID
 }
@@ -67,9 +68,8 @@ func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) boo
 	for _, on := range job.Placements[1:] {
 		other := s.tenure.session(on.Node)
 		if other != nil && other.welcomed.Load() && other.delaysEnd(view) && !held.cleared[on.Node] {
-			order := e.withExit(terminate(attempt{job.ID, job.Attempt}, "the job has ended"))
-			order.GetTerminate().Confirm, held.awaited[on.Node] = true, true
-			other.push(order)
+			held.awaited[on.Node] = true
+			other.askToConfirm(job)
 		}
 	}
 	if delete(e.held, job.ID); len(held.awaited) == 0 {
@@ -80,7 +80,15 @@ func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) boo
 	}
 	e.held[job.ID] = held
 	s.fileExit(view, report)
+	s.tenure.releaseIfSlow(attempt{job.ID, job.Attempt}, s.node)
 	return true
+}
+
+// askToConfirm has the session's node answer once nothing of a job is left on it.
+func (s *session) askToConfirm(job *core.Job) {
+	order := s.tenure.endings.withExit(terminate(attempt{job.ID, job.Attempt}, "the job has ended"))
+	order.GetTerminate().Confirm = true
+	s.push(order)
 }
 
 // delaysEnd reports whether the end of a job waits for the session's node, which is not its first. However the job
@@ -106,6 +114,7 @@ func (s *session) takeCleared(attempts []*wire.RunningJob) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, run := range attempts {
+		s.tenure.releaseIfSlow(attempt{core.JobID(run.GetJob()), run.GetAttempt()}, s.node)
 		held := e.held[core.JobID(run.GetJob())]
 		if held == nil || held.report.Attempt != run.GetAttempt() || !held.awaited[s.node] {
 			continue
@@ -124,6 +133,7 @@ func (e *endings) forget(job *core.Job) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		delete(e.held, job.ID)
+		delete(e.slow, job.ID)
 		e.exits.Delete(job.ID)
 	}
 }

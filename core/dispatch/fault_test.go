@@ -37,25 +37,30 @@ func TestEndTimeIsCorrectedForSkewAndDelay(t *testing.T) {
 func TestUnknownUserDrainsNodesOnlyIfTheUserExists(t *testing.T) {
 	const missing = 3_999_999_123
 	for name, test := range map[string]struct {
+		user    string
 		uid     uint32
 		ran     bool
 		state   core.JobState
 		drained int
 	}{
-		"no such user":           {missing, false, core.JobFailed, 0},
-		"deleted user":           {missing, true, core.JobPending, 1},
-		"only on the controller": {0, false, core.JobPending, 1},
-		"outage on two nodes":    {0, true, core.JobPending, 2},
+		"no such user":           {"3999999123", missing, false, core.JobFailed, 0},
+		"outage everywhere":      {"ann", missing, false, core.JobPending, 0},
+		"deleted user":           {"ann", missing, true, core.JobPending, 1},
+		"only on the controller": {"root", 0, false, core.JobPending, 1},
+		"outage on two nodes":    {"root", 0, true, core.JobPending, 2},
 	} {
 		inRoom(t, func(t *testing.T, r *room) {
 			run := func(node string, report core.JobReport) core.JobState {
 				a := r.connect(node, "a")
 				spec := *r.job(r.submit(1)).Spec
-				spec.UID = test.uid
+				spec.User, spec.UID = test.user, test.uid
 				jobs := []core.Submission{{Spec: spec, Payload: core.Payload{Argv: []string{"true"}}}}
 				report.Job = r.apply(core.SubmitJobs{RequestKey: node, Jobs: jobs}).(core.Submitted).Jobs[0]
 				r.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{{Job: report.Job, Nodes: []string{node}}}}})
 				a.reportAt(time.Now(), report)
+				if failed := r.job(report.Job).FailedStarts; test.user == "ann" && failed > 0 {
+					t.Errorf("%s: the start on %s counts as failed, so an outage would hold the job", name, node)
+				}
 				return r.job(report.Job).State
 			}
 			if test.ran {

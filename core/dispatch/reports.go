@@ -45,7 +45,8 @@ type filed struct {
 	report core.JobReport
 	from   *session
 	about  subject
-	more   bool // of the same report follows: it is not to be acknowledged yet
+	node   string // with nodeCleared
+	more   bool   // of the same report follows: it is not to be acknowledged yet
 }
 
 // subject is what a report is about.
@@ -57,6 +58,7 @@ const (
 	nodesDrain                     // no job, only that the session's node must take no more of them
 	otherNodesFault                // the session's node has failed a job whose script runs elsewhere; filed as jobsEnd
 	lateResult                     // a job that was presumed lost has a result
+	nodeCleared                    // nothing is left of a job on one of its nodes
 )
 
 func newReports(proposer Proposer, running func() int, logger hclog.Logger) *reports {
@@ -168,6 +170,12 @@ func commandOf(batch []filed) core.Command {
 	switch first := batch[0]; first.about {
 	case nodesDrain:
 		return core.DrainNode{Name: first.from.node, Drain: true, Reason: first.report.Drain, By: "agent"}
+	case nodeCleared:
+		var command core.ReportUsage
+		for _, f := range batch {
+			command.Cleared = append(command.Cleared, core.NodeUsage{Job: f.report.Job, Attempt: f.report.Attempt, Node: f.node})
+		}
+		return command
 	case tasksUsage:
 		var command core.ReportUsage
 		for _, f := range batch {
@@ -254,7 +262,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 					Message: "node " + s.node + ": " + report.Message, Unstarted: report.Unstarted, FaultyNode: s.node,
 				}
 			}
-			if !s.tenure.reports.add(filed{report, s, about, i+1 < len(subjects)}) {
+			if !s.tenure.reports.add(filed{report: report, from: s, about: about, more: i+1 < len(subjects)}) {
 				return errTooManyReports()
 			}
 		}

@@ -118,6 +118,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 	r.settle(job)
 	r.tenure.steps.settle(job)
 	r.tenure.endings.forget(job)
+	r.tenure.watchEnd(view, job)
 	s := r.joined[firstNode(job)]
 	if s == nil || !job.State.Allocated() || job.EndHeld() {
 		return
@@ -128,7 +129,10 @@ func (r *router) observe(view *state.View, job *core.Job) {
 	switch {
 	case job.State != core.JobCompleting && standing == 0 && wasRestored(view, job):
 		// It was launched before the state was saved, and the agent does not list it.
-		r.giveUp(s, job, core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "running in the restored snapshot, but unknown to its node"})
+		r.giveUp(s, job, core.JobReport{
+			State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "running in the restored snapshot, but unknown to its node",
+			EndedAt: view.SavedAt(),
+		})
 	case job.State != core.JobCompleting && standing == 0:
 		r.launch(s, view, job)
 		if job.State == core.JobSuspended {

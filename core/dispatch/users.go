@@ -15,6 +15,10 @@ const (
 	lookupTimeout = time.Second      // for the leader's own NSS
 	lookupLife    = 10 * time.Second // for which its answer is reused
 	maxUsers      = 1 << 16
+
+	// outageStarts of a job do not count as failed while the leader cannot find its user either. With the default delays
+	// between requeues they take about an hour.
+	outageStarts = 20
 )
 
 // users decides whose fault it is that a node cannot find a job's user. The node cannot tell: NSS
@@ -57,8 +61,12 @@ func (u *users) classify(view *state.View, node string, job *core.Job, report co
 		return report
 	}
 	report.UnknownUser = false
-	if exists || facts.ran || job.Spec.Requeue {
+	hadAccount := job.Spec.User != strconv.FormatUint(uint64(job.Spec.UID), 10) // at its submission
+	if exists || facts.ran || hadAccount || job.Spec.Requeue {
 		report.State, report.Unstarted = core.JobBootFail, true
+	}
+	if !exists && hadAccount && core.RestartCount(job.Attempt) < outageStarts {
+		report.FaultyNode = node // so that the job is not held
 	}
 	if exists && facts.ran || (exists || facts.ran) && facts.claimDrain(view, node) {
 		report.FaultyNode, report.Drain = node, report.Message

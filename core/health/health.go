@@ -115,10 +115,20 @@ type beat struct {
 	streak int
 
 	registered time.Time // the node's RegisteredAt when it was last looked at
+	power      powerStep
 
 	claimed  map[string]wish    // for whom the node was last wanted, by check; nil: for none
 	facts    []byte             // the last that came
 	examined []core.CheckReport // last words of checks on the leader
+}
+
+// powerStep is a node's power state as this leader has observed it. Its date cannot be compared with the leader's
+// clock, which may have been stepped since.
+type powerStep struct {
+	state core.PowerState
+	date  time.Time
+	seen  time.Time // first
+	heard bool      // a heartbeat has arrived during it
 }
 
 // wish is that one activation of a check has a node to itself.
@@ -158,6 +168,7 @@ func (m *Monitor) Heard(node, agent string, vitals core.Vitals) {
 		b.streak = 0
 	}
 	b.since, b.heard, b.vitals = now, now, vitals
+	b.power.heard = true
 	if vitals.Facts != nil {
 		b.facts = vitals.Facts
 	}
@@ -195,6 +206,9 @@ func (m *Monitor) beatOf(node *core.Node, now time.Time) *beat {
 	if b == nil || b.agent != node.Agent {
 		b = &beat{agent: node.Agent, since: now}
 		m.beats[node.Name] = b
+	}
+	if b.power.state != node.Power.State || !b.power.date.Equal(node.Power.Since) {
+		b.power = powerStep{state: node.Power.State, date: node.Power.Since, seen: now}
 	}
 	if !b.registered.Equal(node.RegisteredAt) { // the agent reconnected, and its first heartbeat is not due yet
 		b.registered = node.RegisteredAt

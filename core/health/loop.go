@@ -102,9 +102,9 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 		b := m.beatOf(node, now)
 		silence := now.Sub(b.since)
 		switch power := &node.Power; {
-		case power.State == core.PoweringUp && b.heard.After(power.Since) && view.CommandCall(power.Call) == nil: // it was never off
+		case power.State == core.PoweringUp && b.power.heard && view.CommandCall(power.Call) == nil: // it was never off
 			marks = append(marks, core.NodeMark{Name: node.Name})
-		case power.State == core.Rebooting && m.waited(power.Since, now) >= m.config.RebootTimeout:
+		case power.State == core.Rebooting && now.Sub(b.power.seen) >= m.config.RebootTimeout:
 			b.streak = 0
 			marks = append(marks, core.NodeMark{
 				Name: node.Name, Down: true, Reason: fmt.Sprintf("not back from its reboot after %v", m.config.RebootTimeout),

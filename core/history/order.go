@@ -17,7 +17,7 @@ type Mark = core.HistoryCursor
 // only what no later record can come before, and no records and the same mark once there are
 // no more. Records that cannot be read are left out; queries tell of them.
 func (h *History) After(mark Mark, limit int) (jobs []*core.Job, next Mark, err error) {
-	return h.inOrder(mark, h.completeIndex(), limit)
+	return h.inOrder(mark, h.completeIndex(), limit, skipCorrupt)
 }
 
 // completeIndex is Index, or the index before an open hole.
@@ -31,11 +31,16 @@ func (h *History) completeIndex() uint64 {
 
 // Ended is After for another history that has a hole: it gives what there is.
 func (h *History) Ended(mark Mark, limit int) (jobs []*core.Job, next Mark, err error) {
-	return h.inOrder(mark, h.Index(), limit)
+	return h.inOrder(mark, h.Index(), limit, skipCorrupt)
 }
 
+// onCorrupt says what a scan does at a record that it cannot read.
+type onCorrupt bool
+
+const skipCorrupt, failCorrupt onCorrupt = false, true
+
 // inOrder returns what is behind a mark, up to the entry with an index.
-func (h *History) inOrder(mark Mark, last uint64, limit int) (jobs []*core.Job, next Mark, err error) {
+func (h *History) inOrder(mark Mark, last uint64, limit int, mode onCorrupt) (jobs []*core.Job, next Mark, err error) {
 	end := binary.BigEndian.AppendUint64(nil, last+1)
 	next = mark
 	err = h.db.View(func(tx *bolt.Tx) error {
@@ -46,8 +51,12 @@ func (h *History) inOrder(mark Mark, last uint64, limit int) (jobs []*core.Job, 
 		}
 		for ; key != nil && bytes.Compare(key, end) < 0 && len(jobs) < limit; key, _ = order.Next() {
 			next = bytes.Clone(key)
-			record := key[8:]
-			if job, err := decodeRecord(record, records.Get(record)); err == nil && job.ModifyIndex == binary.BigEndian.Uint64(key) {
+			value := records.Get(key[8:])
+			job, err := decodeRecord(key[8:], value)
+			if err != nil && value != nil && mode == failCorrupt {
+				return h.corruptAt(key[8:], err)
+			}
+			if err == nil && job.ModifyIndex == binary.BigEndian.Uint64(key) {
 				jobs = append(jobs, job)
 			}
 		}

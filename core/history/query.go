@@ -113,6 +113,12 @@ func (h *History) withRemedy(e *CorruptError) error {
 	return e
 }
 
+// corruptAt returns the error for the record or the step with a key.
+func (h *History) corruptAt(key []byte, cause error) error {
+	job, attempt := splitRecordKey(key[:min(len(key), recordKeyBytes)])
+	return h.withRemedy(&CorruptError{Job: job, Attempt: attempt, Count: 1, Cause: cause})
+}
+
 // Unwrap returns what is wrong with the first record.
 func (e *CorruptError) Unwrap() error { return e.Cause }
 

@@ -105,7 +105,7 @@ func TestCorruptRecordIsNamedAndOthersAreRead(t *testing.T) {
 	c.run("ada", core.JobCompleted)
 	followTo(t, h, c)
 	closeFile(t, h)
-	turnBit(t, path)
+	turnBit(t, path, "jobs")
 	h = open(t, path)
 	defer closeFile(t, h)
 
@@ -126,8 +126,8 @@ func TestCorruptRecordIsNamedAndOthersAreRead(t *testing.T) {
 	}
 }
 
-// turnBit damages the first record of the file.
-func turnBit(t *testing.T, path string) {
+// turnBit damages the first record of a bucket.
+func turnBit(t *testing.T, path, name string) {
 	t.Helper()
 	db, err := bolt.Open(path, 0o600, nil)
 	if err != nil {
@@ -135,7 +135,7 @@ func turnBit(t *testing.T, path string) {
 	}
 	defer db.Close()
 	err = db.Update(func(tx *bolt.Tx) error {
-		bucket := tx.Bucket([]byte("jobs"))
+		bucket := tx.Bucket([]byte(name))
 		key, value := bucket.Cursor().First()
 		damaged := append([]byte(nil), value...)
 		damaged[len(damaged)-1] ^= 1

@@ -144,8 +144,7 @@ func (h *History) ownSteps(jobs []core.JobID, from core.StepKey, limit int) (ste
 				}
 				_, step, err := decodeStep(key, value)
 				if err != nil {
-					_, attempt := splitRecordKey(key[:min(len(key), recordKeyBytes)])
-					return h.withRemedy(&CorruptError{Job: job, Attempt: attempt, Count: 1, Cause: err})
+					return h.corruptAt(key, err)
 				}
 				steps, size = append(steps, step), size+step.Size()
 			}
@@ -157,15 +156,15 @@ func (h *History) ownSteps(jobs []core.JobID, from core.StepKey, limit int) (ste
 
 // StepsAfter is After for steps, which have marks of their own.
 func (h *History) StepsAfter(mark Mark, limit int) ([]core.StepBatch, Mark, error) {
-	return h.stepsInOrder(mark, h.completeIndex(), limit)
+	return h.stepsInOrder(mark, h.completeIndex(), limit, skipCorrupt)
 }
 
 // EndedSteps is Ended for steps.
 func (h *History) EndedSteps(mark Mark, limit int) ([]core.StepBatch, Mark, error) {
-	return h.stepsInOrder(mark, h.Index(), limit)
+	return h.stepsInOrder(mark, h.Index(), limit, skipCorrupt)
 }
 
-func (h *History) stepsInOrder(mark Mark, last uint64, limit int) (batches []core.StepBatch, next Mark, err error) {
+func (h *History) stepsInOrder(mark Mark, last uint64, limit int, mode onCorrupt) (batches []core.StepBatch, next Mark, err error) {
 	end, size := binary.BigEndian.AppendUint64(nil, last+1), 0
 	next = mark
 	err = h.db.View(func(tx *bolt.Tx) error {
@@ -176,7 +175,11 @@ func (h *History) stepsInOrder(mark Mark, last uint64, limit int) (batches []cor
 		}
 		for ; key != nil && bytes.Compare(key, end) < 0 && limit > 0 && size < maxStepPage; key, _ = order.Next() {
 			next = bytes.Clone(key)
-			index, step, err := decodeStep(key[8:], steps.Get(key[8:]))
+			value := steps.Get(key[8:])
+			index, step, err := decodeStep(key[8:], value)
+			if err != nil && value != nil && mode == failCorrupt {
+				return h.corruptAt(key[8:], err)
+			}
 			if err != nil || index != binary.BigEndian.Uint64(key) {
 				continue
 			}

@@ -107,8 +107,8 @@ func TestMailTellsWhatItWasAskedFor(t *testing.T) {
 			"1 Name=train Began, Queued time 00:01:00", "1 Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0",
 		}},
 		{"failures, without one", run("FAIL", core.JobCompleted), nil},
-		{"failures", run("FAIL", core.JobOutOfMemory), []string{"1 Name=train Failed, Run time 00:01:00, OUT_OF_MEMORY, ExitCode 0"}},
-		{"ends, of a failure", run("END", core.JobFailed), []string{"1 Name=train Failed, Run time 00:01:00, FAILED, ExitCode 0"}},
+		{"failures", run("FAIL", core.JobOutOfMemory), []string{"1 Name=train Failed, Run time 00:01:00, OUT_OF_MEMORY, ExitCode 1"}},
+		{"ends, of a failure", run("END", core.JobFailed), []string{"1 Name=train Failed, Run time 00:01:00, FAILED, ExitCode 1"}},
 		{"the time limit", run("TIME_LIMIT", core.JobTimeout), []string{"1 Name=train Reached time limit, Run time 00:01:00"}},
 		{"queued again", run("REQUEUE", core.JobNodeFail), []string{"1 Name=train Requeued"}},
 		{"a dependency that cannot be met", func() {
@@ -137,11 +137,11 @@ func TestArrayIsOnePieceOfMailUnlessItsTasksAreAskedFor(t *testing.T) {
 		"ALL": {
 			{"Slurm Array Summary Job_id=1_* (1) Name=train Began"},
 			nil,
-			{"Slurm Array Summary Job_id=1_* (1) Name=train Failed, FAILED, ExitCode [0-0]"},
+			{"Slurm Array Summary Job_id=1_* (1) Name=train Failed, Mixed, ExitCode [0-1]"},
 		},
 		"END,ARRAY_TASKS": {
 			{"Slurm Array Task Job_id=1_0 (2) Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0"},
-			{"Slurm Array Task Job_id=1_1 (3) Name=train Failed, Run time 00:01:00, FAILED, ExitCode 0"},
+			{"Slurm Array Task Job_id=1_1 (3) Name=train Failed, Run time 00:01:00, FAILED, ExitCode 1"},
 			{"Slurm Array Task Job_id=1_2 (1) Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0"},
 		},
 	} {

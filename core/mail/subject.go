@@ -53,7 +53,7 @@ func elapsed(n news, now time.Time) string {
 	case requeued, invalidDepend:
 		return ""
 	}
-	return ", Run time " + clock(n.job.Elapsed(now))
+	return ", Run time " + clock(n.job.Accounted(now))
 }
 
 // subjectVariables returns the times and exit codes of Slurm's subject as its variables.
@@ -61,7 +61,7 @@ func subjectVariables(n news, now time.Time) (v jobenv.Variables) {
 	if n.event == began {
 		v.Set("JOB_QUEUED_TIME", clock(n.job.StartedAt.Sub(n.job.SubmittedAt)))
 	} else if !n.job.StartedAt.IsZero() {
-		v.Set("JOB_RUN_TIME", clock(n.job.Elapsed(now)))
+		v.Set("JOB_RUN_TIME", clock(n.job.Accounted(now)))
 	}
 	switch array := n.array; {
 	case n.event != ended && n.event != failed:

@@ -5,10 +5,12 @@ package oidc
 import (
 	"context"
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
+	lru "github.com/hashicorp/golang-lru"
 	"golang.org/x/sync/singleflight"
 	"golang.org/x/time/rate"
 
@@ -29,22 +31,26 @@ type Config struct {
 	UserMapFile string // has lines NAME ACCOUNT, which take precedence; read again when it changes
 
 	AssumeEmailVerified bool // accept the claim email from a provider that does not say whether it is verified
+
+	RequiredClaim string // NAME=VALUE, which a user's claims must have; empty: none
 }
 
 // Provider knows people by their ID tokens.
 type Provider struct {
-	config Config
-	client *http.Client
-	users  userMap
+	config    Config
+	client    *http.Client
+	users     userMap
+	userInfos *lru.Cache // claims by the hash of their tokens, which every request carries
 
-	asking   singleflight.Group
-	verifier atomic.Pointer[oidc.IDTokenVerifier] // nil until the provider has answered once
+	asking singleflight.Group
+	issuer atomic.Pointer[oidc.Provider] // nil until the provider has answered once
 }
 
 // New returns a Provider, which asks the issuer for its keys when they are first needed: a
 // controller starts without it.
 func New(c Config) *Provider {
-	return &Provider{config: c, users: userMap{path: c.UserMapFile}, client: &http.Client{
+	userInfos, _ := lru.New(10_000) // fails only for a size below 1
+	return &Provider{config: c, userInfos: userInfos, users: userMap{path: c.UserMapFile}, client: &http.Client{
 		Timeout: fetchTimeout,
 		// Any token with a wrong signature makes go-oidc look for new keys: strangers must not
 		// have the provider flooded.
@@ -52,14 +58,15 @@ func New(c Config) *Provider {
 	}}
 }
 
-// User returns whom an ID token names. The error is Denied for one that does not count, and
-// Unavailable while the provider cannot be asked.
+// User returns whom an ID token names. TokenSeparator and an access token may follow it. The error is Denied for a
+// token that does not count, and Unavailable while the provider cannot be asked.
 func (p *Provider) User(ctx context.Context, token string) (string, error) {
-	verifier, err := p.discover(ctx)
+	issuer, err := p.discover(ctx)
 	if err != nil {
 		return "", core.Errorf(core.Unavailable, "fetch the signing keys of %s: %w", p.config.Issuer, err)
 	}
-	verified, err := verifier.Verify(ctx, token)
+	idToken, accessToken, _ := strings.Cut(token, TokenSeparator)
+	verified, err := issuer.Verifier(&oidc.Config{ClientID: p.config.Audience}).Verify(ctx, idToken)
 	if err != nil {
 		return "", core.Errorf(core.Denied, "invalid ID token: %w", err)
 	}
@@ -67,9 +74,18 @@ func (p *Provider) User(ctx context.Context, token string) (string, error) {
 	if err := verified.Claims(&claims); err != nil {
 		return "", core.Errorf(core.Denied, "read the ID token's claims: %w", err)
 	}
+	if accessToken != "" && p.config.NeedsUserInfo(claims) && issuer.UserInfoEndpoint() != "" {
+		if claims, err = p.addUserInfo(ctx, token, accessToken, claims); err != nil {
+			return "", err
+		}
+	}
 	name, _ := claims[p.config.UserClaim].(string)
 	if name == "" {
-		return "", core.Errorf(core.Denied, "the ID token lacks the user name claim %s", p.config.UserClaim)
+		return "", core.Errorf(core.Denied, "the ID token lacks the user name claim %s: request the scope that has it, "+
+			`and give "rowel login" the access token too`, p.config.UserClaim)
+	}
+	if err := p.config.checkRequiredClaim(claims); err != nil {
+		return "", err
 	}
 	if p.config.UserClaim == "email" && !p.emailVerified(claims) {
 		return "", core.Errorf(core.Denied, "%s has not verified that %.80q is the user's address; if it never says so, see "+
@@ -88,19 +104,19 @@ func (p *Provider) emailVerified(claims map[string]any) bool {
 	return p.config.AssumeEmailVerified
 }
 
-func (p *Provider) discover(ctx context.Context) (*oidc.IDTokenVerifier, error) {
-	if known := p.verifier.Load(); known != nil {
+func (p *Provider) discover(ctx context.Context) (*oidc.Provider, error) {
+	if known := p.issuer.Load(); known != nil {
 		return known, nil
 	}
 	_, err, _ := p.asking.Do("", func() (any, error) {
 		// It is for everybody who waits, so that nobody's leaving ends it: the client has a timeout.
 		provider, err := oidc.NewProvider(oidc.ClientContext(context.WithoutCancel(ctx), p.client), p.config.Issuer)
 		if err == nil {
-			p.verifier.Store(provider.Verifier(&oidc.Config{ClientID: p.config.Audience}))
+			p.issuer.Store(provider)
 		}
 		return nil, err
 	})
-	return p.verifier.Load(), err
+	return p.issuer.Load(), err
 }
 
 // limited refuses requests beyond a rate.

@@ -53,7 +53,8 @@ func TestMalformedActionFailsTheWholeCall(t *testing.T) {
 		if err != nil || fault == nil || !strings.Contains(fault.Error(), want) || got.Actions != nil || got.WakeAt != 0 {
 			t.Errorf("%.80s: got %.60v, %v, %v; want %q", action, got, fault, err, want)
 		}
-		if _, fault, _ := p.React(t.Context(), &abi.AutomationRequest{}); !errors.Is(fault, errOpen) {
+		var open *Fault
+		if _, fault, _ := p.React(t.Context(), &abi.AutomationRequest{}); !errors.As(fault, &open) || open.Kind != FaultOpen {
 			t.Errorf("%.80s: the fault does not count: %v", action, fault)
 		}
 	}

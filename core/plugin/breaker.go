@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// The wait before a trial call through an open breaker doubles from firstTrial to lastTrial.
+const firstTrial, lastTrial = time.Minute, 30 * time.Minute
+
 // breaker counts strikes. It opens when so many fall within a window and stays open
 // until somebody resets it.
 type breaker struct {
@@ -12,9 +15,11 @@ type breaker struct {
 	window  time.Duration
 	now     func() time.Time
 
-	mu     sync.Mutex
-	recent []time.Time // guarded by mu; the last strikes, at most as many as open it
-	open   bool        // guarded by mu
+	mu      sync.Mutex
+	recent  []time.Time   // guarded by mu; the last strikes, at most as many as open it
+	open    bool          // guarded by mu
+	tried   time.Time     // guarded by mu; when it opened, or admitted the last trial call
+	backoff time.Duration // guarded by mu; from then until the next one
 }
 
 func newBreaker(limits Limits) *breaker {
@@ -33,7 +38,18 @@ func (b *breaker) strike() (opened bool) {
 	if b.open || len(b.recent) < b.strikes || now.Sub(b.recent[0]) > b.window {
 		return false
 	}
-	b.open = true
+	b.open, b.tried, b.backoff = true, now, firstTrial
+	return true
+}
+
+// admitTrial reports whether a call may pass the open breaker now. The caller resets it if that call succeeds.
+func (b *breaker) admitTrial() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.now().Sub(b.tried) < b.backoff {
+		return false
+	}
+	b.tried, b.backoff = b.now(), min(2*b.backoff, lastTrial)
 	return true
 }
 

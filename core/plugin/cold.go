@@ -13,18 +13,17 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// errOpen is the fault of a call that is not made.
-var errOpen = &Fault{FaultOpen, errors.New("circuit breaker open: the plugin has failed too often")}
-
 // consult makes one call in JSON. The error is the caller's when ctx is done or the plugin
 // is closed or of another kind; anything else, an open circuit included, is fault.
-// A call without a fault commits its state changes to the request's Data.
+// A call without a fault commits its state changes to the request's Data. The open circuit of a check or an automation
+// admits trial calls, with backoff, and closes when one succeeds.
 func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, check func() error) (fault, err error) {
 	if p.manifest.Kind != kind {
 		return nil, fmt.Errorf("plugin %s %s has the wrong kind: expected %s, got %s", p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
 	}
-	if p.Open() {
-		return errOpen, nil
+	trial := p.Open()
+	if trial && (kind != abi.KindCheck && kind != abi.KindAutomation || !p.breaker.admitTrial()) {
+		return &Fault{FaultOpen, errors.New("circuit breaker open: the plugin has failed too often; last fault: " + p.Stats().LastStrike.Cause)}, nil
 	}
 	buffer := requestBuffers.Get().(*bytes.Buffer)
 	defer requestBuffers.Put(buffer)
@@ -55,6 +54,9 @@ func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, 
 	}
 	if err == nil {
 		dataOf(request).Commit(data.Changes())
+	}
+	if err == nil && trial {
+		p.Reset()
 	}
 	return err, nil
 }

@@ -143,6 +143,52 @@ func TestOpenCircuitIsNotAskedAndOnFailureDecides(t *testing.T) {
 	}
 }
 
+func TestOpenCheckIsRetriedWithBackoff(t *testing.T) {
+	p := load(t, cold(abi.KindCheck, abi.OnFailureKeep, "junk", "").bytes(), Limits{Strikes: 1})
+	began := time.Now()
+	var called []int
+	for minute := range 100 {
+		p.breaker.now = func() time.Time { return began.Add(time.Duration(minute) * time.Minute) }
+		if onFailure(t, p, abi.OnFailureKeep).Kind != FaultOpen {
+			called = append(called, minute)
+		}
+	}
+	if diff := cmp.Diff([]int{0, 1, 3, 7, 15, 31, 61, 91}, called); diff != "" || !p.Open() {
+		t.Errorf("open: %v; minutes of the calls:\n%s", p.Open(), diff)
+	}
+}
+
+func TestAutomationClosesItsBreakerByItself(t *testing.T) {
+	p := load(t, cold(abi.KindAutomation, "", `{}`, "").bytes(), Limits{Strikes: 1})
+	p.Strike(FaultDeadline, errors.New("too slow"))
+	if _, fault, _ := p.React(t.Context(), &abi.AutomationRequest{}); fault == nil {
+		t.Error("it was called at once")
+	}
+	p.breaker.now = func() time.Time { return time.Now().Add(time.Minute) }
+	if _, fault, err := p.React(t.Context(), &abi.AutomationRequest{}); fault != nil || err != nil || p.Open() {
+		t.Errorf("the trial gave %v, %v; open: %v", fault, err, p.Open())
+	}
+}
+
+func TestCheckButNoAdmissionRuleClosesItsBreakerByItself(t *testing.T) {
+	check := load(t, cold(abi.KindCheck, abi.OnFailureKeep, `{"verdict":"fit"}`, "").bytes(), Limits{Strikes: 1})
+	rule := load(t, cold(abi.KindAdmission, abi.OnFailureDeny, `{"verdict":"accept"}`, "").bytes(), Limits{Strikes: 1})
+	check.Strike(FaultDeadline, errors.New("too slow"))
+	rule.Strike(FaultDeadline, errors.New("too slow"))
+	if fault := onFailure(t, check, abi.OnFailureKeep); !strings.Contains(fault.Error(), "too slow") {
+		t.Errorf("%v does not give the last fault", fault)
+	}
+	check.breaker.now = func() time.Time { return time.Now().Add(time.Minute) }
+	rule.breaker.now = check.breaker.now
+	found, err := check.Check(t.Context(), &abi.CheckRequest{})
+	if err != nil || found.Standing != StandingFit || check.Open() {
+		t.Errorf("got %+v, %v; open: %v", found, err, check.Open())
+	}
+	if fault := onFailure(t, rule, abi.OnFailureDeny); fault.Kind != FaultOpen {
+		t.Errorf("the rule was called: %v", fault)
+	}
+}
+
 func TestCallerThatGivesUpGetsNoRuling(t *testing.T) {
 	module := cold(abi.KindAdmission, abi.OnFailureAllow, "", "").set(abi.ExportAdmit, forever).bytes()
 	p := load(t, module, Limits{})

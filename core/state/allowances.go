@@ -88,6 +88,14 @@ func (e *entry) allow(by *actor, a *core.Action) error {
 	return nil
 }
 
+func (e *entry) dropAllowances(slot string) {
+	for _, a := range collect[core.Allowance](e.txn, tableAllowances, indexID, nil) {
+		if a.Slot == slot {
+			must(e.txn.Delete(tableAllowances, a))
+		}
+	}
+}
+
 // drawOnAllowances reserves what a starting job can use. With a count of -1 it undoes that.
 func (e *entry) drawOnAllowances(spec *core.JobSpec, held *cluster.Demand, count int64) {
 	for _, a := range allowancesFor(e.txn, e.rules, spec) {

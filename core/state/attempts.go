@@ -49,9 +49,8 @@ func (e *entry) keepAttempt(job *core.Job, end ending) {
 		return
 	}
 	ended := &attempt{*job}
-	ended.State, ended.EndedAt = end.State, cmp.Or(end.EndedAt, e.at)
-	e.explain(&ended.Job, end.Reason, end.why)
-	ended.ExitCode, ended.Signal, ended.Usage = end.ExitCode, end.Signal, usageWith(end.Usage, job.Placements)
+	e.setResult(&ended.Job, end)
+	ended.EndedAt, ended.Usage = cmp.Or(end.EndedAt, e.at), usageWith(end.Usage, job.Placements)
 	ended.Held, ended.RequeuedBy = core.NotHeld, cmp.Or(job.RequeuedBy, requeuedByController)
 	pause := ended.Paused()
 	pause.Next = core.NextAttempt{}

@@ -42,11 +42,7 @@ func (e *entry) followAutomation(slot *core.PluginSlot) {
 	case slot.Active == nil && cursor != nil:
 		must(e.txn.Delete(tableCursors, cursor))
 		e.dropCalls(e.callsOf(slot.Name), core.PluginUserPrefix+slot.Name)
-		for _, a := range collect[core.Allowance](e.txn, tableAllowances, indexID, nil) {
-			if a.Slot == slot.Name {
-				must(e.txn.Delete(tableAllowances, a))
-			}
-		}
+		e.dropAllowances(slot.Name)
 	}
 }
 

@@ -47,13 +47,8 @@ func (e *entry) costBetween(job *core.Job, held cluster.Demand, from, until time
 	return all - min(all, since(until))
 }
 
-// endAt is end for a job that ended at a time that backdate returned.
-func (e *entry) endAt(job *core.Job, state core.JobState, at time.Time) {
-	pause := job.Paused()
-	e.end(job, state)
-	if !at.Before(e.at) {
-		return
-	}
+// setPastEnd gives a final record the end that backdate returned. pause is the one that it had before.
+func (e *entry) setPastEnd(job *core.Job, pause core.Pause, at time.Time) {
 	if !pause.Since.IsZero() {
 		pause.Earlier += max(0, e.between(pause.Since, at))
 	}

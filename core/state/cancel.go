@@ -14,22 +14,23 @@ func (e *entry) cancelJobs(c core.CancelJobs) (core.Controlled, error) {
 
 // cancel ends one record: at once what is pending, which for an array means all that has
 // not started, as one record that keeps listing it; what runs, when its agent reports
-// the end. A record that is over, or ending, stays as it is, unless it was to be queued
-// again.
+// the end. A record that has its result stays as it is, unless it was to be queued again.
 func (e *entry) cancel(job *core.Job, by string) bool {
+	if e.level >= EndsLevel && job.Spec.On().HetOffset > 0 && requeuing(job, e.level, e.job) {
+		e.cancel(e.job(job.HetLeader()), by) // as for a pending job: the requeue would start the component again
+	}
 	switch {
 	case job.State == core.JobPending:
 		job = e.editJob(job.ID)
-		e.end(job, core.JobCancelled)
-		clearReason(job)
 		job.CancelledBy = by
+		e.endAttempt(job, decided(core.JobCancelled, core.ReasonNone, core.Message{}))
 	case job.State == core.JobRunning, job.State == core.JobSuspended:
 		job = e.editJob(job.ID)
 		e.transition(job, core.JobCompleting)
 		job.CancelledBy = by
 	case job.EndHeld(): // it has exited, and keeps its result
 		e.closeEnd(job.ID)
-	case job.State == core.JobCompleting && job.RequeuedBy != "":
+	case job.State == core.JobCompleting && (job.RequeuedBy != "" || e.level >= EndsLevel && job.Result == 0 && job.CancelledBy == ""):
 		job = e.editJob(job.ID)
 		job.CancelledBy, job.RequeuedBy = by, ""
 	default:

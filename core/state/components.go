@@ -137,9 +137,21 @@ func (e *entry) endUnstarted(job, cause *core.Job) {
 		state = core.JobDeadline
 	}
 	job = e.editJob(job.ID)
-	e.end(job, state)
 	job.CancelledBy = cause.CancelledBy
-	e.explain(job, cause.Reason, core.NewMessage("component_ended", cause.DisplayID(), cause.State))
+	e.endAttempt(job, decided(state, cause.Reason, core.NewMessage("component_ended", cause.DisplayID(), cause.State)))
+}
+
+// hasCancelledComponent reports whether a node failure must not requeue a component's job, because a cancelled
+// component would run again. A requeue that was ordered, or that has begun, goes on.
+func (e *entry) hasCancelledComponent(job *core.Job) (cancelled bool) {
+	for _, other := range e.components(job) {
+		ordered := !slices.Contains([]string{"", requeuedByController, requeuedByAgent}, other.RequeuedBy)
+		if other.State == core.JobPending || ordered {
+			return false
+		}
+		cancelled = cancelled || other.CancelledBy != ""
+	}
+	return cancelled && e.level >= EndsLevel
 }
 
 // withComponents returns the IDs of a job and of its other components that have processes.

@@ -45,7 +45,6 @@ func (e *entry) expire(id core.JobID) {
 	if latest, limited := job.Latest(); !limited || !e.at.After(latest) {
 		return
 	}
-	job = e.editJob(id)
-	e.end(job, core.JobDeadline)
-	e.explain(job, core.ReasonDeadline, core.NewMessage("deadline_passed", job.Spec.On().End.UTC().Format(time.RFC3339)))
+	why := core.NewMessage("deadline_passed", job.Spec.On().End.UTC().Format(time.RFC3339))
+	e.endAttempt(e.editJob(id), decided(core.JobDeadline, core.ReasonDeadline, why))
 }

@@ -277,8 +277,7 @@ func (e *entry) weigh(job *core.Job, judge func(core.Awaited) (core.Awaited, out
 	e.tell(job)
 	if job.Awaits != nil && job.Awaits.Never && job.Spec.On().EndIfInvalid {
 		reason, why := job.Awaits.Why()
-		e.end(job, core.JobCancelled)
-		e.explain(job, reason, why)
+		e.endAttempt(job, decided(core.JobCancelled, reason, why))
 	}
 }
 

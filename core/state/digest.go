@@ -50,6 +50,9 @@ func (v *View) Digest() core.Digest {
 		b = binary.LittleEndian.AppendUint64(b, v.restored)
 		b = binary.LittleEndian.AppendUint32(b, v.restores)
 	}
+	if !v.savedAt.IsZero() {
+		b = binary.LittleEndian.AppendUint64(b, uint64(unixNano(v.savedAt)))
+	}
 	for _, r := range v.skippedIDs() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.Last))

@@ -27,6 +27,16 @@ func (d *Drains) Add(node *core.Node) bool {
 	return true
 }
 
+// count adds a node to those that are drained, and to the total of which the limit is a part.
+func (d *Drains) count(node *core.Node, total *int, level uint32) {
+	if node.DrainedByPlugin() {
+		d.Nodes++
+	}
+	if level < levelOfCloudRules || !node.RegisteredAt.IsZero() && (!node.Power.Asleep() || node.DrainedByPlugin()) {
+		*total++
+	}
+}
+
 func drainLimit(spec *core.ClusterSpec, nodes int, level uint32) int {
 	if level < core.PluginSafetyLevel {
 		return math.MaxInt
@@ -38,9 +48,7 @@ func drainLimit(spec *core.ClusterSpec, nodes int, level uint32) int {
 func (v *View) Drains() (d Drains) {
 	total := 0
 	for node := range v.Nodes() {
-		if total++; node.DrainedByPlugin() {
-			d.Nodes++
-		}
+		d.count(node, &total, v.Level())
 	}
 	d.Limit = drainLimit(v.rules.Spec(), total, v.Level())
 	return d
@@ -49,11 +57,7 @@ func (v *View) Drains() (d Drains) {
 // drains is View.Drains with the entry's edits. It does not flush, so records from editNode stay writable.
 func (e *entry) drains() (d Drains) {
 	total := 0
-	count := func(node *core.Node) {
-		if total++; node.DrainedByPlugin() {
-			d.Nodes++
-		}
-	}
+	count := func(node *core.Node) { d.count(node, &total, e.level) }
 	for node := range records(e.tables.nodes.names) {
 		if _, edited := e.nodes.records[node.Name]; !edited {
 			count(node)

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -35,7 +36,8 @@ func (e *entry) noteJob(old, job *core.Job) {
 			e.splitLastEvent(&ended.Job)
 		}
 	}
-	if job.Attempt != old.Attempt {
+	renumbered := e.level >= EndsLevel && job.Attempt%core.AttemptsBetweenRestores == 0 && job.StartedAt.IsZero()
+	if job.Attempt != old.Attempt && !renumbered {
 		note(core.EventStarted, job.Attempt)
 	}
 	if job.State.Terminal() && !old.State.Terminal() {
@@ -153,7 +155,18 @@ func (v *View) EndedAttempt(index uint64, id core.JobID, number uint32) *core.Jo
 
 // RecordOf is EndedAttempt for an event of the entry with this index.
 func (v *View) RecordOf(index uint64, event *core.AutomationEvent) *core.Job {
-	return v.tables.recordOf(index, event)
+	return v.tables.chargedRecordOf(index, event)
+}
+
+// chargedRecordOf is recordOf, except that the event of a run never gets the record of a job that was cancelled while it
+// waited after that run.
+func (t tables) chargedRecordOf(index uint64, event *core.AutomationEvent) *core.Job {
+	job := t.recordOf(index, event)
+	ofRun := event.Kind == core.EventRequeued || event.RunSeconds > 0 || !event.Split && job != nil && job.ModifyIndex > index
+	if job != nil && job.StartedAt.IsZero() && ofRun {
+		return cmp.Or(t.findAttempt(event.Job, event.Attempt), job)
+	}
+	return job
 }
 
 func (t tables) recordOf(index uint64, event *core.AutomationEvent) *core.Job {

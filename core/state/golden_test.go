@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "write the golden file of the newest for
 // TestSnapshotsReadAsTheyWereFirstWritten restores what each version wrote. A later
 // format gets a file of its own beside these, which must stay readable.
 func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
-	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), atLevel(5, busyAtLevel5(t)), busyAtLevel6(t)} // by version, from 1
+	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), atLevel(5, busyAtLevel5(t)), busyAtLevel6(t), busyAtLevel7(t)} // by version, from 1
 	if len(written) != snapshotVersion {
 		t.Fatalf("there are examples of %d formats, of %d", len(written), snapshotVersion)
 	}
@@ -103,5 +103,19 @@ func busyAtLevel6(t *testing.T) *replica {
 	r.submitHet(part, part)
 	r.addReceipts()
 	r.addOperatorRecords()
+	return r
+}
+
+func busyAtLevel7(t *testing.T) *replica {
+	r := atLevel(7, busyAtLevel6(t))
+	r.addNode("first", 1, 0)
+	r.addNode("second", 1, 0)
+	id := r.mustStart(r.submit(job(on(2), func(s *core.JobSpec) { s.Account = "again" }))[0], "first", "second")
+	want(t, "error", r.cancel(whole(id)), nil)
+	r.accepted(core.ReportUsage{Cleared: []core.NodeUsage{{Job: id, Attempt: 1, Node: "second"}}})
+	r.accepted(core.CreateToken{Token: core.Token{
+		ID: "portal", Hash: "ab", Role: core.TokenUser, Name: "root", ActsFor: core.ActsForUsers, ExpiresAt: r.now.AddDate(0, 1, 0),
+	}})
+	r.restoreState(snapshot(t, r.Store), false)
 	return r
 }

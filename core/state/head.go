@@ -31,6 +31,8 @@ type head struct {
 
 	restored uint64 // index of the entry that last replaced the state by a saved one; 0: none
 	restores uint32 // how often that was
+
+	savedAt time.Time // of the snapshot that was restored last; set from EndsLevel
 }
 
 // Counts says how many jobs are in each state. The record of an array's elements that

@@ -86,7 +86,7 @@ func (e *entry) takeHeldEnd(job *core.Job) ending {
 // closeEnd ends or requeues a job if its end is held open.
 func (e *entry) closeEnd(id core.JobID) {
 	if job := e.job(id); job != nil && job.EndHeld() {
-		e.endAsReported(e.editJob(id), ending{})
+		e.endAttempt(e.editJob(id), ending{})
 	}
 }
 

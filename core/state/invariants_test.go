@@ -116,7 +116,9 @@ func checkInvariants(t *testing.T, v *View) {
 	for job := range v.Allocated() {
 		if v.billing {
 			held := cluster.Held(job.Spec, job.Placements)
-			if !job.Paused().Since.IsZero() {
+			if job.Paused().Unbilled {
+				held = cluster.Demand{}
+			} else if !job.Paused().Since.IsZero() {
 				held.CPUs = 0 // a suspended job does not pay for CPUs
 			}
 			if rate := v.rules.Rate(job.Spec, &held); rate > 0 {

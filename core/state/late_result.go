@@ -65,25 +65,66 @@ func (t tables) findAttempt(id core.JobID, number uint32) *core.Job {
 	return nil
 }
 
-// awaitsResult reports whether an attempt's late result would keep its job from running again.
+// awaitsResult reports whether a late result, its own or its leader's, would keep an attempt's job from running again.
 func (e *entry) awaitsResult(ended *core.Job) bool {
-	job := e.job(ended.ID)
-	return e.level >= ResultsLevel && mayHaveResult(ended) &&
+	job, follows := e.job(ended.ID), e.level >= EndsLevel && ended.Spec.On().HetOffset > 0
+	return e.level >= ResultsLevel && (mayHaveResult(ended) || follows) &&
 		job != nil && job.State == core.JobPending && job.Attempt == ended.Attempt
 }
 
-// takeLateResult replaces a presumed NODE_FAIL by the report, and reports whether the job's own record has changed.
+// takeLateResult replaces a presumed NODE_FAIL by the report, and returns the jobs whose own records have changed.
 // If the job has started again or was cancelled since, only the record of the attempt changes.
-func (e *entry) takeLateResult(report core.JobReport) bool {
+func (e *entry) takeLateResult(report core.JobReport) (corrected []core.JobID) {
 	if e.level < ResultsLevel || !isOwnResult(report) {
-		return false
+		return nil
 	}
 	e.flush()
 	lost := e.tables.presumedLost(report)
+	if lost == nil || e.level >= EndsLevel && lost.Spec.On().HetOffset > 0 && lost != e.job(lost.ID) { // it follows its leader
+		return nil
+	}
+	if !e.replaceEnd(lost, e.withResult(*lost, report)) {
+		return nil
+	}
+	corrected = append(corrected, lost.ID)
+	if leader := e.job(lost.ID); e.level >= EndsLevel && leader.HetLeader() == leader.ID {
+		e.noteComponent(leader)
+		for _, job := range e.components(leader)[1:] {
+			if e.followLateResult(job, leader) {
+				corrected = append(corrected, job.ID)
+			}
+		}
+	}
+	return corrected
+}
+
+// followLateResult gives a component the corrected result of its leader, and reports whether it has ended with that.
+func (e *entry) followLateResult(job, leader *core.Job) bool {
+	lost := job
+	switch {
+	case job.State == core.JobPending:
+		lost = e.tables.findAttempt(job.ID, job.Attempt)
+	case job.Result == core.JobNodeFail:
+		e.editJob(job.ID).Result = 0 // followLeader sets it again
+		return false
+	case job.State != core.JobNodeFail:
+		return false
+	}
 	if lost == nil {
 		return false
 	}
-	result := e.withResult(*lost, report)
+	result := *lost
+	result.ModifyIndex = e.index
+	if lost.State == core.JobNodeFail || lost.State == core.JobRequeued { // else it ended alone
+		end := decided(leader.State, leader.Reason, leader.CodedMessage())
+		end.ExitCode, end.Signal = leader.ExitCode, leader.Signal
+		e.setResult(&result, end)
+	}
+	return e.replaceEnd(lost, result)
+}
+
+// replaceEnd corrects the record of an ended attempt, and reports whether that is now the job's own record.
+func (e *entry) replaceEnd(lost *core.Job, result core.Job) bool {
 	own, waits := lost == e.job(lost.ID), e.awaitsResult(lost)
 	if !own {
 		e.wrote(e.tables.attempts.remove(attemptKey(lost)), nil)
@@ -96,7 +137,7 @@ func (e *entry) takeLateResult(report core.JobReport) bool {
 	if own || waits {
 		job := e.editJob(lost.ID)
 		if waits {
-			e.end(job, core.JobCancelled) // releases what a pending job holds; the result replaces the state
+			e.endAttempt(job, decided(core.JobCancelled, core.ReasonNone, core.Message{})) // the result replaces it
 		}
 		result.RequeuedBy, result.Priority, result.ArrayFailed = "", job.Priority, job.ArrayFailed
 		*job, event.Kind = result, core.EventEnded
@@ -123,9 +164,8 @@ func (e *entry) withResult(job core.Job, report core.JobReport) core.Job {
 	} else if e.billing {
 		e.editBill(e.rules.Payer(job.Spec)).Cost += e.costBetween(&job, billed(&job), presumed, job.EndedAt)
 	}
-	job.State, job.ModifyIndex = report.State, e.index
-	e.explain(&job, report.Reason, core.Text(report.Message))
-	job.ExitCode, job.Signal = report.ExitCode, report.Signal
+	job.ModifyIndex = e.index
+	e.setResult(&job, endingOf(report))
 	job.Placements = slices.Clone(job.Placements) // the last view has the old ones
 	job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
 	job.Usage = usageWith(report.Usage, job.Placements)

@@ -145,7 +145,7 @@ func (m *model) cancel(e *modelElement) bool {
 	switch {
 	case e.state == core.JobPending:
 		m.end(e, core.JobCancelled)
-	case e.state == core.JobRunning, e.state == core.JobSuspended, e.again:
+	case e.state.Allocated() && !e.byAsking, e.again:
 		e.state, e.byAsking, e.again = core.JobCompleting, true, false
 	default:
 		return false

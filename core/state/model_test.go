@@ -376,6 +376,8 @@ func (m *model) fail(e *modelElement) {
 	presumed := !e.byAsking && !e.onRequest
 	if e.again || e.spec.Requeue && !e.byAsking {
 		m.queueAgain(e)
+	} else if e.byAsking {
+		m.end(e, core.JobCancelled)
 	} else {
 		m.end(e, core.JobNodeFail)
 	}

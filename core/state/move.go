@@ -137,7 +137,7 @@ func (e *entry) handBack(x core.ExternalJob) error {
 		return core.Refuse(core.Conflict, "return_outdated", x.ID)
 	}
 	for _, job := range jobs {
-		e.end(e.editJob(job.ID), core.JobCancelled)
+		e.endAttempt(e.editJob(job.ID), decided(core.JobCancelled, core.ReasonNone, core.Message{}))
 	}
 	events := len(e.events)
 	e.flush()

@@ -42,7 +42,7 @@ func (e *entry) failJobsAsOf(node string, why core.Message, lost time.Time, spoo
 		first := job.Placements[0].Node == node
 		switch {
 		case first && reported[core.JobAttempt{Job: job.ID, Attempt: job.Attempt}]:
-		case !first && (job.Spec.On().NoKill || job.Result != 0):
+		case !first && (job.Spec.On().NoKill || job.Result != 0 || job.Placements[placeOf(job, node)].Released):
 		case !first && AwaitsScript(job, e.level):
 			e.stopScript(job, why)
 		default:
@@ -79,17 +79,24 @@ func StoppedByNodeFailure(job *core.Job) bool {
 
 // failJob ends or requeues a job that has lost a node. A zero time means now.
 func (e *entry) failJob(id core.JobID, why core.Message, at time.Time) {
-	job, end := e.editJob(id), ending{core.JobReport{EndedAt: at}, why}
-	if job.Result != 0 {
-		e.endAsReported(job, end)
-		return
+	job, end := e.editJob(id), ending{JobReport: core.JobReport{EndedAt: at}, why: why, source: byInference}
+	if job.Result != 0 { // its first node has reported that much
+		end.source = byReport
 	}
+	e.endAttempt(job, end)
+}
+
+// judgeLoss is judgeReport for a job that has lost a node.
+func (e *entry) judgeLoss(job *core.Job, end ending) ending {
 	end.State, end.Reason = core.JobNodeFail, core.ReasonNodeDown
 	end.EndedAt = e.backdate(job, end.JobReport)
-	if job.RequeuedBy != "" || job.Spec.Requeue && job.CancelledBy == "" {
-		e.requeue(job, end)
-		return
+	switch {
+	case job.CancelledBy != "" && e.level >= EndsLevel:
+		end.State, end.Reason, job.RequeuedBy = core.JobCancelled, core.ReasonNone, ""
+	case e.hasCancelledComponent(job):
+		job.RequeuedBy = ""
+	default:
+		end.requeue = job.RequeuedBy != "" || job.Spec.Requeue && job.CancelledBy == ""
 	}
-	e.endAt(job, end.State, end.EndedAt)
-	e.explain(job, end.Reason, why)
+	return end
 }

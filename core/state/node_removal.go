@@ -20,6 +20,8 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 			return core.Refuse(core.NotFound, "node_not_found", name)
 		case node != nil && node.Jobs > 0 && !c.Force:
 			return core.Refuse(core.Conflict, "node_has_jobs", name, node.Jobs)
+		case node != nil && node.RegisteredAt.IsZero() && e.level >= levelOfCloudRules:
+			return core.Refuse(core.Conflict, "node_declared", name)
 		}
 	}
 	e.removals = new(Edition)
@@ -41,6 +43,9 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 		if _, found := slices.BinarySearch(connected, name); found {
 			must(e.txn.Insert(tableEvictions, &eviction{node: name, agent: node.Agent}))
 		}
+	}
+	if e.level >= levelOfCloudRules {
+		e.declareCloudNodes() // one that had registered is as it was declared again
 	}
 	for _, cert := range collect[core.AgentCertificate](e.txn, tableCertificates, indexID, nil) {
 		if cert.Retired && cert.ExpiresAt.Before(e.at) {

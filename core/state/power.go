@@ -31,13 +31,23 @@ func (e *entry) commandPending(node *core.Node) bool {
 	return node.Power.Call != "" && e.call(node.Power.Call) != nil
 }
 
+// awaitsReport reports whether a job that has released its first node still needs that node's final report.
+func (e *entry) awaitsReport(node string) bool {
+	for job := range e.tables.jobs.on(node) {
+		if job.Placements[0].Released && job.Placements[0].Node == node {
+			return true
+		}
+	}
+	return false
+}
+
 // powerNode makes one step of powering a node down or up. The last step up is its agent's registration. A node stays
 // powering down until that command has ended, so the command never meets a job.
 func (e *entry) powerNode(node *core.Node, next core.PowerState, undrain bool) error {
 	now, requested, allowed := node.Power.State, node.Power.Request == core.PowerDown, false
 	switch next {
 	case core.PoweringDown:
-		idle := now == "" && node.Jobs == 0 && node.Claim.Check == "" && node.Power.Reboot.By == ""
+		idle := now == "" && node.Jobs == 0 && node.Claim.Check == "" && node.Power.Reboot.By == "" && !e.awaitsReport(node.Name)
 		allowed = idle || now == core.PoweringUp || now == core.PoweredDown && requested
 	case core.PoweredDown:
 		allowed = (now == core.PoweringDown || now == core.PoweringUp) && !e.commandPending(node)

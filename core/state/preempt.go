@@ -139,7 +139,7 @@ func (e *entry) suffices(name string, victims []core.JobID, need core.Resources,
 			continue
 		}
 		for _, placement := range on.Placements {
-			if placement.Node != name {
+			if placement.Node != name || placement.Released {
 				continue
 			}
 			given := on.Holds(placement)

@@ -36,16 +36,30 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	case upload.received != upload.packed:
 		return core.Restored{}, core.Refuse(core.Conflict, "upload_incomplete", c.Upload, upload.received, upload.packed)
 	}
+	next, restored, err := e.restoreFrom(e.uploaded(c.Upload), c)
+	if err == nil {
+		e.txn.Abort()
+		*e = *next
+	}
+	return restored, err
+}
+
+// restoreFrom returns the entry that replaces e. After an error, e is unchanged.
+func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core.Restored, error) {
 	e.flush()
 	b := newRestoration()
 	b.renew = e.index
-	saved, err := b.read(newSnapshotReader(flate.NewReader(e.uploaded(c.Upload))))
+	var saved *View
+	past, err := readHistory(upload, c.HistoryBytes)
+	if err == nil {
+		saved, err = b.read(newSnapshotReader(flate.NewReader(upload)))
+	}
 	if errors.Is(err, errNewerFormat) {
 		e.breaks("restore the state: %w", err)
-		return core.Restored{}, err
+		return nil, core.Restored{}, err
 	}
 	if err != nil {
-		return core.Restored{}, core.Refuse(core.Invalid, "restore_failed", err)
+		return nil, core.Restored{}, core.Refuse(core.Invalid, "restore_failed", err)
 	}
 	saved = saved.hashedFor(e.level, e.step)
 	next := newEntry(saved, e.index, e.at, e.hasher, e.codec)
@@ -54,13 +68,20 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 	if recorded {
 		next.level = e.level
 	}
-	next.reinstate(e, c.Foreign)
+	since := sinceSave{now: e, history: past, savedAt: saved.at, foreign: c.Foreign}
+	since.known = e.level >= EndsLevel && !c.Foreign && saved.index < e.index
+	next.reinstate(&since)
+	replayed := len(next.events)
 	if recorded {
 		stopped = next.recordReplaced(e, c.By)
 	}
+	killed := slices.Clone(next.events[replayed:])
 	var droppedWork string
 	if e.level >= levelOfRestoredWork {
 		droppedWork = next.keepWork(e, c.Foreign)
+	}
+	if since.known {
+		next.keepUsage(e, killed)
 	}
 	dropped := uint64(0)
 	for token := range all[core.Token](saved, tableTokens, indexID, nil) {
@@ -68,10 +89,8 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 			dropped++
 		}
 	}
-	e.txn.Abort()
-	*e = *next
-	return core.Restored{
-		Jobs: e.counts.Total(), NextJob: e.nextJob, Stopped: stopped, TokensDropped: dropped, DroppedWork: droppedWork,
+	return next, core.Restored{
+		Jobs: next.counts.Total(), NextJob: next.nextJob, Stopped: stopped, TokensDropped: dropped, DroppedWork: droppedWork,
 	}, nil
 }
 
@@ -84,9 +103,9 @@ func (e *entry) uploaded(upload string) io.Reader {
 	return io.MultiReader(readers...)
 }
 
-// reinstate brings a saved state, on which e is the first entry, up to the present that
-// now knows.
-func (e *entry) reinstate(now *entry, foreign bool) {
+// reinstate brings a saved state, on which e is the first entry, up to the present.
+func (e *entry) reinstate(since *sinceSave) {
+	now := since.now
 	e.at = now.at // a saved state of another cluster may be of another clock
 	e.nextJob = max(e.nextJob, now.nextJob)
 	e.seeded, e.edition = e.seeded || now.seeded, new(Edition)
@@ -100,12 +119,14 @@ func (e *entry) reinstate(now *entry, foreign bool) {
 		e.restartAutomations()
 	}
 	e.keep(now, tableMembers, tableTokens, tableAudit, tableReceipts) // a token that was revoked must not come back
-	if !foreign {
+	if e.level >= EndsLevel {
+		e.catchUp(since)
+	} else if !since.foreign {
 		e.endWhatEnded(now)
 	}
 	e.keepCertificates(now)
 	e.keepSteps(now)
-	e.keepNodes(now)
+	e.keepNodes(now, since.known)
 	e.forgetChecks() // the saved state may have other ones at work
 	e.flush()
 }
@@ -123,8 +144,8 @@ func (e *entry) keep(now *entry, tables ...string) {
 	}
 }
 
-// endWhatEnded ends the jobs whose attempt ran when the state was saved and is over now.
-// What the state has forgotten since is forgotten again: the history has it.
+// endWhatEnded ends the jobs whose attempt ran when the state was saved and is over now, and removes
+// those that the state has forgotten. From EndsLevel on, catchUp replaces it.
 func (e *entry) endWhatEnded(now *entry) {
 	for _, saved := range slices.Collect(e.tables.jobs.in(phaseAllocated)) {
 		present := now.job(saved.ID)
@@ -135,11 +156,11 @@ func (e *entry) endWhatEnded(now *entry) {
 		case present != nil && present.Attempt == saved.Attempt && present.State.Allocated():
 		case present != nil && present.Attempt == saved.Attempt && present.State.Terminal():
 			job := e.editJob(saved.ID)
-			e.end(job, present.State)
+			e.endAttempt(job, decided(present.State, core.ReasonNone, core.Message{}))
 			job.EndedAt, job.Reason, job.Message, job.Coded = present.EndedAt, present.Reason, present.Message, present.Coded
 			job.ExitCode, job.Signal, job.Usage, job.CancelledBy = present.ExitCode, present.Signal, present.Usage, present.CancelledBy
 		default:
-			e.end(e.editJob(saved.ID), core.JobNodeFail)
+			e.endAttempt(e.editJob(saved.ID), decided(core.JobNodeFail, core.ReasonNone, core.Message{}))
 			e.flush()
 			e.forgetJob(e.job(saved.ID))
 			if e.level >= levelOfRestoredWork { // that end was only the way to remove it
@@ -150,8 +171,9 @@ func (e *entry) endWhatEnded(now *entry) {
 }
 
 // keepNodes takes over what the nodes are: they are machines, and no saved state says
-// what those are now. Jobs on one that is down, or was started anew, have failed.
-func (e *entry) keepNodes(now *entry) {
+// what those are now. Jobs on one that is down, or has rebooted, have failed, unless
+// the present has settled that.
+func (e *entry) keepNodes(now *entry, settled bool) {
 	for present := range records(now.tables.nodes.names) {
 		node := e.editNode(present.Name)
 		before := node.BootID
@@ -159,10 +181,11 @@ func (e *entry) keepNodes(now *entry) {
 		*node = *present
 		node.Allocated, node.Jobs, node.ModifyIndex = allocated, jobs, e.index
 		switch {
+		case settled:
 		case present.Down:
-			e.failJobsOn(present.Name, core.NewMessage("node_down", present.Name, present.DownReason))
+			e.failJobsAsOf(present.Name, core.NewMessage("node_down", present.Name, present.DownReason), e.savedAt, nil)
 		case before != "" && present.BootID != "" && before != present.BootID:
-			e.failJobsOn(present.Name, core.NewMessage("node_rebooted_after_save", present.Name))
+			e.failJobsAsOf(present.Name, core.NewMessage("node_rebooted_after_save", present.Name), e.savedAt, nil)
 		}
 	}
 }

@@ -65,6 +65,9 @@ func TestForeignRestoreKeepsTheWorkOfAutomations(t *testing.T) {
 func TestRestoreKeepsTheWorkSinceTheSave(t *testing.T) {
 	r := newReplica(t)
 	r.automate("mender")
+	withoutLedger := activation("mender")
+	withoutLedger.Grants = slices.DeleteFunc(withoutLedger.Grants, func(grant string) bool { return grant == "action:allow" })
+	r.activate(withoutLedger)
 	r.addNode("n1", 4, 0)
 	r.addNode("n2", 1, 0)
 	spanning := r.run("n1")

@@ -67,7 +67,10 @@ func (e *entry) endedByRestore(job core.Job, by string) core.Job {
 	} else {
 		job.State, job.CancelledBy, job.RequeuedBy = core.JobCancelled, cmp.Or(job.CancelledBy, by), ""
 	}
-	e.explain(&job, core.ReasonNone, core.NewMessage("ended_by_restore"))
+	end := decided(job.State, core.ReasonNone, core.NewMessage("ended_by_restore"))
+	end.ExitCode, end.Signal = job.ExitCode, job.Signal
+	e.setResult(&job, end)
+	e.renumber(&job)
 	job.EndedAt, job.ModifyIndex = e.at, e.index
 	job.Held, job.Awaits, job.ArrayRunning = core.NotHeld, nil, 0
 	return job

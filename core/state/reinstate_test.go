@@ -15,8 +15,14 @@ import (
 // uploadState sends a saved state, as snapshot returns it, through the log in pieces.
 func (r *replica) uploadState(saved []byte) (upload string) {
 	r.t.Helper()
-	var packed bytes.Buffer
-	w, err := flate.NewWriter(&packed, flate.BestSpeed)
+	return r.uploadPacked(r.pack(nil, saved))
+}
+
+// pack returns an upload with a saved state after some records of the history.
+func (r *replica) pack(history, saved []byte) []byte {
+	r.t.Helper()
+	packed := bytes.NewBuffer(history)
+	w, err := flate.NewWriter(packed, flate.BestSpeed)
 	if err == nil {
 		_, err = w.Write(saved)
 	}
@@ -26,9 +32,14 @@ func (r *replica) uploadState(saved []byte) (upload string) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.accepted(core.BeginUpload{Upload: "saved", SHA256: "ab", Packed: uint64(packed.Len()), Snapshot: true})
+	return packed.Bytes()
+}
+
+func (r *replica) uploadPacked(packed []byte) (upload string) {
+	r.t.Helper()
+	r.accepted(core.BeginUpload{Upload: "saved", SHA256: "ab", Packed: uint64(len(packed)), Snapshot: true})
 	offset := uint64(0)
-	for piece := range slices.Chunk(packed.Bytes(), 100) {
+	for piece := range slices.Chunk(packed, max(100, len(packed)/16)) {
 		r.accepted(core.UploadPiece{Upload: "saved", Offset: offset, Data: piece})
 		offset += uint64(len(piece))
 	}
@@ -38,7 +49,19 @@ func (r *replica) uploadState(saved []byte) (upload string) {
 // restoreState replaces the state by a saved one and looks whether the result is sound.
 func (r *replica) restoreState(saved []byte, foreign bool) core.Restored {
 	r.t.Helper()
-	restored := one[core.Restored](r, core.RestoreState{Upload: r.uploadState(saved), Foreign: foreign, By: "ann"})
+	return r.restoreWith(nil, saved, foreign)
+}
+
+// restoreWith is restoreState with the records that the leader has found in its history.
+func (r *replica) restoreWith(history []*core.Job, saved []byte, foreign bool) core.Restored {
+	r.t.Helper()
+	past, err := PackHistory(history)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	restored := one[core.Restored](r, core.RestoreState{
+		Upload: r.uploadPacked(r.pack(past, saved)), Foreign: foreign, By: "ann", HistoryBytes: uint64(len(past)),
+	})
 	if t, ok := r.t.(*testing.T); ok {
 		checkInvariants(t, r.View())
 		copied := New()
@@ -80,7 +103,7 @@ func TestRestoredQueueIsTheSavedOne(t *testing.T) {
 }
 
 func TestJobsThatRanWhenTheStateWasSaved(t *testing.T) {
-	r := newReplica(t)
+	r := atLevel(EndsLevel-1, newReplica(t))
 	r.addNode("n1", 8, 0)
 	runs, ended, forgotten := r.run("n1"), r.run("n1"), r.run("n1")
 	inArray := r.submit(job(array(t, "0-3%2")))[0]

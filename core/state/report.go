@@ -19,8 +19,8 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 	for _, report := range c.Reports {
 		job := e.job(report.Job)
 		if job == nil || !job.State.Allocated() || job.Attempt != report.Attempt { // about an older attempt, or told already
-			if e.takeLateResult(report) {
-				corrected, reported.Ended = append(corrected, e.job(report.Job)), append(reported.Ended, report.Job)
+			for _, id := range e.takeLateResult(report) {
+				corrected, reported.Ended = append(corrected, e.job(id)), append(reported.Ended, id)
 			}
 			continue
 		}
@@ -44,7 +44,7 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 		if e.holdEnd(job, report, holders) {
 			continue
 		}
-		e.endAsReported(e.editJob(report.Job), endingOf(report))
+		e.endAttempt(e.editJob(report.Job), endingOf(report))
 		reported.Ended = append(reported.Ended, report.Job)
 	}
 	e.reopenDependencies(corrected)
@@ -130,10 +130,13 @@ func notePlacementUsage(job *core.Job, report core.JobReport) {
 	}
 }
 
-// endAsReported ends a job, or queues it again. A cancel or a requeue that was accepted
-// keeps its word, whatever the processes made of the signal.
-func (e *entry) endAsReported(job *core.Job, report ending) {
-	lostNode, held := StoppedByNodeFailure(job), job.EndHeld()
+// judgeReport returns the end that a report means. A cancel or a requeue that was accepted stands,
+// whatever the processes made of the signal.
+func (e *entry) judgeReport(job *core.Job, report ending) (_ ending, succeeded bool) {
+	lostNode, held, final := StoppedByNodeFailure(job), job.EndHeld(), e.hasCancelledComponent(job)
+	if final {
+		job.RequeuedBy = ""
+	}
 	if held {
 		report = e.takeHeldEnd(job)
 	}
@@ -151,7 +154,7 @@ func (e *entry) endAsReported(job *core.Job, report ending) {
 	unprompted := job.Paused().PreemptedBy == 0 || report.Ran > 0 || job.Result != 0
 	unprompted = unprompted && (job.Paused().PreemptedBy == 0 || job.Paused().Grace.Until.IsZero())
 	unprompted = unprompted && job.Spec.On().HetOffset == 0 // such a component has no script
-	succeeded := e.level >= ResultsLevel && report.State == core.JobCompleted && unprompted && !requeuedOnRequest(job)
+	succeeded = e.level >= ResultsLevel && report.State == core.JobCompleted && unprompted && !requeuedOnRequest(job)
 	switch {
 	case held: // the attempt keeps its result, also if it is requeued
 	case succeeded: // the script exited by itself before an order to stop reached it
@@ -164,7 +167,7 @@ func (e *entry) endAsReported(job *core.Job, report ending) {
 	case job.RequeuedBy != "":
 		report.State = core.JobRequeued
 	}
-	if job.RequeuedBy == "" && job.CancelledBy == "" && report.State != core.JobPreempted {
+	if job.RequeuedBy == "" && job.CancelledBy == "" && report.State != core.JobPreempted && !final {
 		switch {
 		case report.Unstarted && !job.Spec.NoRequeue:
 			job.RequeuedBy = "agent"
@@ -176,24 +179,9 @@ func (e *entry) endAsReported(job *core.Job, report ending) {
 			job.RequeuedBy = "agent"
 		}
 	}
-	if job.RequeuedBy != "" {
-		e.requeue(job, report)
-		if report.Unstarted && job.Held != core.NotHeld {
-			e.explain(job, job.Reason, core.NewMessage("held_after_failed_starts", e.startsOf(job), report.why))
-		}
-		return
+	report.requeue = job.RequeuedBy != ""
+	if !report.requeue && job.CancelledBy != "" {
+		report.State = core.JobCancelled
 	}
-	state := report.State
-	if job.CancelledBy != "" {
-		state = core.JobCancelled
-	}
-	e.endAt(job, state, report.EndedAt)
-	if pause := job.Paused(); succeeded {
-		pause.PreemptedBy = 0
-		job.SetPause(pause)
-	}
-	e.explain(job, report.Reason, report.why)
-	job.ExitCode = report.ExitCode
-	job.Signal = report.Signal
-	job.Usage = usageWith(report.Usage, job.Placements)
+	return report, succeeded
 }

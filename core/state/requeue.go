@@ -84,6 +84,9 @@ func (e *entry) requeue(job *core.Job, end ending) {
 		e.hold(job, job.Held, job.RequeuedBy)
 	}
 	job.RequeuedBy = ""
+	if end.Unstarted && job.Held != core.NotHeld {
+		e.explain(job, job.Reason, core.NewMessage("held_after_failed_starts", e.startsOf(job), end.why))
+	}
 }
 
 // levelOfBackoff is the feature level from which quick requeues delay a job.

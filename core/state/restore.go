@@ -277,7 +277,7 @@ func (b *restoration) addHeader(h *wire.SnapshotHeader) error {
 	b.at = fromUnixNano(h.GetTimeUnixNano())
 	b.nextJob, b.skipped = core.JobID(h.GetNextJob()), new(wire.ToIDRanges(h.GetSkipped()))
 	b.seeded = h.GetPluginsSeeded()
-	b.restored, b.restores = h.GetRestoredIndex(), h.GetRestores()
+	b.restored, b.restores, b.savedAt = h.GetRestoredIndex(), h.GetRestores(), fromUnixNano(h.GetSavedUnixNano())
 	return nil
 }
 

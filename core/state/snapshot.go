@@ -25,15 +25,16 @@ import (
 // Version 8 added data feeds, plugin state, finished steps, agent certificates, revocations and removed nodes,
 // and stores payloads as deltas. Version 9 added jobs that end with their client, automations, outages
 // of nodes, and edits of the specification. Version 10 added the receipts of writes, the delays of requeued jobs
-// and the jobs of another batch system.
-const snapshotVersion = 10
+// and the jobs of another batch system. Version 11 added whom a token acts for, released placements
+// and the time of the restored snapshot.
+const snapshotVersion = 11
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
 const versionOfDeltas = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
 // is written until all are upgraded.
-var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, snapshotVersion}
+var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, 10, snapshotVersion}
 
 // trailerBytes is the length of the checksum behind the last record: the CRC-64 (ECMA)
 // of every byte before it, big-endian.
@@ -77,7 +78,7 @@ func (s *Snapshot) writeRecords(w *snapshotWriter) {
 	v := s.view
 	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Header{Header: &wire.SnapshotHeader{
 		Version: s.version, Index: v.index, TimeUnixNano: unixNano(v.at), NextJob: uint64(v.nextJob), PluginsSeeded: v.seeded,
-		RestoredIndex: v.restored, Restores: v.restores, Skipped: wire.FromIDRanges(v.skippedIDs()),
+		RestoredIndex: v.restored, Restores: v.restores, Skipped: wire.FromIDRanges(v.skippedIDs()), SavedUnixNano: unixNano(v.savedAt),
 	}}})
 	var payloads payloadWriter
 	for record := range v.everything() {

@@ -42,7 +42,19 @@ func (v *View) Rules() *cluster.Rules { return v.rules }
 
 // Spec returns the cluster's specification with the plugins that are active, and the index
 // to plan a change on: that of the last change to either.
-func (v *View) Spec() (spec core.ClusterSpec, index uint64) { return specOf(v.read(), v.rules) }
+func (v *View) Spec() (spec core.ClusterSpec, index uint64) {
+	spec, index = specOf(v.read(), v.rules)
+	if v.Preserves() {
+		spec.PreserveStrictDefaults()
+	}
+	return spec, index
+}
+
+// levelOfPreservedKeys is the feature level from which the specification shows the defaults that an upgrade has kept.
+const levelOfPreservedKeys = 7
+
+// Preserves reports whether every specification of the cluster gets core.ClusterSpec.PreserveStrictDefaults.
+func (v *View) Preserves() bool { return v.level >= levelOfPreservedKeys && v.rules.Denies() }
 
 // levelOfSpecLevels is the feature level from which a specification records the level of its last change.
 const levelOfSpecLevels = 6
@@ -130,6 +142,10 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	}
 	e.flush()
 	before, index := specOf(e.txn, e.rules)
+	if e.level >= levelOfPreservedKeys && e.rules.Denies() {
+		before.PreserveStrictDefaults()
+		spec.PreserveStrictDefaults()
+	}
 	billing := e.billing || c.Bills
 	if equalSpecs(&before, &spec) && billing == e.billing {
 		return core.SpecReplaced{Index: index, Unchanged: true}, nil

@@ -84,6 +84,7 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 	e := newEntry(base, index, at, &s.hasher, s.codec)
 	e.setLevel(s.level)
 	e.steps = &s.steps
+	e.upgrade(base.level)
 	results := make([]core.Result, 0, len(commands))
 	for i, data := range commands {
 		command, err := wire.DecodeCommand(data)

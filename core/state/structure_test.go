@@ -18,7 +18,8 @@ func TestApplyHasNoHiddenInputs(t *testing.T) {
 		"cmp": true, "encoding/json": true, "strings": true, "unicode/utf8": true, "github.com/hashicorp/go-memdb": true, "github.com/rowelhq/rowel/core/state/internal/btree": true, "google.golang.org/protobuf/encoding/protowire": true,
 		"google.golang.org/protobuf/proto": true, "github.com/rowelhq/rowel/core": true, "github.com/rowelhq/rowel/core/cluster": true,
 		"github.com/rowelhq/rowel/core/wire": true, "github.com/rowelhq/rowel/core/state/internal/delta": true,
-		"github.com/cespare/xxhash/v2": true, "github.com/rowelhq/rowel/core/state/internal/readahead": true,
+		"google.golang.org/protobuf/encoding/protodelim": true,
+		"github.com/cespare/xxhash/v2":                   true, "github.com/rowelhq/rowel/core/state/internal/readahead": true,
 	}
 	clock := map[string]bool{"Now": true, "Since": true, "Until": true, "After": true, "Tick": true, "NewTimer": true, "NewTicker": true, "Sleep": true, "AfterFunc": true}
 	entries, err := os.ReadDir(".")

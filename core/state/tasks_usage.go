@@ -23,6 +23,9 @@ func (e *entry) reportUsage(c core.ReportUsage) {
 			e.addToAttempt(on)
 		}
 	}
+	for _, on := range c.Cleared {
+		e.releaseEarly(on)
+	}
 }
 
 // placeOf counts a job's nodes from 0, where its script runs; -1: it has no such node.

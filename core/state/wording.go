@@ -21,11 +21,3 @@ func (e *entry) explain(job *core.Job, reason core.Reason, m core.Message) {
 func clearReason(job *core.Job) {
 	job.Reason, job.Message, job.Coded = core.ReasonNone, "", core.Message{}
 }
-
-// ending is how an attempt has ended, by an agent's report or as the state infers it.
-type ending struct {
-	core.JobReport
-	why core.Message // replaces the report's Message
-}
-
-func endingOf(report core.JobReport) ending { return ending{report, core.Text(report.Message)} }

@@ -47,6 +47,7 @@ func FromToken(t *core.Token) *Token {
 	return &Token{
 		Id: t.ID, Hash: t.Hash, Role: t.Role, Name: t.Name, Most: t.Most, Comment: t.Comment, CreatedBy: t.CreatedBy,
 		CreatedAt: FromTime(t.CreatedAt), ExpiresAt: FromTime(t.ExpiresAt), Hosts: t.Hosts, Reusable: t.Reusable,
+		ActsFor: t.ActsFor,
 	}
 }
 
@@ -63,6 +64,7 @@ func ToToken(m *Token) (core.Token, error) {
 	return core.Token{
 		ID: m.GetId(), Hash: m.GetHash(), Role: m.GetRole(), Name: m.GetName(), Most: m.GetMost(), Comment: m.GetComment(),
 		CreatedBy: m.GetCreatedBy(), CreatedAt: created, ExpiresAt: expires, Hosts: m.GetHosts(), Reusable: m.GetReusable(),
+		ActsFor: m.GetActsFor(),
 	}, nil
 }
 

@@ -36,8 +36,9 @@ type Token struct {
 	CreatedBy     string                 `protobuf:"bytes,7,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	CreatedAt     *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
 	ExpiresAt     *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
-	Hosts         string                 `protobuf:"bytes,10,opt,name=hosts,proto3" json:"hosts,omitempty"`        // the host list that an agent join token covers; empty: a single use, for name
-	Reusable      bool                   `protobuf:"varint,11,opt,name=reusable,proto3" json:"reusable,omitempty"` // each of hosts can enrol repeatedly
+	Hosts         string                 `protobuf:"bytes,10,opt,name=hosts,proto3" json:"hosts,omitempty"`                    // the host list that an agent join token covers; empty: a single use, for name
+	Reusable      bool                   `protobuf:"varint,11,opt,name=reusable,proto3" json:"reusable,omitempty"`             // each of hosts can enrol repeatedly
+	ActsFor       string                 `protobuf:"bytes,12,opt,name=acts_for,json=actsFor,proto3" json:"acts_for,omitempty"` // self, users (any but root) or root (any user); empty: created below feature level 7
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -147,6 +148,13 @@ func (x *Token) GetReusable() bool {
 		return x.Reusable
 	}
 	return false
+}
+
+func (x *Token) GetActsFor() string {
+	if x != nil {
+		return x.ActsFor
+	}
+	return ""
 }
 
 type AuditEvent struct {
@@ -280,7 +288,8 @@ type CreateTokenRequest struct {
 	Most          string                 `protobuf:"bytes,3,opt,name=most,proto3" json:"most,omitempty"` // highest role granted; empty: the user's own role
 	Comment       string                 `protobuf:"bytes,4,opt,name=comment,proto3" json:"comment,omitempty"`
 	LifeSeconds   uint64                 `protobuf:"varint,5,opt,name=life_seconds,json=lifeSeconds,proto3" json:"life_seconds,omitempty"`
-	Reusable      bool                   `protobuf:"varint,6,opt,name=reusable,proto3" json:"reusable,omitempty"` // agent join tokens only
+	Reusable      bool                   `protobuf:"varint,6,opt,name=reusable,proto3" json:"reusable,omitempty"`             // agent join tokens only
+	ActsFor       string                 `protobuf:"bytes,7,opt,name=acts_for,json=actsFor,proto3" json:"acts_for,omitempty"` // as in Token; empty: self
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -355,6 +364,13 @@ func (x *CreateTokenRequest) GetReusable() bool {
 		return x.Reusable
 	}
 	return false
+}
+
+func (x *CreateTokenRequest) GetActsFor() string {
+	if x != nil {
+		return x.ActsFor
+	}
+	return ""
 }
 
 type CreateTokenResponse struct {
@@ -917,7 +933,7 @@ var File_core_wire_access_proto protoreflect.FileDescriptor
 
 const file_core_wire_access_proto_rawDesc = "" +
 	"\n" +
-	"\x16core/wire/access.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17core/wire/message.proto\"\xc8\x02\n" +
+	"\x16core/wire/access.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17core/wire/message.proto\"\xe3\x02\n" +
 	"\x05Token\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\tR\x04hash\x12\x12\n" +
@@ -933,7 +949,8 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"expires_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\x12\x14\n" +
 	"\x05hosts\x18\n" +
 	" \x01(\tR\x05hosts\x12\x1a\n" +
-	"\breusable\x18\v \x01(\bR\breusable\"\xb8\x02\n" +
+	"\breusable\x18\v \x01(\bR\breusable\x12\x19\n" +
+	"\bacts_for\x18\f \x01(\tR\aactsFor\"\xb8\x02\n" +
 	"\n" +
 	"AuditEvent\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12*\n" +
@@ -947,14 +964,15 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\x05times\x18\t \x01(\rR\x05times\x12\x1c\n" +
 	"\tautomatic\x18\n" +
 	" \x01(\bR\tautomatic\x12,\n" +
-	"\x05coded\x18\v \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xa9\x01\n" +
+	"\x05coded\x18\v \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xc4\x01\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04role\x18\x01 \x01(\tR\x04role\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04most\x18\x03 \x01(\tR\x04most\x12\x18\n" +
 	"\acomment\x18\x04 \x01(\tR\acomment\x12!\n" +
 	"\flife_seconds\x18\x05 \x01(\x04R\vlifeSeconds\x12\x1a\n" +
-	"\breusable\x18\x06 \x01(\bR\breusable\"T\n" +
+	"\breusable\x18\x06 \x01(\bR\breusable\x12\x19\n" +
+	"\bacts_for\x18\a \x01(\tR\aactsFor\"T\n" +
 	"\x13CreateTokenResponse\x12%\n" +
 	"\x05token\x18\x01 \x01(\v2\x0f.rowel.v1.TokenR\x05token\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\"\x13\n" +

@@ -71,7 +71,7 @@ func fromCommand(command core.Command) (*Command, error) {
 		m, err := fromForget(c)
 		return &Command{Kind: &Command_Forget{m}}, err
 	case core.RestoreState:
-		m := &RestoreState{Upload: c.Upload, Foreign: c.Foreign, By: c.By, NextJob: uint64(c.NextJob)}
+		m := &RestoreState{Upload: c.Upload, Foreign: c.Foreign, By: c.By, NextJob: uint64(c.NextJob), HistoryBytes: c.HistoryBytes}
 		return &Command{Kind: &Command_RestoreState{m}}, nil
 	case core.AnnounceMember:
 		return &Command{Kind: &Command_AnnounceMember{&AnnounceMember{Member: FromMember(c.Member)}}}, nil
@@ -167,7 +167,10 @@ func toCommand(message *Command) (core.Command, error) {
 		return toForget(kind.Forget)
 	case *Command_RestoreState:
 		m := kind.RestoreState
-		return core.RestoreState{Upload: m.GetUpload(), Foreign: m.GetForeign(), By: m.GetBy(), NextJob: core.JobID(m.GetNextJob())}, nil
+		return core.RestoreState{
+			Upload: m.GetUpload(), Foreign: m.GetForeign(), By: m.GetBy(), NextJob: core.JobID(m.GetNextJob()),
+			HistoryBytes: m.GetHistoryBytes(),
+		}, nil
 	case *Command_AnnounceMember:
 		return core.AnnounceMember{Member: ToMember(kind.AnnounceMember.GetMember())}, nil
 	case *Command_MoveJobs:

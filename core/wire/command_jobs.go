@@ -172,9 +172,12 @@ func toReportJobs(m *ReportJobs) (core.Command, error) {
 }
 
 func fromReportUsage(c core.ReportUsage) *ReportUsage {
-	m := &ReportUsage{}
-	for _, on := range c.Nodes {
-		m.Nodes = append(m.Nodes, &NodeUsage{
+	return &ReportUsage{Nodes: fromNodeUsage(c.Nodes), Cleared: fromNodeUsage(c.Cleared)}
+}
+
+func fromNodeUsage(nodes []core.NodeUsage) (m []*NodeUsage) {
+	for _, on := range nodes {
+		m = append(m, &NodeUsage{
 			Job: uint64(on.Job), Attempt: on.Attempt, Node: on.Node, Usage: fromUsage(on.Usage, on.SystemTime, on.GPU),
 		})
 	}
@@ -182,13 +185,16 @@ func fromReportUsage(c core.ReportUsage) *ReportUsage {
 }
 
 func toReportUsage(m *ReportUsage) core.Command {
-	c := core.ReportUsage{}
-	for _, on := range m.GetNodes() {
-		c.Nodes = append(c.Nodes, core.NodeUsage{
+	return core.ReportUsage{Nodes: toNodeUsage(m.GetNodes()), Cleared: toNodeUsage(m.GetCleared())}
+}
+
+func toNodeUsage(m []*NodeUsage) (nodes []core.NodeUsage) {
+	for _, on := range m {
+		nodes = append(nodes, core.NodeUsage{
 			Job: core.JobID(on.GetJob()), Attempt: on.GetAttempt(), Node: on.GetNode(),
 			Usage: toUsage(on.GetUsage()), SystemTime: toSystemTime(on.GetUsage()),
 			GPU: toGPUUsage(on.GetUsage().GetGpu()),
 		})
 	}
-	return c
+	return nodes
 }

@@ -348,11 +348,15 @@ func (x *PlanImportResponse) GetMaxAgeSeconds() int64 {
 }
 
 type ImportBatch struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                            // 16 random bytes
-	ReadUnixNano  int64                  `protobuf:"varint,2,opt,name=read_unix_nano,json=readUnixNano,proto3" json:"read_unix_nano,omitempty"` // when the jobs were read; of two versions of a job the later is kept
-	Jobs          []*ImportedJob         `protobuf:"bytes,3,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	Imported      []*ImportPeriod        `protobuf:"bytes,4,rep,name=imported,proto3" json:"imported,omitempty"` // periods of which earlier batches had all jobs
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Id           []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                            // 16 random bytes
+	ReadUnixNano int64                  `protobuf:"varint,2,opt,name=read_unix_nano,json=readUnixNano,proto3" json:"read_unix_nano,omitempty"` // when the jobs were read; of two versions of a job the later is kept
+	Jobs         []*ImportedJob         `protobuf:"bytes,3,rep,name=jobs,proto3" json:"jobs,omitempty"`
+	Imported     []*ImportPeriod        `protobuf:"bytes,4,rep,name=imported,proto3" json:"imported,omitempty"` // periods of which earlier batches had all jobs
+	// These are set in the batches of a backup, and need feature level 7.
+	Own           []*ImportedJob `protobuf:"bytes,5,rep,name=own,proto3" json:"own,omitempty"` // records of Rowel's own jobs, without steps and without the field imported
+	OwnSteps      []*StepRecord  `protobuf:"bytes,6,rep,name=own_steps,json=ownSteps,proto3" json:"own_steps,omitempty"`
+	BackupIndex   uint64         `protobuf:"varint,7,opt,name=backup_index,json=backupIndex,proto3" json:"backup_index,omitempty"` // of the backup's snapshot; to a follower, the log index at which the leader stores them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -413,6 +417,27 @@ func (x *ImportBatch) GetImported() []*ImportPeriod {
 		return x.Imported
 	}
 	return nil
+}
+
+func (x *ImportBatch) GetOwn() []*ImportedJob {
+	if x != nil {
+		return x.Own
+	}
+	return nil
+}
+
+func (x *ImportBatch) GetOwnSteps() []*StepRecord {
+	if x != nil {
+		return x.OwnSteps
+	}
+	return nil
+}
+
+func (x *ImportBatch) GetBackupIndex() uint64 {
+	if x != nil {
+		return x.BackupIndex
+	}
+	return 0
 }
 
 // One finished attempt of a job.
@@ -970,12 +995,15 @@ const file_core_wire_history_proto_rawDesc = "" +
 	"\x12PlanImportResponse\x12\x18\n" +
 	"\amissing\x18\x01 \x03(\rR\amissing\x122\n" +
 	"\bimported\x18\x02 \x03(\v2\x16.rowel.v1.ImportPeriodR\bimported\x12&\n" +
-	"\x0fmax_age_seconds\x18\x03 \x01(\x03R\rmaxAgeSeconds\"\xa2\x01\n" +
+	"\x0fmax_age_seconds\x18\x03 \x01(\x03R\rmaxAgeSeconds\"\xa1\x02\n" +
 	"\vImportBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12$\n" +
 	"\x0eread_unix_nano\x18\x02 \x01(\x03R\freadUnixNano\x12)\n" +
 	"\x04jobs\x18\x03 \x03(\v2\x15.rowel.v1.ImportedJobR\x04jobs\x122\n" +
-	"\bimported\x18\x04 \x03(\v2\x16.rowel.v1.ImportPeriodR\bimported\"\x9f\x01\n" +
+	"\bimported\x18\x04 \x03(\v2\x16.rowel.v1.ImportPeriodR\bimported\x12'\n" +
+	"\x03own\x18\x05 \x03(\v2\x15.rowel.v1.ImportedJobR\x03own\x121\n" +
+	"\town_steps\x18\x06 \x03(\v2\x14.rowel.v1.StepRecordR\bownSteps\x12!\n" +
+	"\fbackup_index\x18\a \x01(\x04R\vbackupIndex\"\x9f\x01\n" +
 	"\vImportedJob\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12*\n" +
 	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12+\n" +
@@ -1053,8 +1081,8 @@ var (
 		(*StoredJobSteps)(nil),        // 16: rowel.v1.StoredJobSteps
 		(*JobRef)(nil),                // 17: rowel.v1.JobRef
 		(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
-		(*Job)(nil),                   // 19: rowel.v1.Job
-		(*StepRecord)(nil),            // 20: rowel.v1.StepRecord
+		(*StepRecord)(nil),            // 19: rowel.v1.StepRecord
+		(*Job)(nil),                   // 20: rowel.v1.Job
 	}
 )
 
@@ -1065,32 +1093,34 @@ var file_core_wire_history_proto_depIdxs = []int32{
 	3,  // 3: rowel.v1.PlanImportResponse.imported:type_name -> rowel.v1.ImportPeriod
 	7,  // 4: rowel.v1.ImportBatch.jobs:type_name -> rowel.v1.ImportedJob
 	3,  // 5: rowel.v1.ImportBatch.imported:type_name -> rowel.v1.ImportPeriod
-	19, // 6: rowel.v1.ImportedJob.job:type_name -> rowel.v1.Job
-	20, // 7: rowel.v1.ImportedJob.steps:type_name -> rowel.v1.StepRecord
-	1,  // 8: rowel.v1.ImportedJob.script:type_name -> rowel.v1.JobScript
-	3,  // 9: rowel.v1.ListBatchesResponse.imported:type_name -> rowel.v1.ImportPeriod
-	2,  // 10: rowel.v1.GetScriptsRequest.keys:type_name -> rowel.v1.JobKey
-	1,  // 11: rowel.v1.GetScriptsResponse.scripts:type_name -> rowel.v1.JobScript
-	15, // 12: rowel.v1.StoredJobs.jobs:type_name -> rowel.v1.StoredJob
-	0,  // 13: rowel.v1.HistoryService.Script:input_type -> rowel.v1.ScriptRequest
-	4,  // 14: rowel.v1.HistoryService.PlanImport:input_type -> rowel.v1.PlanImportRequest
-	6,  // 15: rowel.v1.HistoryService.Import:input_type -> rowel.v1.ImportBatch
-	6,  // 16: rowel.v1.HistoryService.PutBatch:input_type -> rowel.v1.ImportBatch
-	9,  // 17: rowel.v1.HistoryService.ListBatches:input_type -> rowel.v1.ListBatchesRequest
-	11, // 18: rowel.v1.HistoryService.GetBatch:input_type -> rowel.v1.GetBatchRequest
-	12, // 19: rowel.v1.HistoryService.GetScripts:input_type -> rowel.v1.GetScriptsRequest
-	1,  // 20: rowel.v1.HistoryService.Script:output_type -> rowel.v1.JobScript
-	5,  // 21: rowel.v1.HistoryService.PlanImport:output_type -> rowel.v1.PlanImportResponse
-	8,  // 22: rowel.v1.HistoryService.Import:output_type -> rowel.v1.ImportResponse
-	8,  // 23: rowel.v1.HistoryService.PutBatch:output_type -> rowel.v1.ImportResponse
-	10, // 24: rowel.v1.HistoryService.ListBatches:output_type -> rowel.v1.ListBatchesResponse
-	6,  // 25: rowel.v1.HistoryService.GetBatch:output_type -> rowel.v1.ImportBatch
-	13, // 26: rowel.v1.HistoryService.GetScripts:output_type -> rowel.v1.GetScriptsResponse
-	20, // [20:27] is the sub-list for method output_type
-	13, // [13:20] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	7,  // 6: rowel.v1.ImportBatch.own:type_name -> rowel.v1.ImportedJob
+	19, // 7: rowel.v1.ImportBatch.own_steps:type_name -> rowel.v1.StepRecord
+	20, // 8: rowel.v1.ImportedJob.job:type_name -> rowel.v1.Job
+	19, // 9: rowel.v1.ImportedJob.steps:type_name -> rowel.v1.StepRecord
+	1,  // 10: rowel.v1.ImportedJob.script:type_name -> rowel.v1.JobScript
+	3,  // 11: rowel.v1.ListBatchesResponse.imported:type_name -> rowel.v1.ImportPeriod
+	2,  // 12: rowel.v1.GetScriptsRequest.keys:type_name -> rowel.v1.JobKey
+	1,  // 13: rowel.v1.GetScriptsResponse.scripts:type_name -> rowel.v1.JobScript
+	15, // 14: rowel.v1.StoredJobs.jobs:type_name -> rowel.v1.StoredJob
+	0,  // 15: rowel.v1.HistoryService.Script:input_type -> rowel.v1.ScriptRequest
+	4,  // 16: rowel.v1.HistoryService.PlanImport:input_type -> rowel.v1.PlanImportRequest
+	6,  // 17: rowel.v1.HistoryService.Import:input_type -> rowel.v1.ImportBatch
+	6,  // 18: rowel.v1.HistoryService.PutBatch:input_type -> rowel.v1.ImportBatch
+	9,  // 19: rowel.v1.HistoryService.ListBatches:input_type -> rowel.v1.ListBatchesRequest
+	11, // 20: rowel.v1.HistoryService.GetBatch:input_type -> rowel.v1.GetBatchRequest
+	12, // 21: rowel.v1.HistoryService.GetScripts:input_type -> rowel.v1.GetScriptsRequest
+	1,  // 22: rowel.v1.HistoryService.Script:output_type -> rowel.v1.JobScript
+	5,  // 23: rowel.v1.HistoryService.PlanImport:output_type -> rowel.v1.PlanImportResponse
+	8,  // 24: rowel.v1.HistoryService.Import:output_type -> rowel.v1.ImportResponse
+	8,  // 25: rowel.v1.HistoryService.PutBatch:output_type -> rowel.v1.ImportResponse
+	10, // 26: rowel.v1.HistoryService.ListBatches:output_type -> rowel.v1.ListBatchesResponse
+	6,  // 27: rowel.v1.HistoryService.GetBatch:output_type -> rowel.v1.ImportBatch
+	13, // 28: rowel.v1.HistoryService.GetScripts:output_type -> rowel.v1.GetScriptsResponse
+	22, // [22:29] is the sub-list for method output_type
+	15, // [15:22] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_history_proto_init() }

@@ -250,6 +250,7 @@ func fromPlacements(placements []core.Placement) []*Placement {
 	for _, p := range placements {
 		messages = append(messages, &Placement{
 			Node: p.Node, Resources: FromResources(p.Resources), Usage: fromUsage(p.Usage, p.SystemTime, p.GPU), Tasks: p.Tasks,
+			Released: p.Released,
 		})
 	}
 	return messages
@@ -261,7 +262,7 @@ func toPlacements(messages []*Placement) []core.Placement {
 		placements = append(placements, core.Placement{
 			Node: m.GetNode(), Resources: ToResources(m.GetResources()), Tasks: m.GetTasks(),
 			Usage: toUsage(m.GetUsage()), SystemTime: toSystemTime(m.GetUsage()),
-			GPU: toGPUUsage(m.GetUsage().GetGpu()),
+			GPU: toGPUUsage(m.GetUsage().GetGpu()), Released: m.GetReleased(),
 		})
 	}
 	return placements

@@ -14,7 +14,7 @@ import (
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
 // release that adds anything to commands or to the specification freezes the list of what they can hold as
 // levels/LEVEL.txt (go test ./core/wire -freeze). The next addition raises the level.
-const FeatureLevel = 6
+const FeatureLevel = 7
 
 //go:embed levels/1.txt
 var level1 string
@@ -31,9 +31,12 @@ var level4 string
 //go:embed levels/5.txt
 var level5 string
 
+//go:embed levels/6.txt
+var level6 string
+
 // released has the schema of each level from 1, without the newest level.
 var released = sync.OnceValue(func() []*schema {
-	schemas := []*schema{parseSchema(level1), parseSchema(level2), parseSchema(level3), parseSchema(level4), parseSchema(level5)}
+	schemas := []*schema{parseSchema(level1), parseSchema(level2), parseSchema(level3), parseSchema(level4), parseSchema(level5), parseSchema(level6)}
 	for i, s := range schemas {
 		s.level = i + 1
 	}
@@ -86,6 +89,8 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.Action.signal":  true, // without these three, the action is refused as unknown
 	"rowel.v1.Action.scope":   true,
 	"rowel.v1.Action.refusal": true,
+
+	"rowel.v1.Token.acts_for": true, // the token has the rights that its user had in 0.4.0
 
 	"rowel.v1.ApplyPlan.promises": true, // each leader makes its own
 	"rowel.v1.ApplyPlan.state":    true, // the policy of plugins.policy, which needs no install, runs without state

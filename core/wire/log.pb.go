@@ -3406,6 +3406,7 @@ func (x *RecordSteps) GetHistoryIndex() uint64 {
 type ReportUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Nodes         []*NodeUsage           `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Cleared       []*NodeUsage           `protobuf:"bytes,2,rep,name=cleared,proto3" json:"cleared,omitempty"` // nodes on which nothing is left of a COMPLETING job; without usage
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3443,6 +3444,13 @@ func (*ReportUsage) Descriptor() ([]byte, []int) {
 func (x *ReportUsage) GetNodes() []*NodeUsage {
 	if x != nil {
 		return x.Nodes
+	}
+	return nil
+}
+
+func (x *ReportUsage) GetCleared() []*NodeUsage {
+	if x != nil {
+		return x.Cleared
 	}
 	return nil
 }
@@ -4145,7 +4153,8 @@ type RestoreState struct {
 	Upload        string                 `protobuf:"bytes,1,opt,name=upload,proto3" json:"upload,omitempty"`
 	Foreign       bool                   `protobuf:"varint,2,opt,name=foreign,proto3" json:"foreign,omitempty"`
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
-	NextJob       uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"` // minimum next job ID; 0: no minimum
+	NextJob       uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`                // minimum next job ID; 0: no minimum
+	HistoryBytes  uint64                 `protobuf:"varint,5,opt,name=history_bytes,json=historyBytes,proto3" json:"history_bytes,omitempty"` // at the start of the upload: records of the history, as length-delimited Jobs in DEFLATE
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4204,6 +4213,13 @@ func (x *RestoreState) GetBy() string {
 func (x *RestoreState) GetNextJob() uint64 {
 	if x != nil {
 		return x.NextJob
+	}
+	return 0
+}
+
+func (x *RestoreState) GetHistoryBytes() uint64 {
+	if x != nil {
+		return x.HistoryBytes
 	}
 	return 0
 }
@@ -4988,9 +5004,10 @@ type SnapshotHeader struct {
 	TimeUnixNano  int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // of that entry
 	NextJob       uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
 	PluginsSeeded bool                   `protobuf:"varint,20,opt,name=plugins_seeded,json=pluginsSeeded,proto3" json:"plugins_seeded,omitempty"`
-	RestoredIndex uint64                 `protobuf:"varint,21,opt,name=restored_index,json=restoredIndex,proto3" json:"restored_index,omitempty"` // of the entry that last replaced the state; 0: none
-	Restores      uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                // number of restores so far
-	Skipped       []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                   // by first_job_id
+	RestoredIndex uint64                 `protobuf:"varint,21,opt,name=restored_index,json=restoredIndex,proto3" json:"restored_index,omitempty"`   // of the entry that last replaced the state; 0: none
+	Restores      uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                  // number of restores so far
+	Skipped       []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                     // by first_job_id
+	SavedUnixNano int64                  `protobuf:"varint,24,opt,name=saved_unix_nano,json=savedUnixNano,proto3" json:"saved_unix_nano,omitempty"` // the time of the snapshot that was restored last; 0: none, or below feature level 7
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5079,6 +5096,13 @@ func (x *SnapshotHeader) GetSkipped() []*IDRange {
 		return x.Skipped
 	}
 	return nil
+}
+
+func (x *SnapshotHeader) GetSavedUnixNano() int64 {
+	if x != nil {
+		return x.SavedUnixNano
+	}
+	return 0
 }
 
 // The cluster's specification, if one was applied; at most one record.
@@ -6175,9 +6199,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"^\n" +
 	"\vRecordSteps\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +
-	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"8\n" +
+	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"g\n" +
 	"\vReportUsage\x12)\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x13.rowel.v1.NodeUsageR\x05nodes\"r\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x13.rowel.v1.NodeUsageR\x05nodes\x12-\n" +
+	"\acleared\x18\x02 \x03(\v2\x13.rowel.v1.NodeUsageR\acleared\"r\n" +
 	"\tNodeUsage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -6233,12 +6258,13 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fended_before\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\vendedBefore\x12#\n" +
 	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\":\n" +
 	"\x0eAnnounceMember\x12(\n" +
-	"\x06member\x18\x01 \x01(\v2\x10.rowel.v1.MemberR\x06member\"k\n" +
+	"\x06member\x18\x01 \x01(\v2\x10.rowel.v1.MemberR\x06member\"\x90\x01\n" +
 	"\fRestoreState\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x18\n" +
 	"\aforeign\x18\x02 \x01(\bR\aforeign\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x19\n" +
-	"\bnext_job\x18\x04 \x01(\x04R\anextJob\"[\n" +
+	"\bnext_job\x18\x04 \x01(\x04R\anextJob\x12#\n" +
+	"\rhistory_bytes\x18\x05 \x01(\x04R\fhistoryBytes\"[\n" +
 	"\vReplaceSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x0e\n" +
@@ -6294,7 +6320,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fexternal_job\x18\x8c\x01 \x01(\v2\x15.rowel.v1.ExternalJobH\x00R\vexternalJob\x128\n" +
 	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\x98\x02\n" +
+	"\x04kind\"\xc0\x02\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -6303,7 +6329,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0eplugins_seeded\x18\x14 \x01(\bR\rpluginsSeeded\x12%\n" +
 	"\x0erestored_index\x18\x15 \x01(\x04R\rrestoredIndex\x12\x1a\n" +
 	"\brestores\x18\x16 \x01(\rR\brestores\x12+\n" +
-	"\askipped\x18\x17 \x03(\v2\x11.rowel.v1.IDRangeR\askipped\"\xcb\x01\n" +
+	"\askipped\x18\x17 \x03(\v2\x11.rowel.v1.IDRangeR\askipped\x12&\n" +
+	"\x0fsaved_unix_nano\x18\x18 \x01(\x03R\rsavedUnixNano\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -6626,62 +6653,63 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	103, // 107: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
 	104, // 108: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
 	39,  // 109: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	103, // 110: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	67,  // 111: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	105, // 112: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	41,  // 113: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	44,  // 114: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	96,  // 115: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	46,  // 116: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	96,  // 117: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	106, // 118: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	54,  // 119: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	106, // 120: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	55,  // 121: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	59,  // 122: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	107, // 123: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	108, // 124: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	108, // 125: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	60,  // 126: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	62,  // 127: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	109, // 128: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	110, // 129: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	111, // 130: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	112, // 131: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	113, // 132: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	89,  // 133: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	87,  // 134: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	29,  // 135: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	114, // 136: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	115, // 137: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	116, // 138: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	58,  // 139: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	56,  // 140: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	91,  // 141: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	57,  // 142: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	117, // 143: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	118, // 144: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	119, // 145: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	120, // 146: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	65,  // 147: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	121, // 148: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	122, // 149: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	119, // 150: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	14,  // 151: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	121, // 152: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	63,  // 153: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	13,  // 154: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	90,  // 155: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	123, // 156: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	93,  // 157: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	61,  // 158: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	124, // 159: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	125, // 160: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	161, // [161:161] is the sub-list for method output_type
-	161, // [161:161] is the sub-list for method input_type
-	161, // [161:161] is the sub-list for extension type_name
-	161, // [161:161] is the sub-list for extension extendee
-	0,   // [0:161] is the sub-list for field type_name
+	39,  // 110: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	103, // 111: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	67,  // 112: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	105, // 113: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	41,  // 114: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	44,  // 115: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	96,  // 116: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	46,  // 117: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	96,  // 118: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	106, // 119: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	54,  // 120: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	106, // 121: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	55,  // 122: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	59,  // 123: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	107, // 124: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	108, // 125: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	108, // 126: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	60,  // 127: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	62,  // 128: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	109, // 129: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	110, // 130: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	111, // 131: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	112, // 132: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	113, // 133: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	89,  // 134: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	87,  // 135: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	29,  // 136: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	114, // 137: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	115, // 138: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	116, // 139: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	58,  // 140: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	56,  // 141: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	91,  // 142: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	57,  // 143: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	117, // 144: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	118, // 145: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	119, // 146: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	120, // 147: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	65,  // 148: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	121, // 149: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	122, // 150: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	119, // 151: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	14,  // 152: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	121, // 153: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	63,  // 154: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	13,  // 155: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	90,  // 156: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	123, // 157: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	93,  // 158: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	61,  // 159: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	124, // 160: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	125, // 161: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	162, // [162:162] is the sub-list for method output_type
+	162, // [162:162] is the sub-list for method input_type
+	162, // [162:162] is the sub-list for extension type_name
+	162, // [162:162] is the sub-list for extension extendee
+	0,   // [0:162] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

@@ -24,6 +24,187 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type BackupHistoryRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"` // of the snapshot that the history belongs to
+	Stale         bool                   `protobuf:"varint,2,opt,name=stale,proto3" json:"stale,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupHistoryRequest) Reset() {
+	*x = BackupHistoryRequest{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupHistoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupHistoryRequest) ProtoMessage() {}
+
+func (x *BackupHistoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupHistoryRequest.ProtoReflect.Descriptor instead.
+func (*BackupHistoryRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *BackupHistoryRequest) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *BackupHistoryRequest) GetStale() bool {
+	if x != nil {
+		return x.Stale
+	}
+	return false
+}
+
+type PreviewRestoreResponse struct {
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	Restored      *RestoreSnapshotResponse `protobuf:"bytes,1,opt,name=restored,proto3" json:"restored,omitempty"`
+	Effects       []*RestoreEffect         `protobuf:"bytes,2,rep,name=effects,proto3" json:"effects,omitempty"`
+	Omitted       uint64                   `protobuf:"varint,3,opt,name=omitted,proto3" json:"omitted,omitempty"` // effects that did not fit in the message
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewRestoreResponse) Reset() {
+	*x = PreviewRestoreResponse{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewRestoreResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewRestoreResponse) ProtoMessage() {}
+
+func (x *PreviewRestoreResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewRestoreResponse.ProtoReflect.Descriptor instead.
+func (*PreviewRestoreResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *PreviewRestoreResponse) GetRestored() *RestoreSnapshotResponse {
+	if x != nil {
+		return x.Restored
+	}
+	return nil
+}
+
+func (x *PreviewRestoreResponse) GetEffects() []*RestoreEffect {
+	if x != nil {
+		return x.Effects
+	}
+	return nil
+}
+
+func (x *PreviewRestoreResponse) GetOmitted() uint64 {
+	if x != nil {
+		return x.Omitted
+	}
+	return 0
+}
+
+// What a restore does to one record of the queue.
+type RestoreEffect struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Effect        string                 `protobuf:"bytes,1,opt,name=effect,proto3" json:"effect,omitempty"` // kill, drop or rerun
+	Job           string                 `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`       // as squeue prints its ID
+	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreEffect) Reset() {
+	*x = RestoreEffect{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreEffect) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreEffect) ProtoMessage() {}
+
+func (x *RestoreEffect) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreEffect.ProtoReflect.Descriptor instead.
+func (*RestoreEffect) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RestoreEffect) GetEffect() string {
+	if x != nil {
+		return x.Effect
+	}
+	return ""
+}
+
+func (x *RestoreEffect) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *RestoreEffect) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *RestoreEffect) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 type SaveSnapshotRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
@@ -33,7 +214,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	mi := &file_core_wire_snapshot_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +226,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	mi := &file_core_wire_snapshot_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +239,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -81,7 +262,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	mi := &file_core_wire_snapshot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -93,7 +274,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	mi := &file_core_wire_snapshot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -106,7 +287,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SaveSnapshotResponse) GetPart() isSaveSnapshotResponse_Part {
@@ -163,7 +344,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	mi := &file_core_wire_snapshot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -175,7 +356,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	mi := &file_core_wire_snapshot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -188,7 +369,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RestoreSnapshotRequest) GetPart() isRestoreSnapshotRequest_Part {
@@ -242,7 +423,7 @@ type RestoreSnapshotHeader struct {
 
 func (x *RestoreSnapshotHeader) Reset() {
 	*x = RestoreSnapshotHeader{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	mi := &file_core_wire_snapshot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -254,7 +435,7 @@ func (x *RestoreSnapshotHeader) String() string {
 func (*RestoreSnapshotHeader) ProtoMessage() {}
 
 func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	mi := &file_core_wire_snapshot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -267,7 +448,7 @@ func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotHeader.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RestoreSnapshotHeader) GetForeign() bool {
@@ -297,7 +478,7 @@ type RestoreSnapshotResponse struct {
 
 func (x *RestoreSnapshotResponse) Reset() {
 	*x = RestoreSnapshotResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[4]
+	mi := &file_core_wire_snapshot_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -309,7 +490,7 @@ func (x *RestoreSnapshotResponse) String() string {
 func (*RestoreSnapshotResponse) ProtoMessage() {}
 
 func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[4]
+	mi := &file_core_wire_snapshot_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -322,7 +503,7 @@ func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RestoreSnapshotResponse) GetJobs() uint64 {
@@ -364,7 +545,19 @@ var File_core_wire_snapshot_proto protoreflect.FileDescriptor
 
 const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x18core/wire/snapshot.proto\x12\browel.v1\"+\n" +
+	"\x18core/wire/snapshot.proto\x12\browel.v1\x1a\x17core/wire/history.proto\"B\n" +
+	"\x14BackupHistoryRequest\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
+	"\x05stale\x18\x02 \x01(\bR\x05stale\"\xa4\x01\n" +
+	"\x16PreviewRestoreResponse\x12=\n" +
+	"\brestored\x18\x01 \x01(\v2!.rowel.v1.RestoreSnapshotResponseR\brestored\x121\n" +
+	"\aeffects\x18\x02 \x03(\v2\x17.rowel.v1.RestoreEffectR\aeffects\x12\x18\n" +
+	"\aomitted\x18\x03 \x01(\x04R\aomitted\"a\n" +
+	"\rRestoreEffect\x12\x16\n" +
+	"\x06effect\x18\x01 \x01(\tR\x06effect\x12\x10\n" +
+	"\x03job\x18\x02 \x01(\tR\x03job\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\"+\n" +
 	"\x13SaveSnapshotRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"J\n" +
 	"\x14SaveSnapshotResponse\x12\x14\n" +
@@ -386,7 +579,10 @@ const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\fdropped_work\x18\x05 \x01(\tR\vdroppedWork2\xac\x01\n" +
 	"\x0fSnapshotService\x12G\n" +
 	"\x04Save\x12\x1d.rowel.v1.SaveSnapshotRequest\x1a\x1e.rowel.v1.SaveSnapshotResponse0\x01\x12P\n" +
-	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x012\xa4\x01\n" +
+	"\rBackupService\x12B\n" +
+	"\aHistory\x12\x1e.rowel.v1.BackupHistoryRequest\x1a\x15.rowel.v1.ImportBatch0\x01\x12O\n" +
+	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_snapshot_proto_rawDescOnce sync.Once
@@ -401,27 +597,37 @@ func file_core_wire_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 	file_core_wire_snapshot_proto_goTypes  = []any{
-		(*SaveSnapshotRequest)(nil),     // 0: rowel.v1.SaveSnapshotRequest
-		(*SaveSnapshotResponse)(nil),    // 1: rowel.v1.SaveSnapshotResponse
-		(*RestoreSnapshotRequest)(nil),  // 2: rowel.v1.RestoreSnapshotRequest
-		(*RestoreSnapshotHeader)(nil),   // 3: rowel.v1.RestoreSnapshotHeader
-		(*RestoreSnapshotResponse)(nil), // 4: rowel.v1.RestoreSnapshotResponse
+		(*BackupHistoryRequest)(nil),    // 0: rowel.v1.BackupHistoryRequest
+		(*PreviewRestoreResponse)(nil),  // 1: rowel.v1.PreviewRestoreResponse
+		(*RestoreEffect)(nil),           // 2: rowel.v1.RestoreEffect
+		(*SaveSnapshotRequest)(nil),     // 3: rowel.v1.SaveSnapshotRequest
+		(*SaveSnapshotResponse)(nil),    // 4: rowel.v1.SaveSnapshotResponse
+		(*RestoreSnapshotRequest)(nil),  // 5: rowel.v1.RestoreSnapshotRequest
+		(*RestoreSnapshotHeader)(nil),   // 6: rowel.v1.RestoreSnapshotHeader
+		(*RestoreSnapshotResponse)(nil), // 7: rowel.v1.RestoreSnapshotResponse
+		(*ImportBatch)(nil),             // 8: rowel.v1.ImportBatch
 	}
 )
 
 var file_core_wire_snapshot_proto_depIdxs = []int32{
-	3, // 0: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
-	0, // 1: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest
-	2, // 2: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
-	1, // 3: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
-	4, // 4: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
-	3, // [3:5] is the sub-list for method output_type
-	1, // [1:3] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	7, // 0: rowel.v1.PreviewRestoreResponse.restored:type_name -> rowel.v1.RestoreSnapshotResponse
+	2, // 1: rowel.v1.PreviewRestoreResponse.effects:type_name -> rowel.v1.RestoreEffect
+	6, // 2: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
+	3, // 3: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest
+	5, // 4: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
+	0, // 5: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
+	5, // 6: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
+	4, // 7: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
+	7, // 8: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
+	8, // 9: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
+	1, // 10: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
+	7, // [7:11] is the sub-list for method output_type
+	3, // [3:7] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_snapshot_proto_init() }
@@ -429,11 +635,12 @@ func file_core_wire_snapshot_proto_init() {
 	if File_core_wire_snapshot_proto != nil {
 		return
 	}
-	file_core_wire_snapshot_proto_msgTypes[1].OneofWrappers = []any{
+	file_core_wire_history_proto_init()
+	file_core_wire_snapshot_proto_msgTypes[4].OneofWrappers = []any{
 		(*SaveSnapshotResponse_Size)(nil),
 		(*SaveSnapshotResponse_Data)(nil),
 	}
-	file_core_wire_snapshot_proto_msgTypes[2].OneofWrappers = []any{
+	file_core_wire_snapshot_proto_msgTypes[5].OneofWrappers = []any{
 		(*RestoreSnapshotRequest_Header)(nil),
 		(*RestoreSnapshotRequest_Data)(nil),
 	}
@@ -443,9 +650,9 @@ func file_core_wire_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_snapshot_proto_rawDesc), len(file_core_wire_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   8,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_core_wire_snapshot_proto_goTypes,
 		DependencyIndexes: file_core_wire_snapshot_proto_depIdxs,

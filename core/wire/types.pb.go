@@ -1389,8 +1389,9 @@ type Placement struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Resources     *Resources             `protobuf:"bytes,2,opt,name=resources,proto3" json:"resources,omitempty"`
-	Usage         *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`  // usage of the tasks on this node, if the script runs on another
-	Tasks         uint32                 `protobuf:"varint,4,opt,name=tasks,proto3" json:"tasks,omitempty"` // 0: the job's tasks are spread evenly
+	Usage         *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`        // usage of the tasks on this node, if the script runs on another
+	Tasks         uint32                 `protobuf:"varint,4,opt,name=tasks,proto3" json:"tasks,omitempty"`       // 0: the job's tasks are spread evenly
+	Released      bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"` // the job is COMPLETING, and no longer holds this node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1451,6 +1452,13 @@ func (x *Placement) GetTasks() uint32 {
 		return x.Tasks
 	}
 	return 0
+}
+
+func (x *Placement) GetReleased() bool {
+	if x != nil {
+		return x.Released
+	}
+	return false
 }
 
 type Job struct {
@@ -3956,12 +3964,13 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\aPayload\x12\x16\n" +
 	"\x06script\x18\x01 \x01(\fR\x06script\x12\x12\n" +
 	"\x04argv\x18\x02 \x03(\tR\x04argv\x12 \n" +
-	"\venvironment\x18\x03 \x03(\tR\venvironment\"\x8f\x01\n" +
+	"\venvironment\x18\x03 \x03(\tR\venvironment\"\xab\x01\n" +
 	"\tPlacement\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
-	"\x05tasks\x18\x04 \x01(\rR\x05tasks\"\x80\x10\n" +
+	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
+	"\breleased\x18\x05 \x01(\bR\breleased\"\x80\x10\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +

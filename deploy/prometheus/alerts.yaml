@@ -109,6 +109,13 @@ groups:
         annotations:
           summary: "The circuit breaker of policy {{ $labels.policy }} is open"
           description: "Fix the policy, then run `rowel plugin reset NAME`."
+      - alert: RowelHealthCheckNotRunning
+        expr: max by (check) (rowel_check_fault_nodes) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The health check {{ $labels.check }} is not running on {{ $value }} nodes"
+          description: "They take jobs unchecked, unless its on_failure is drain. `rowel status` has the fault. The check is retried automatically."
       - alert: RowelAutomationCircuitOpen
         expr: max by (plugin) (rowel_automation_circuit_open) == 1
         labels: {severity: warning}

@@ -150,3 +150,18 @@ tests:
           - {labels: '{alertname="RowelAutomationBacklog", plugin="power"}', value: 1}
           - {labels: '{alertname="RowelAutomationRunsFail", plugin="export"}', value: 1}
           - {labels: '{alertname="RowelDrainLimitReached"}', value: 1}
+
+  - name: a health check has stopped, and another has failed briefly
+    interval: 15s
+    input_series:
+      - series: 'rowel_check_fault_nodes{instance="ctl-1", job="rowel", check="disk"}'
+        values: 3x80
+      - series: 'rowel_check_fault_nodes{instance="ctl-1", job="rowel", check="gpu"}'
+        values: 0x40 1x40
+      - series: 'rowel_check_fault_nodes{instance="ctl-1", job="rowel", check="load"}'
+        values: 0x80
+    promql_expr_test:
+      - expr: count by (alertname, check) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="RowelHealthCheckNotRunning", check="disk"}', value: 1}

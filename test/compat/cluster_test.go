@@ -21,6 +21,8 @@ type cluster struct {
 	dir      string
 	logStore string
 	binary   string // runs the daemons and commands started from now on
+
+	agentBlocks string // further blocks of the agent's configuration
 }
 
 var logStores = []string{"bbolt", "raft-wal"}
@@ -81,11 +83,15 @@ func (c *cluster) start(daemon string) (kill func()) {
 	if testenv.IsFirstRelease(c.binary) {
 		socket = "" // 0.1.0 has neither the key nor the socket
 	}
-	writeFile(c.t, c.dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(c.dir, "agent"), c.address(), socket))
+	writeFile(c.t, c.dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(c.dir, "agent"), c.address(), socket)+c.agentBlocks)
+	return c.startWith(daemon, daemon+".hcl")
+}
+
+func (c *cluster) startWith(daemon, config string) (kill func()) {
 	log, err := os.CreateTemp(c.dir, daemon+"-*.log")
 	check(c.t, err)
 	defer log.Close()
-	command := c.command(c.t.Context(), daemon, "--config", daemon+".hcl")
+	command := c.command(c.t.Context(), daemon, "--config", config)
 	command.Stderr = log
 	check(c.t, command.Start())
 	kill = sync.OnceFunc(func() {

@@ -40,12 +40,19 @@ func record(t *testing.T, release testenv.Version, logStore, archive string) {
 	db := postgrestest.New(t)
 	c := newCluster(t, release.Binary(t), logStore)
 	check(t, os.Symlink(c.binary, filepath.Join(c.dir, "rowel")))
+	if release.Level >= 6 {
+		c.binary = filepath.Join(c.dir, "rowel") // a job stores its command line
+	}
 	c.rowel("tls", "init", "rowel") // tokens require TLS; the keys are not packed
 	c.rowel("tls", "issue", "controller", "ctl-1")
 	c.configure("1s", archiveBlock(db)+fixtureTLS+c.exportBlock(release))
 	killController, killAgent := c.start("controller"), c.start("agent")
 	c.await("n1", "nodes")
-	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", fixtureSpec))
+	spec := fixtureSpec
+	if release.Level >= 6 {
+		spec += level6Spec
+	}
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec))
 	c.rowel("token", "create", "grafana", "--role=viewer")
 	c.recordPolicy(release)
 
@@ -67,13 +74,30 @@ func record(t *testing.T, release testenv.Version, logStore, archive string) {
 		c.rowel("node", "resume", "n1")
 	}
 	c.await("COMPLETED", strings.Fields(steps+" --archive")...)
+	archived := []string{"history --archive --jobs " + f.Finished}
+	if release.Level >= 6 {
+		jobs := c.recordHistory(&f, db)
+		reads = append(reads, "history --steps --jobs "+jobs, "reservation show")
+		archived = append(archived, "history --archive --steps --jobs "+jobs)
+	}
 	c.await(`^$`, "squeue", "--noheader", "--states=all")
 	_, _ = c.try("plugin", "remove", "strict-c@1.0.0")
 	c.await("deactivate it first", "audit", "--json") // a stored error text
 
 	f.Held = c.submit("echo element $SLURM_ARRAY_TASK_ID", "--hold", "--array=1-2", "--qos=short", "--licenses=matlab")
+	if release.Level >= 6 {
+		f.HeldComponents = c.submit("true", "--hold", ":", "--partition=second", "--cpus-per-task=2")
+		reads = append(reads, "job show "+f.HeldComponents)
+	}
+	// A snapshot adds two copies of the budget's module, so one fixture has the budget there and the other only in the log.
+	if release.Level >= 6 && logStore == logStores[0] {
+		c.recordBudget(release)
+	}
 	c.rowel("snapshot", "save", "backup.snap")
 	c.await("SnapshotService.Save", "audit", "--json")
+	if release.Level >= 6 && logStore != logStores[0] {
+		c.recordBudget(release)
+	}
 	inLog := c.submit("true", "--hold", "--dependency=afterok:"+f.Held, "--time=5", "--mem=10M")
 	lock := writeFile(t, c.dir, "lock", "")
 	running := c.submit(`./rowel run --job-name=late sh -c 'echo started; while test -e lock; do sleep 0.2; done'; exit 4`)
@@ -81,15 +105,14 @@ func record(t *testing.T, release testenv.Version, logStore, archive string) {
 
 	f.Spec = c.rowel("export")
 	f.Live = c.readJSON(append(reads, "job show "+f.Held, "job show "+inLog, "job show "+running))
-	f.Archived = c.readJSON([]string{"history --archive --jobs " + f.Finished})
+	f.Archived = c.readJSON(archived)
 	killAgent()
 	killController()
 	check(t, os.Remove(lock))
 	f.Unreported = awaitResult(t, spool.At(c.spoolDir()), running)
 	f.Store = c.readJSON([]string{"raft inspect controller", "snapshot inspect backup.snap"})
 
-	dump := run(t, c.dir, testenv.Program(t, "pg_dump", "postgresql"), "--inserts", "--no-owner", db.DSN())
-	writeFile(t, c.dir, "archive.sql", regexp.MustCompile(`(?m)^(\\|SET ).*\n`).ReplaceAllString(dump, "")) // these depend on its version
+	c.dump(db, "archive.sql")
 	text, err := json.MarshalIndent(f, "", "  ")
 	check(t, err)
 	writeFile(t, c.dir, "fixture.json", string(text))
@@ -97,8 +120,20 @@ func record(t *testing.T, release testenv.Version, logStore, archive string) {
 	if release.Level >= 5 {
 		files = append(files, "export.wasm", "export.bin")
 	}
-	pack := []string{"tar", "--sparse", "--exclude=links/key", "--exclude=links/port", "--exclude=controller/cache", "-czf", archive}
+	if release.Level >= 6 {
+		files = append(files, "archive-3.sql")
+	}
+	pack := []string{
+		"tar", "--sparse", "--exclude=links/key", "--exclude=links/port", "--exclude=controller/cache", "--exclude=commands",
+		"-czf", archive,
+	}
 	run(t, c.dir, append(pack, files...)...)
+}
+
+// dump writes the PostgreSQL archive to a file, without the lines that depend on the server's version.
+func (c *cluster) dump(db *postgrestest.Server, file string) {
+	dump := run(c.t, c.dir, testenv.Program(c.t, "pg_dump", "postgresql"), "--inserts", "--no-owner", db.DSN())
+	writeFile(c.t, c.dir, file, regexp.MustCompile(`(?m)^(\\|SET ).*\n`).ReplaceAllString(dump, ""))
 }
 
 // exportBlock defines a command that fails until the file "exported" exists.

@@ -23,14 +23,16 @@ import (
 //	backup.snap   from rowel snapshot save
 //	policy.wasm   the active policy, and its calls in cycles.bin
 //	export.wasm   from 0.3.0: the active automation, and its calls in export.bin
-//	archive.sql   a dump of the PostgreSQL archive
+//	archive.sql   a dump of the PostgreSQL archive; from 0.4.0 with imported jobs, which is schema 4
+//	archive-3.sql from 0.4.0: a dump from before the import, with a heterogeneous job, which is schema 3
 type fixture struct {
-	Finished, Spooled, Held string // job IDs
-	Unexported              string // a finished job whose export has not succeeded yet
-	Unreported              spool.Attempt
-	Spec                    string         // from rowel export
-	Store, Live             map[string]any // the release's JSON output by command line, without and with a controller
-	Archived                map[string]any // the same with the archive
+	Finished, Spooled, Held    string // job IDs
+	Unexported                 string // a finished job whose export has not succeeded yet
+	Components, HeldComponents string // the leaders of a finished and a held heterogeneous job
+	Unreported                 spool.Attempt
+	Spec                       string         // from rowel export
+	Store, Live                map[string]any // the release's JSON output by command line, without and with a controller
+	Archived                   map[string]any // the same with the archive
 }
 
 // TestFixtures starts this version on the files that each release wrote. With -update it records those of a new
@@ -50,7 +52,10 @@ func TestFixtures(t *testing.T) {
 				}
 				testFixture(t, release, logStore, archive)
 				if logStore == logStores[0] {
-					t.Run("PostgreSQL", func(t *testing.T) { testArchive(t, logStore, archive) })
+					t.Run("PostgreSQL", func(t *testing.T) { testArchive(t, logStore, archive, "archive.sql") })
+				}
+				if logStore == logStores[0] && release.Level >= 6 {
+					t.Run("PostgreSQL schema 3", func(t *testing.T) { testArchive(t, logStore, archive, "archive-3.sql") })
 				}
 			})
 		}
@@ -119,16 +124,23 @@ func testFixture(t *testing.T, release testenv.Version, logStore, archive string
 		c.await(`(?m)^n1\|fan$`, "sacctmgr", "-P", "show", "event", "start=2026-01-01", "format=nodename,reason")
 	}
 
+	queue := f.Held + `_\[1-2\] PENDING\n`
+	if release.Level >= 6 {
+		c.testLevel6(f)
+		c.rowel("cancel", f.HeldComponents)
+		queue += f.HeldComponents + `\+0 PENDING\n` + f.HeldComponents + `\+1 PENDING\n`
+	}
+
 	c.rowel("cancel", f.Held)
 	c.rowel("snapshot", "restore", "backup.snap")
-	c.await(`^`+f.Held+`_\[1-2\] PENDING\n$`, "squeue", "--noheader", "--format=%i %T")
+	c.await("^"+queue+"$", "squeue", "--noheader", "--sort=i", "--format=%i %T")
 }
 
 // testArchive reads the release's PostgreSQL archive, and adds a job with a step to it.
-func testArchive(t *testing.T, logStore, archive string) {
+func testArchive(t *testing.T, logStore, archive, file string) {
 	db := postgrestest.New(t)
 	c, f := unpack(t, logStore, archive)
-	dump, err := os.ReadFile(filepath.Join(c.dir, "archive.sql"))
+	dump, err := os.ReadFile(filepath.Join(c.dir, file))
 	check(t, err)
 	var connection *pgx.Conn
 	for deadline := time.Now().Add(time.Minute); connection == nil; time.Sleep(50 * time.Millisecond) {
@@ -138,15 +150,44 @@ func testArchive(t *testing.T, logStore, archive string) {
 	}
 	_, err = connection.Exec(t.Context(), string(dump))
 	check(t, err)
-	check(t, connection.Close(t.Context()))
+	defer connection.Close(t.Context())
+	released := archivedRows(t, connection)
 
 	c.configure("1h", archiveBlock(db))
 	c.start("controller")
 	c.await("COMPLETED", "history", "--archive", "--jobs", f.Finished)
+	if f.Components != "" {
+		c.awaitImported("--archive") // schema 3 gains them
+	}
 	c.prints(f.Archived)
 	c.start("agent")
 	job := c.submit(c.binary+" run --job-name=new true", "--wait")
 	c.await(`(?m)^`+job+`\.0\|new$`, "sacct", "--archive", "-P", "--jobs", job, "--format=jobid,jobname")
+
+	for table, rows := range released {
+		for _, row := range rows { // a row may gain columns
+			var copies int
+			check(t, connection.QueryRow(t.Context(), "SELECT count(*) FROM public."+table+" t WHERE to_jsonb(t) @> $1::jsonb", row).Scan(&copies))
+			if copies != 1 {
+				t.Errorf("%s has %d copies of %s", table, copies, row)
+			}
+		}
+	}
+}
+
+// archivedRows returns the rows of the archive as JSON, by table.
+func archivedRows(t *testing.T, connection *pgx.Conn) map[string][]string {
+	column := func(query string) []string {
+		rows, _ := connection.Query(t.Context(), query) // CollectRows returns the error
+		values, err := pgx.CollectRows(rows, pgx.RowTo[string])
+		check(t, err)
+		return values
+	}
+	tables := map[string][]string{}
+	for _, table := range column(`SELECT tablename::text FROM pg_tables WHERE tablename ~ '^rowel_(jobs|steps|components|imports)$'`) {
+		tables[table] = column("SELECT to_jsonb(t)::text FROM public." + table + " t")
+	}
+	return tables
 }
 
 func archiveBlock(db *postgrestest.Server) string {

@@ -21,6 +21,7 @@ func Releases() []Version {
 		{"0.1.0", Release, 3},
 		{"0.2.0", "652c449b85086a505edf1d252088f79c00b2072c", 4},
 		{"0.3.0", "e92d4ba42cb5ed01a004f513e40d33cb7ec146b3", 5},
+		{"0.4.0", "d0dd5938bf6cbf3c3f2c36b0760fb884247a431a", 6},
 	}
 }
 

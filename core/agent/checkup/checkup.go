@@ -50,7 +50,7 @@ type Config struct {
 // pace is every duration that is nobody's business but this package's and its tests'.
 type pace struct {
 	spread time.Duration // over which agents that learn of a check at the same time fetch it
-	retry  time.Duration // after a check could not be started
+	retry  time.Duration // after a check could not be started; it doubles, up to ten times this
 	again  time.Duration // between two answers of a check that has the node to itself
 }
 

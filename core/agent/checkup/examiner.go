@@ -61,14 +61,14 @@ func (e *examiner) run(ctx context.Context, order Order) {
 			_ = guest.Close(context.WithoutCancel(ctx)) // nobody calls it any more
 		}
 	}()
-	for {
+	for retry := e.pace.retry; ; retry = min(2*retry, 10*e.pace.retry) {
 		if guest == nil {
 			guest = e.start(ctx, &order)
 		}
 		if guest != nil && (order.Routine.When != core.CheckIdle || order.Claim != 0) {
 			e.ask(ctx, guest, &order)
 		}
-		due := time.NewTimer(e.pause(guest != nil, &order))
+		due := time.NewTimer(e.pause(guest != nil, retry, &order))
 		select {
 		case next := <-e.orders:
 			if guest != nil && next.ResetIndex != order.ResetIndex {
@@ -85,10 +85,10 @@ func (e *examiner) run(ctx context.Context, order Order) {
 }
 
 // pause returns how long to wait for the next answer.
-func (e *examiner) pause(started bool, order *Order) time.Duration {
+func (e *examiner) pause(started bool, retry time.Duration, order *Order) time.Duration {
 	switch {
 	case !started:
-		return e.pace.retry/2 + rand.N(e.pace.retry)
+		return retry/2 + rand.N(retry)
 	case order.Claim != 0:
 		return e.pace.again
 	}

@@ -36,10 +36,11 @@ func NewHold(way Way, job *core.Job, name string) *Hold {
 	return h
 }
 
-// Ready waits until every node can run tasks, and returns an error if one cannot. Keep must be running.
+// Ready waits until every node has answered, and returns an error if one cannot run tasks. Keep must be running.
+// A faulty node answers only after the leader has decided on a requeue, whereas the other nodes may refuse before that.
 func (h *Hold) Ready(ctx context.Context) error {
 	for _, l := range h.links {
-		if len(h.refused) == 0 && !l.AwaitFlushed(ctx.Done()) {
+		if !l.AwaitFlushed(ctx.Done()) {
 			return context.Cause(ctx)
 		}
 	}

@@ -19,12 +19,15 @@ type TokenRequest struct {
 	Life    time.Duration // 0 means the default for the role
 
 	Reusable bool // each agent that a join token covers can enrol repeatedly
+
+	// ActsFor is core.ActsForSelf if empty. Below feature level 7 the new token may have more: see its ActsFor.
+	ActsFor string
 }
 
 // CreateToken creates a token and returns its secret, which cannot be retrieved later.
 func (c *Client) CreateToken(ctx context.Context, t TokenRequest) (token core.Token, secret string, err error) {
 	request := &wire.CreateTokenRequest{Role: t.Role, Name: t.Name, Most: t.Most, Comment: t.Comment, LifeSeconds: uint64(max(t.Life, 0) / time.Second)}
-	request.Reusable = t.Reusable
+	request.Reusable, request.ActsFor = t.Reusable, t.ActsFor
 	err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
 		response, err := message(e.Access().CreateToken(ctx, connect.NewRequest(request)))
 		if err != nil {

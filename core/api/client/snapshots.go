@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"io"
 
@@ -70,11 +71,62 @@ func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o Restore
 		if err != nil {
 			return err
 		}
-		restored = core.Restored{
-			Jobs: response.GetJobs(), NextJob: core.JobID(response.GetNextJob()), Stopped: response.GetStopped(),
-			TokensDropped: response.GetTokensDropped(), DroppedWork: response.GetDroppedWork(),
-		}
+		restored = toRestored(response)
 		return nil
 	})
 	return restored, err
+}
+
+func toRestored(m *wire.RestoreSnapshotResponse) core.Restored {
+	return core.Restored{
+		Jobs: m.GetJobs(), NextJob: core.JobID(m.GetNextJob()), Stopped: m.GetStopped(),
+		TokensDropped: m.GetTokensDropped(), DroppedWork: m.GetDroppedWork(),
+	}
+}
+
+// RestorePreview is what a restore would do.
+type RestorePreview struct {
+	core.Restored
+	Effects []core.RestoreEffect
+	Omitted uint64 // further effects
+}
+
+// PreviewRestore returns what [Client.RestoreSnapshot] would do or refuse, and changes nothing.
+func (c *Client) PreviewRestore(ctx context.Context, snapshot []byte, o RestoreOptions) (preview RestorePreview, err error) {
+	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
+		m, err := rpc.PreviewUpload.Send(e.Backups().Preview(ctx), header, snapshot, nil)
+		preview = RestorePreview{Restored: toRestored(m.GetRestored()), Omitted: m.GetOmitted()}
+		for _, e := range m.GetEffects() {
+			preview.Effects = append(preview.Effects, core.RestoreEffect{Effect: e.GetEffect(), Job: e.GetJob(), User: e.GetUser(), Name: e.GetName()})
+		}
+		return needsBackups(err)
+	})
+	return preview, err
+}
+
+// SaveHistory downloads the job history that belongs to the snapshot with a log index, in batches for
+// [Client.ImportHistory]. It passes them to the function that begin returns. A retry calls begin again.
+func (c *Client) SaveHistory(ctx context.Context, index uint64, stale bool, begin func() (func(*wire.ImportBatch) error, error)) error {
+	return call(ctx, c, func(ctx context.Context, e *endpoint) error {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		from, err := e.Backups().History(ctx, connect.NewRequest(&wire.BackupHistoryRequest{Index: index, Stale: stale}))
+		if err != nil {
+			return err
+		}
+		defer from.Close()
+		write, err := begin()
+		for err == nil && from.Receive() {
+			err = write(from.Msg())
+		}
+		return cmp.Or(err, needsBackups(from.Err()))
+	})
+}
+
+func needsBackups(err error) error {
+	if connect.CodeOf(err) == connect.CodeUnimplemented {
+		return core.Errorf(core.Conflict, "this controller can neither back up the job history nor preview a restore: upgrade it")
+	}
+	return err
 }

@@ -55,6 +55,16 @@ func (c *Client) SpecLevel(ctx context.Context) (level uint32, err error) {
 	return level, err
 }
 
+// Preserves reports whether the cluster applies [core.ClusterSpec.PreserveStrictDefaults] to every specification.
+func (c *Client) Preserves(ctx context.Context) (preserves bool, err error) {
+	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
+		response, err := message(e.Spec().Get(ctx, connect.NewRequest(&wire.GetSpecRequest{OnlySlurm: true})))
+		preserves = response.GetPreserves()
+		return err
+	})
+	return preserves, err
+}
+
 // maxEditAttempts bounds how often an edit starts again because another came first.
 const maxEditAttempts = 100
 

@@ -1,4 +1,5 @@
 oidc {
   issuer     = "http://login.example.org"
   user_claim = ""
+  required_claim = "hd = example.org"
 }

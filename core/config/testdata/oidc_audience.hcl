@@ -1,3 +1,4 @@
 oidc {
   audience = "rowel"
+  required_claim = "hd=example.org"
 }

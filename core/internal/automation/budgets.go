@@ -92,7 +92,7 @@ func (d *dueBudgets) list(view *state.View, slot string, now time.Time) (list []
 // reservedBy returns what a running job counts for in a budget. One that has reserved nothing counts for its past.
 func reservedBy(rules *cluster.Rules, job *core.Job, a *core.Allowance, now time.Time) int64 {
 	if a.Resource == core.ResourceWall || job.Spec.TimeLimit == core.Unlimited {
-		minutes := int64(job.Elapsed(now) / time.Minute)
+		minutes := int64(job.Accounted(now) / time.Minute)
 		return int64(plugindata.Charge(rules, job).Resources[a.Resource] * float64(60*minutes))
 	}
 	held := cluster.Held(job.Spec, job.Placements)

@@ -38,7 +38,7 @@ func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.Jo
 		State: job.State.String(), Message: job.Message, ExitCode: job.ExitCode, Signal: job.Signal,
 		CPUs: size.CPUs, MemoryMiB: size.MemoryMiB, GPUs: uint64(size.Gres.Count("gpu")), Billing: billing / 1000,
 		Shards:      uint64(size.Gres.Count(core.GresShard)),
-		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(job.Elapsed(now) / time.Second),
+		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(job.Accounted(now) / time.Second),
 		Submitted: millis(job.SubmittedAt), Start: millis(job.StartedAt), End: millis(job.EndedAt),
 		Reason: string(job.Reason), Held: job.Held != core.NotHeld, Interactive: job.Interactive && spec.On().HetOffset == 0,
 		HetLeader: uint64(job.HetLeader()),
@@ -132,7 +132,8 @@ func (r *Runner) powerSince(node *core.Node, pending bool, now time.Time) int64 
 	if pending && (id != node.Power.Call || state == core.PoweringDown) {
 		return now.UnixMilli()
 	}
-	return max(since, millis(began), millis(r.idle.began)) // only a leader can complete a step
+	since = max(since, millis(began), millis(r.idle.began)) // only a leader can complete a step
+	return r.startOf(node.Name, powerStep{state, id, since}, now)
 }
 
 // idleTimes knows when each node last had a job. That changes too often for the log, so a new runner counts from its

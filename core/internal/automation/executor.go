@@ -44,6 +44,9 @@ type Executor struct {
 	Proposer Proposer
 	Logger   hclog.Logger
 
+	// Stopped returns the automations that are known not to run. They hold no job's end. It may be nil.
+	Stopped func() map[string]bool
+
 	mu       sync.Mutex
 	runs     map[string]*run   // guarded by mu, like their fields; by ID
 	began    map[string]start  // guarded by mu; by node
@@ -157,13 +160,14 @@ func (x *Executor) step(view *state.View, launch func(*run)) (commands []core.Co
 	var finish core.FinishCalls
 	split := core.ControlRuns{Verb: core.SplitRuns}
 	var ready []*run
+	stopped := sync.OnceValue(x.Stopped)
 	for _, r := range listed {
 		switch {
 		case r.cancel != nil:
 		case r.outcome != nil:
 			finish.Outcomes = append(finish.Outcomes, *r.outcome)
 		case r.call.Command == core.EndCommand:
-			if !now.Before(r.due) {
+			if !now.Before(r.due) || x.Stopped != nil && stopped()[r.call.Slot] {
 				finish.Outcomes = append(finish.Outcomes, core.CommandOutcome{ID: r.call.ID})
 			}
 		case r.shouldSplit() && failing[r.call.Slot] < maxSplit:

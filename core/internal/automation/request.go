@@ -142,12 +142,13 @@ func (r *Runner) eventOf(
 	if ends && job != nil && (r.reads(abi.InputNodes) || r.reads(abi.InputNodeEvents)) {
 		r.idle.note(job, batch.At)
 	}
+	general := e.Slot == "" || ends || e.Kind == core.EventUsageReset // a restore addresses these to one automation too
 	switch {
 	case e.Kind == core.EventLost:
 		return nil, false
-	case e.Kind == core.EventRestored, e.Slot != "" && e.Slot != r.Slot, e.Slot == "" && !r.reads(inputOf(e.Kind)):
+	case e.Kind == core.EventRestored, e.Slot != "" && e.Slot != r.Slot, general && !r.reads(inputOf(e.Kind)):
 		return nil, true
-	case e.Slot == "" && e.Job != 0 && job == nil:
+	case general && e.Job != 0 && job == nil:
 		return nil, batch.Index == view.Restored() // a restore has removed the job
 	case e.Kind == core.EventEnding && (job == nil || job.Attempt != e.Attempt || r.Shadow == nil && !job.EndHeld()):
 		return nil, true // its time is up, or another has decided

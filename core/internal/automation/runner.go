@@ -94,6 +94,8 @@ type Runner struct {
 	timerHeld bool       // the leader has not heard the nodes yet
 	missed    bool       // events are missing from the last request
 
+	futureSteps map[string]futureStep // by node
+
 	idle       idleTimes
 	budgets    dueBudgets
 	data       plugindata.Reader

@@ -2,6 +2,7 @@ package automation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -105,10 +106,12 @@ func (s *Supervisor) start(ctx context.Context, slot string, a core.Activation, 
 		Runs: s.Runs, BeginAdmission: s.BeginAdmission,
 	}
 	r.React = func(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
-		if guest.Open() { // until an operator resets it; its events are kept
+		answer, fault, err = s.React(ctx, guest, request)
+		var open *plugin.Fault
+		if errors.As(fault, &open) && open.Kind == plugin.FaultOpen { // its events are kept
 			return answer, nil, errSuspended
 		}
-		if answer, fault, err = s.React(ctx, guest, request); fault != nil {
+		if fault != nil {
 			s.Logger.Warn("automation failed, retrying", "plugin", a.Name, "plugin_version", a.Version, "error", fault)
 		}
 		return answer, fault, err
@@ -130,9 +133,13 @@ var errSuspended = core.Errorf(core.Conflict, "its circuit breaker is open")
 
 // drive steps a runner whenever the state changes or its time has come.
 func (s *Supervisor) drive(ctx context.Context, r *Runner) {
-	for {
-		changed, lost := s.View().Changed(), r.Lost
-		again, err := r.Step(ctx, s.Clock())
+	for before := s.Clock(); ; {
+		changed, lost, now := s.View().Changed(), r.Lost, s.Clock()
+		if clockStepped(before, now) {
+			r.restartDeadlines(now)
+		}
+		before = now
+		again, err := r.Step(ctx, now)
 		if err != nil && ctx.Err() == nil && core.KindOf(err) != core.Conflict {
 			s.Logger.Warn("actions not committed, retrying", "plugin", r.Activation.Name, "error", err)
 		}
@@ -141,7 +148,7 @@ func (s *Supervisor) drive(ctx context.Context, r *Runner) {
 		}
 		var due <-chan time.Time
 		if !again.IsZero() {
-			due = time.After(again.Sub(s.Clock()))
+			due = time.After(min(again.Sub(now), again.Sub(s.Clock()))) // the clock may have been set back meanwhile
 		}
 		if !retry.Sleep(ctx, pace) {
 			return

@@ -77,6 +77,10 @@ func TestHeldEndIsBounded(t *testing.T) {
 		"operator skips": {silent: true, release: func(s *site, m *machine, _ core.JobID) {
 			s.must(core.ControlRuns{Verb: core.SkipRuns, IDs: m.inState(core.RunWaiting)})
 		}},
+		"not running": {silent: true, release: func(_ *site, m *machine, _ core.JobID) {
+			m.Stopped = func() map[string]bool { return map[string]bool{"test": true} }
+			m.pass(0)
+		}},
 		"deactivated": {silent: true, release: func(s *site, _ *machine, _ core.JobID) { s.must(core.DeactivatePlugin{Name: "test"}) }},
 		"node lost":   {silent: true, release: func(s *site, _ *machine, _ core.JobID) { s.lose("n0") }},
 	} {

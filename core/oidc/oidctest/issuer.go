@@ -4,6 +4,7 @@ package oidctest
 import (
 	"crypto/rand"
 	"crypto/rsa"
+	"encoding/base64"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -25,6 +26,8 @@ type Issuer struct {
 	Key   *rsa.PrivateKey
 	Asked atomic.Int32 // for its keys
 	Down  atomic.Bool
+	// Minimal leaves ann's name out of the ID tokens of a sign-in, so that only UserInfo has it.
+	Minimal atomic.Bool
 
 	t    testing.TB
 	used *sync.Map // refresh tokens
@@ -41,7 +44,7 @@ func New(t testing.TB) *Issuer {
 	answers := map[string]func() any{
 		"/.well-known/openid-configuration": func() any {
 			return map[string]any{
-				"authorization_endpoint": i.URL + "/authorize", "token_endpoint": i.URL + "/token",
+				"authorization_endpoint": i.URL + "/authorize", "token_endpoint": i.URL + "/token", "userinfo_endpoint": i.URL + "/userinfo",
 				"issuer": i.URL, "jwks_uri": i.URL + "/keys", "id_token_signing_alg_values_supported": []string{"RS256"},
 			}
 		},
@@ -98,27 +101,45 @@ func (i *Issuer) Forge(key any, algorithm jose.SignatureAlgorithm, changed map[s
 	return token
 }
 
+// AccessToken returns a token for which UserInfo answers with ann's claims, some of them changed.
+func (i *Issuer) AccessToken(changed map[string]any) string {
+	claims := map[string]any{"sub": "4711", "preferred_username": "ann"}
+	maps.Copy(claims, changed)
+	text, _ := json.Marshal(claims) // a test's values are plain
+	return "a.b." + base64.RawURLEncoding.EncodeToString(text)
+}
+
 // serveSignIn signs ann in by the authorization code flow with PKCE. Her token is larger than one cookie. With the
 // scope offline_access, she also gets a refresh token. Any that begins with "refresh" is accepted, once.
 func (i *Issuer) serveSignIn(w http.ResponseWriter, r *http.Request) bool {
 	challenge, rest, _ := strings.Cut(r.FormValue("code"), " ")
 	nonce, scopes, _ := strings.Cut(rest, " ")
 	w.Header().Set("Content-Type", "application/json")
+	claims := map[string]any{}
+	if i.Minimal.Load() {
+		claims["preferred_username"] = nil
+	}
 	switch {
+	case r.URL.Path == "/userinfo":
+		info, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer a.b."))
+		if err != nil {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		_, _ = w.Write(info)
 	case r.URL.Path == "/authorize":
 		code := r.FormValue("code_challenge") + " " + r.FormValue("nonce") + " " + r.FormValue("scope")
 		answer := url.Values{"state": {r.FormValue("state")}, "code": {code}}
 		http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+answer.Encode(), http.StatusFound)
 	case r.URL.Path == "/token" && challenge == oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")):
-		token := i.Token(map[string]any{"nonce": nonce, "groups": strings.Repeat("g", 4096)})
-		answer := map[string]string{"access_token": "unused", "id_token": token}
+		claims["nonce"], claims["groups"] = nonce, strings.Repeat("g", 4096)
+		answer := map[string]string{"access_token": i.AccessToken(nil), "id_token": i.Token(claims)}
 		if strings.Contains(scopes, "offline_access") {
 			answer["refresh_token"] = "refresh-" + nonce
 		}
 		_ = json.NewEncoder(w).Encode(answer)
 	case r.URL.Path == "/token" && r.FormValue("grant_type") == "refresh_token":
 		refresh := r.FormValue("refresh_token")
-		answer := map[string]string{"access_token": "unused", "id_token": i.Token(nil), "refresh_token": refresh + "+"}
+		answer := map[string]string{"access_token": i.AccessToken(nil), "id_token": i.Token(claims), "refresh_token": refresh + "+"}
 		if _, used := i.used.LoadOrStore(refresh, true); used || !strings.HasPrefix(refresh, "refresh") {
 			answer = map[string]string{"error": "invalid_grant"}
 			w.WriteHeader(http.StatusBadRequest)

@@ -25,6 +25,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// SnapshotServiceName is the fully-qualified name of the SnapshotService service.
 	SnapshotServiceName = "rowel.v1.SnapshotService"
+	// BackupServiceName is the fully-qualified name of the BackupService service.
+	BackupServiceName = "rowel.v1.BackupService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -39,6 +41,10 @@ const (
 	SnapshotServiceSaveProcedure = "/rowel.v1.SnapshotService/Save"
 	// SnapshotServiceRestoreProcedure is the fully-qualified name of the SnapshotService's Restore RPC.
 	SnapshotServiceRestoreProcedure = "/rowel.v1.SnapshotService/Restore"
+	// BackupServiceHistoryProcedure is the fully-qualified name of the BackupService's History RPC.
+	BackupServiceHistoryProcedure = "/rowel.v1.BackupService/History"
+	// BackupServicePreviewProcedure is the fully-qualified name of the BackupService's Preview RPC.
+	BackupServicePreviewProcedure = "/rowel.v1.BackupService/Preview"
 )
 
 // SnapshotServiceClient is a client for the rowel.v1.SnapshotService service.
@@ -143,4 +149,106 @@ func (UnimplementedSnapshotServiceHandler) Save(context.Context, *connect.Reques
 
 func (UnimplementedSnapshotServiceHandler) Restore(context.Context, *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.RestoreSnapshotResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SnapshotService.Restore is not implemented"))
+}
+
+// BackupServiceClient is a client for the rowel.v1.BackupService service.
+type BackupServiceClient interface {
+	// History streams the leader's job history as it was at a log index, with steps, stored scripts and imported jobs;
+	// with stale, this controller's. HistoryService.Import takes each message back.
+	History(context.Context, *connect.Request[wire.BackupHistoryRequest]) (*connect.ServerStreamForClient[wire.ImportBatch], error)
+	// Preview takes what SnapshotService.Restore does, and says what that would do. It changes nothing.
+	Preview(context.Context) *connect.ClientStreamForClient[wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse]
+}
+
+// NewBackupServiceClient constructs a client for the rowel.v1.BackupService service. By default, it
+// uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewBackupServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BackupServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	backupServiceMethods := wire.File_core_wire_snapshot_proto.Services().ByName("BackupService").Methods()
+	return &backupServiceClient{
+		history: connect.NewClient[wire.BackupHistoryRequest, wire.ImportBatch](
+			httpClient,
+			baseURL+BackupServiceHistoryProcedure,
+			connect.WithSchema(backupServiceMethods.ByName("History")),
+			connect.WithClientOptions(opts...),
+		),
+		preview: connect.NewClient[wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse](
+			httpClient,
+			baseURL+BackupServicePreviewProcedure,
+			connect.WithSchema(backupServiceMethods.ByName("Preview")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// backupServiceClient implements BackupServiceClient.
+type backupServiceClient struct {
+	history *connect.Client[wire.BackupHistoryRequest, wire.ImportBatch]
+	preview *connect.Client[wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse]
+}
+
+// History calls rowel.v1.BackupService.History.
+func (c *backupServiceClient) History(ctx context.Context, req *connect.Request[wire.BackupHistoryRequest]) (*connect.ServerStreamForClient[wire.ImportBatch], error) {
+	return c.history.CallServerStream(ctx, req)
+}
+
+// Preview calls rowel.v1.BackupService.Preview.
+func (c *backupServiceClient) Preview(ctx context.Context) *connect.ClientStreamForClient[wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse] {
+	return c.preview.CallClientStream(ctx)
+}
+
+// BackupServiceHandler is an implementation of the rowel.v1.BackupService service.
+type BackupServiceHandler interface {
+	// History streams the leader's job history as it was at a log index, with steps, stored scripts and imported jobs;
+	// with stale, this controller's. HistoryService.Import takes each message back.
+	History(context.Context, *connect.Request[wire.BackupHistoryRequest], *connect.ServerStream[wire.ImportBatch]) error
+	// Preview takes what SnapshotService.Restore does, and says what that would do. It changes nothing.
+	Preview(context.Context, *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.PreviewRestoreResponse], error)
+}
+
+// NewBackupServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewBackupServiceHandler(svc BackupServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	backupServiceMethods := wire.File_core_wire_snapshot_proto.Services().ByName("BackupService").Methods()
+	backupServiceHistoryHandler := connect.NewServerStreamHandler(
+		BackupServiceHistoryProcedure,
+		svc.History,
+		connect.WithSchema(backupServiceMethods.ByName("History")),
+		connect.WithHandlerOptions(opts...),
+	)
+	backupServicePreviewHandler := connect.NewClientStreamHandler(
+		BackupServicePreviewProcedure,
+		svc.Preview,
+		connect.WithSchema(backupServiceMethods.ByName("Preview")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.BackupService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case BackupServiceHistoryProcedure:
+			backupServiceHistoryHandler.ServeHTTP(w, r)
+		case BackupServicePreviewProcedure:
+			backupServicePreviewHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedBackupServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedBackupServiceHandler struct{}
+
+func (UnimplementedBackupServiceHandler) History(context.Context, *connect.Request[wire.BackupHistoryRequest], *connect.ServerStream[wire.ImportBatch]) error {
+	return connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupService.History is not implemented"))
+}
+
+func (UnimplementedBackupServiceHandler) Preview(context.Context, *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.PreviewRestoreResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupService.Preview is not implemented"))
 }

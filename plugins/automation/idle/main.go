@@ -23,12 +23,13 @@ var settings struct {
 	cancel, gpusAlone     bool
 	outageJobs            int      // negative: from the number of jobs
 	cpu, gpu              float64  // percent of one
+	ofAllocation          bool     // cpu and gpu are percent of all that the job has instead
 	partitions, exempt    []string // no partitions: all
 }
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "idle", Version: "0.2.0", ConfigSchema: schema,
+		Name: "idle", Version: "0.3.0", ConfigSchema: schema,
 		Description: "Warns about jobs whose GPUs or CPUs stay idle, and then cancels them.",
 	},
 	Inputs: []string{abi.InputMeasured, abi.InputState}, Grants: []string{"action:notify", "action:cancel"},
@@ -44,6 +45,7 @@ func configure(v json.Value) error {
 	s.interval, s.cancel = 1000*v.Get("interval_seconds").Int(60), v.Get("cancel").Bool(true)
 	s.warn, s.grace = 1000*v.Get("warn_seconds").Int(1800), 1000*v.Get("grace_seconds").Int(1800)
 	s.cpu, s.gpu = v.Get("cpu_percent").Float(1), v.Get("gpu_percent").Float(5)
+	s.ofAllocation = v.Get("percent_of").Text("") == "allocation"
 	s.partitions, s.exempt = v.Get("partitions").Texts(), v.Get("exempt_users").Texts()
 	s.gpusAlone, s.outageJobs = v.Get("gpus_alone").Bool(true), int(v.Get("outage_jobs").Int(-1))
 	return nil
@@ -132,7 +134,7 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 	answer.Do(abi.Action{Kind: abi.ActionWarn, Reason: outageWarning(jobs, stalled)})
 }
 
-// measure compares a job's new measurement with the last. Usage is an amount, so a job's size does not matter.
+// measure compares a job's new measurement with the last. By default a job's size does not matter.
 func (w *watch) measure() {
 	percent, measured := w.Values["gpu_utilization"] // of its allocation
 	measured = measured && w.GPUs+w.Shards > 0
@@ -145,8 +147,12 @@ func (w *watch) measure() {
 		return
 	}
 	cpu := 100 * float64(w.cpu-last.cpu) / float64(w.at-last.at)
-	busyGPU := measured && percent*float64(max(w.GPUs, 1)) >= settings.gpu
-	if busyGPU || cpu >= settings.cpu && !(settings.gpusAlone && w.hasGPUs) {
+	leastCPU, leastGPU := settings.cpu, settings.gpu/float64(max(w.GPUs, 1))
+	if settings.ofAllocation {
+		leastCPU, leastGPU = settings.cpu*float64(w.CPUs), settings.gpu
+	}
+	busyGPU := measured && percent >= leastGPU
+	if busyGPU || cpu >= leastCPU && !(settings.gpusAlone && w.hasGPUs) {
 		w.worked = w.worked || busyGPU || cpu >= workingCPU
 		return
 	}

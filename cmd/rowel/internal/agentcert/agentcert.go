@@ -44,8 +44,7 @@ type Keeper struct {
 // Open reads the agent's credentials. If it has a join token and no valid certificate, it enrols first and retries
 // until that succeeds or ctx is done. Any other error is one of the configuration.
 func Open(ctx context.Context, c *config.Config, log hclog.Logger) (*Keeper, error) {
-	state := filepath.Join(c.Spool(), "tls")
-	k := &Keeper{config: c, log: log, files: pki.Files{CA: c.TLS.CA, Cert: c.TLS.Cert, Key: c.TLS.Key, State: state}}
+	k := &Keeper{config: c, log: log, files: configuredFiles(c)}
 	k.controllers = slices.DeleteFunc(slices.Clone(c.Agent.Controllers), func(address string) bool {
 		return strings.HasPrefix(address, "unix:") || strings.HasPrefix(address, "http://")
 	})
@@ -56,7 +55,7 @@ func Open(ctx context.Context, c *config.Config, log hclog.Logger) (*Keeper, err
 	if c.TLS.Cert != "" {
 		log.Warn("configured certificate is unusable, using the join token", "error", err)
 	}
-	k.files, k.enrols = pki.EnrolledFiles(c.TLS.CA, state), true
+	k.files, k.enrols = pki.EnrolledFiles(c.TLS.CA, k.files.State), true
 	if k.open() == nil {
 		return k, nil
 	}
@@ -64,6 +63,21 @@ func Open(ctx context.Context, c *config.Config, log hclog.Logger) (*Keeper, err
 		return nil, err
 	}
 	return k, k.open()
+}
+
+func configuredFiles(c *config.Config) pki.Files {
+	return pki.Files{CA: c.TLS.CA, Cert: c.TLS.Cert, Key: c.TLS.Key, State: filepath.Join(c.Spool(), "tls")}
+}
+
+// CheckFiles reads the certificate that Open would, or else the join token. It writes nothing.
+func CheckFiles(c *config.Config) (err error) {
+	if c.TLS.Enabled() {
+		_, err = pki.Open(configuredFiles(c), c.Cluster, c.Name, pki.Agent, pki.Controller)
+	}
+	if err != nil && c.TLS.JoinTokenFile != "" {
+		_, _, err = (&Keeper{config: c}).readToken()
+	}
+	return err
 }
 
 func (k *Keeper) open() (err error) {

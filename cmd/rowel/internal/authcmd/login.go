@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/oidc"
 )
 
 // Login returns the command "rowel login".
@@ -25,7 +27,8 @@ func Login() *cli.Command {
 		Description: command.Manual(`Verifies your credentials with a controller, and saves them in ROWEL_LOGIN or ~/.config/rowel/login.json. Later
 commands need no --address, and use TLS for every host:port. ADDRESSES is a comma-separated list of controllers.
 Without --cert, reads an API token from "rowel token create" on standard input, or with --ca an ID token from your
-site's OpenID Connect (OIDC) provider. No login is needed on a controller's own machine.`,
+site's OpenID Connect (OIDC) provider. If the ID token lacks a claim, add a space and the access token on the same
+line. No login is needed on a controller's own machine.`,
 			`rowel login ctl-1.example.org:6817
 			rowel login ctl-1.example.org:6817 --ca ca.pem < id-token
 			rowel login ctl-1.example.org:6817 --ca ca.pem --cert ann.pem --key ann.key`,
@@ -114,7 +117,8 @@ func readCredentials(c *cli.Context, l *remote.Login) (err error) {
 	}
 	l.CA = string(ca)
 	if given == 1 {
-		l.Token, err = readSecret(c, "ID token")
+		line, err := readSecret(c, "ID token")
+		l.Token = strings.Join(strings.Fields(line), oidc.TokenSeparator)
 		return err
 	}
 	if l.Cert, err = filepath.Abs(c.String("cert")); err == nil {

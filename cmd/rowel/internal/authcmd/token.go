@@ -37,13 +37,14 @@ type tokenOutput struct {
 	ExpiresAt *time.Time `json:"expires_at"` // time of expiry
 	Hosts     *string    `json:"hosts"`      // host list of a join token; null if it is for one name and one use
 	Reusable  bool       `json:"reusable"`   // each host can enrol repeatedly
+	ActsFor   *string    `json:"acts_for"`   // self, users or root: for whom an API token can act; null for a join token
 }
 
 func toTokenOutput(t core.Token) tokenOutput {
 	return tokenOutput{
 		ID: t.ID, Role: t.Role, Name: t.Name, Most: view.OrNull(t.Most), Comment: t.Comment, CreatedBy: t.CreatedBy,
 		CreatedAt: view.TimeOrNull(t.CreatedAt), ExpiresAt: view.TimeOrNull(t.ExpiresAt),
-		Hosts: view.OrNull(t.Hosts), Reusable: t.Reusable,
+		Hosts: view.OrNull(t.Hosts), Reusable: t.Reusable, ActsFor: view.OrNull(t.ActsFor),
 	}
 }
 
@@ -63,12 +64,14 @@ func tokenCreateCommand() *cli.Command {
 		Usage:     "create an API token",
 		ArgsUsage: "[USER]",
 		Description: command.Manual(`Creates an expiring API token for USER (default: you) and prints it once. "rowel login" stores it. Tokens for
-other users require the admin role.`,
+other users require the admin role. So does --acts-for, with which a portal's token acts for the user that a REST
+request names: see docs/rest-api.md.`,
 			`rowel token create
 			rowel token create grafana --role viewer --for 8760h --comment "dashboard"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "role", Usage: "`ROLE` highest role granted: viewer, user, operator or admin (default: the user's role)"},
+			&cli.StringFlag{Name: "acts-for", Usage: "`self|users|root` for whom the token can act; users excludes root, and makes user the default role (default: self)"},
 			&cli.DurationFlag{Name: "for", Usage: "`TIME` until the token expires, at most 8784h (default: 720h)"},
 			&cli.StringFlag{Name: "comment", Usage: "`TEXT` shown by token list (default: none)"},
 			command.JSONFlag(),
@@ -78,8 +81,9 @@ other users require the admin role.`,
 			if strings.Contains(c.Args().First(), ",") {
 				return command.UsageErrorf("%s: a token is for one user: create one for each", command.Name(c))
 			}
-			return createToken(c,
-				api.NewToken{Name: c.Args().First(), Most: c.String("role"), Comment: c.String("comment"), Life: c.Duration("for")})
+			return createToken(c, api.NewToken{
+				Name: c.Args().First(), Most: c.String("role"), Comment: c.String("comment"), Life: c.Duration("for"), ActsFor: c.String("acts-for"),
+			})
 		},
 	}
 }
@@ -131,6 +135,7 @@ func createToken(c *cli.Context, wanted api.NewToken) error {
 		if err != nil {
 			return err
 		}
+		remote.WarnOfTokenRight(c.App.ErrWriter, wanted.ActsFor, token)
 		if c.Bool("json") {
 			return view.WriteJSON(c.App.Writer, tokenCreateOutput{toTokenOutput(token), secret})
 		}
@@ -145,7 +150,7 @@ func tokenListCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "list",
 		Usage: "list your tokens, or all tokens as an admin",
-		Description: command.Manual("Lists API and join tokens, without their secrets.", "rowel token list",
+		Description: command.Manual("Lists API and join tokens, without their secrets. SUBJECT says if a token acts for users or for root.", "rowel token list",
 			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(0, 0),
@@ -165,6 +170,9 @@ func tokenListCommand() *cli.Command {
 				holder := token.Role + " " + token.Name
 				if token.Reusable {
 					holder += " (reusable)"
+				}
+				if token.ActsFor != "" && token.ActsFor != core.ActsForSelf {
+					holder += " (acts for " + token.ActsFor + ")"
 				}
 				t.Add(token.ID, holder, view.OrDash(out.Most), notation.Time(token.ExpiresAt),
 					token.CreatedBy, token.Comment)

@@ -3,14 +3,15 @@ package daemoncmd
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/controller"
 )
 
 // configCheckOutput is the JSON output of config check.
@@ -27,8 +28,8 @@ type configProblem struct {
 	Text   string `json:"text"`   // error message
 }
 
-// Config returns the command "rowel config".
-func Config() *cli.Command {
+// Config returns the command "rowel config". checkWeb reads the files of "rowel web".
+func Config(checkWeb func(*config.Config) error) *cli.Command {
 	return &cli.Command{
 		Name:     "config",
 		Category: command.CategoryDaemons,
@@ -38,30 +39,32 @@ func Config() *cli.Command {
 			Usage:     "validate a configuration file",
 			ArgsUsage: "FILE",
 			Description: command.Manual(`Parses the file as the daemons do, and prints every error with its line and
-column. Starts nothing.`,
+column. Starts nothing. With --role it also reads the certificates, keys and other files of that daemon. Run by
+root, it reads them as the user of the packaged unit, if that exists: rowel for a controller, rowel-web for web.`,
 				`rowel config check /etc/rowel/config.hcl
 				rowel config check --role controller config.hcl`,
-				"0 the file is valid", command.ExitUsage, "78 the file is invalid or unreadable"),
+				"0 the file is valid", command.ExitUsage, "78 the file, or one that it names, is invalid or unreadable"),
 			Flags: []cli.Flag{
 				&cli.StringFlag{
 					Name:  "role",
-					Usage: "`controller|agent` also check the requirements of this daemon (default: common checks only)",
+					Usage: "`controller|agent|web` also check the requirements and files of this daemon (default: common checks only)",
 				},
 				command.JSONFlag(),
 			},
 			Before: command.Args(1, 1),
-			Action: configCheck,
+			Action: func(c *cli.Context) error { return configCheck(c, checkWeb) },
 		}},
 	}
 }
 
-func configCheck(c *cli.Context) error {
+func configCheck(c *cli.Context, checkWeb func(*config.Config) error) error {
 	role := c.String("role")
-	if !slices.Contains([]string{"", "controller", "agent"}, role) {
-		return command.UsageErrorf("%s: invalid --role %.80q: use controller or agent", command.Name(c), role)
+	checkFiles := map[string]func(*config.Config) error{"controller": controller.CheckFiles, "agent": agentcert.CheckFiles, "web": checkWeb}[role]
+	if role != "" && checkFiles == nil {
+		return command.UsageErrorf("%s: invalid --role %.80q: use controller, agent or web", command.Name(c), role)
 	}
 	file := c.Args().First()
-	warnings, err := checkConfig(file, role)
+	warnings, err := checkConfig(file, role, checkFiles)
 	for _, warning := range warnings {
 		command.Warn(c.App.ErrWriter, "warning: "+warning)
 	}
@@ -80,17 +83,27 @@ func configCheck(c *cli.Context) error {
 	return nil
 }
 
-func checkConfig(file, role string) (warnings []string, err error) {
+func checkConfig(file, role string, checkFiles func(*config.Config) error) (warnings []string, err error) {
 	loaded, err := config.Load(file)
 	switch {
 	case err != nil:
 		return nil, err
 	case role == "controller":
-		return loaded.ControllerWarnings(), loaded.CheckController()
+		warnings, err = loaded.ControllerWarnings(), loaded.CheckController()
 	case role == "agent":
-		return nil, loaded.CheckAgent()
+		err = loaded.CheckAgent()
+	case role == "" && (loaded.TLS.Enabled() || loaded.Web.Cert != ""):
+		return append(loaded.ControllerWarnings(), "certificates and other files were not read: add --role"), nil
+	case role == "":
+		return loaded.ControllerWarnings(), nil
 	}
-	return loaded.ControllerWarnings(), nil
+	if err == nil {
+		err = asUnitUser(role, func() error {
+			warnings = append(warnings, accessWarnings(loaded, file, role)...)
+			return checkFiles(loaded)
+		})
+	}
+	return warnings, err
 }
 
 func toConfigCheckOutput(file string, err error) configCheckOutput {

@@ -167,7 +167,7 @@ func writeHistory(w io.Writer, records []view.Record, now time.Time, header bool
 			where = "None assigned"
 		}
 		t.Add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.String(),
-			fmt.Sprintf("%d:%d", j.ExitCode, j.Signal), notation.Duration(j.Elapsed(now)),
+			fmt.Sprintf("%d:%d", j.ExitCode, j.Signal), notation.Duration(j.Accounted(now)),
 			notation.Time(j.StartedAt), notation.Time(j.EndedAt), where)
 	}
 	return t.Write(w, header)

@@ -126,7 +126,7 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 	}
 	lines = append(lines,
 		fmt.Sprintf("ExitCode=%d:%d", j.ExitCode, j.Signal),
-		fmt.Sprintf("RunTime=%s TimeLimit=%s", notation.Duration(j.Elapsed(now)), notation.TimeLimit(s.TimeLimit)),
+		fmt.Sprintf("RunTime=%s TimeLimit=%s", notation.Duration(j.Accounted(now)), notation.TimeLimit(s.TimeLimit)),
 		fmt.Sprintf("SubmitTime=%s StartTime=%s EndTime=%s", notation.Time(j.SubmittedAt), notation.Time(j.StartedAt),
 			notation.Time(view.EndTime(j))),
 		fmt.Sprintf("NumNodes=%d NumTasks=%d CPUs/Task=%d %s", s.Nodes, s.Tasks, s.CPUsPerTask, requestedMemory(s)),

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -12,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/scripts"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
@@ -99,12 +101,19 @@ func activate(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) (*cor
 	if err != nil {
 		return nil, false, err
 	}
+	writtenFor := cmd.Plugin // the version whose meaning the configuration has
+	if old := predecessor(list, &cmd); old != nil && !c.IsSet("config") && !slices.Contains(cleared(c), "config") && !slices.Contains(cleared(c), "all") {
+		writtenFor = old.PluginRef
+	}
 	if err := resolveRef(c, client, list, &cmd); err != nil {
 		return nil, false, err
 	}
 	kept, err := keepSettings(c, list, &cmd)
 	if err != nil {
 		return nil, false, err
+	}
+	if at := slices.IndexFunc(list.Plugins, func(p *core.Plugin) bool { return p.Ref() == cmd.Plugin }); at >= 0 {
+		cmd.Config = shipped.KeepBehaviour(c.App.ErrWriter, list.Plugins[at].ConfigSchema, writtenFor, cmd.Config, shipped.KeysAdded)
 	}
 	if err := cmd.Routine.Validate(); err != nil {
 		return nil, false, command.UsageErrorf("%s: %w", command.Name(c), err)

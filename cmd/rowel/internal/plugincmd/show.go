@@ -136,8 +136,8 @@ func pluginListCommand() *cli.Command {
 		Name:  "list",
 		Usage: "list installed plugins and their status",
 		Description: command.Manual(`Lists every installed plugin version, where it is active, and its status: active;
-starting; open (its circuit breaker has tripped); failed (it cannot start, so its predecessor continues);
-standby (another plugin is in use).`,
+starting; open (its circuit breaker has tripped); failed (it cannot start, so its predecessor continues, or it is a
+health check that is not running on some nodes); standby (another plugin is in use).`,
 			`rowel plugin list
 			rowel plugin list --json`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.NoHeaderFlag(), command.JSONFlag()),

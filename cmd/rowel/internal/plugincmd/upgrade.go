@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -31,9 +32,9 @@ func pluginUpgradeCommand() *cli.Command {
 		Usage:     "replace shipped plugins of an earlier release",
 		ArgsUsage: "NAME...",
 		Description: command.Manual(`Installs the version that this rowel ships, and activates it with the same settings wherever an
-earlier release's version is active. The old version works until the new one has passed its test, and
-rowel plugin rollback brings it back. rowel status names the outdated plugins. If the cluster requires signatures,
-install the signed module first.`,
+earlier release's version is active. Where a default or a meaning has changed, it adds the keys that keep the old
+behaviour, and prints them. The old version works until the new one has passed its test, and rowel plugin rollback
+brings it back. rowel status names the outdated plugins. If the cluster requires signatures, install the signed module first.`,
 			"rowel plugin upgrade disk", command.ExitDone, command.ExitRefused, command.ExitUsage,
 			"65 the new version rejects the settings", command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
@@ -94,6 +95,7 @@ func upgrade(c *cli.Context, client *api.Client, name string, text *strings.Buil
 		if cmd.Plugin = ref; slot.Kind == core.PluginPolicy || slot.Name == core.ShadowSlot {
 			cmd.Partition = slot.Name
 		}
+		cmd.Config = shipped.KeepBehaviour(c.App.ErrWriter, plugin.ShippedOutline(name).ConfigSchema, old.PluginRef, cmd.Config, shipped.KeysAdded)
 		at, _, err := client.ActivatePlugin(c.Context, cmd)
 		if err != nil {
 			return nil, core.Errorf(core.KindOf(err), "upgrade %s (%s): %w", old.PluginRef, slot.Title(), err)

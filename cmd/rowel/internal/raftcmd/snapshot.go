@@ -18,34 +18,33 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/controller"
 )
 
 const exitBadSnapshot = "65 the file is corrupt or is not a snapshot"
 
-// Snapshot returns the command "rowel snapshot".
-func Snapshot() *cli.Command {
-	return &cli.Command{
-		Name:     "snapshot",
-		Category: command.CategoryCluster,
-		Usage:    "back up and restore the cluster's state",
-		Subcommands: []*cli.Command{
-			snapshotSaveCommand(),
-			snapshotInspectCommand(),
-			snapshotRestoreCommand(),
-		},
-	}
+// extensions are those of the files in each command's examples.
+var extensions = map[string]string{"backup": ".backup", "snapshot": ".snap"}
+
+// Backup returns the command "rowel backup".
+func Backup() *cli.Command {
+	return backupCommand("backup", "back up and restore the cluster with its job history",
+		`with the job history, its steps and its stored scripts`)
 }
 
-func snapshotSaveCommand() *cli.Command {
-	return &cli.Command{
+// Snapshot returns the command "rowel snapshot".
+func Snapshot() *cli.Command {
+	return backupCommand("snapshot", "back up and restore the cluster's state", `but not the job history, which "rowel backup save" includes`)
+}
+
+func backupCommand(name, usage, history string) *cli.Command {
+	save := &cli.Command{
 		Name:      "save",
-		Usage:     "back up the running cluster's state to a file",
+		Usage:     "back up the running cluster to a file",
 		ArgsUsage: "FILE",
 		Description: command.Manual(`Saves everything that was acknowledged before the command started: jobs with their
-scripts and environments, nodes, the specification and plugins, but not the job history. FILE gets mode 0600,
+scripts and environments, usage, nodes, the specification and plugins, `+history+`. FILE gets mode 0600,
 and replaces an existing file only after it has been synced and read back. Requires the admin role.`,
-			`rowel snapshot save /backup/rowel-$(date +%F).snap`,
+			`rowel `+name+` save /backup/rowel-$(date +%F)`+extensions[name],
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(
 			&cli.BoolFlag{
@@ -55,11 +54,15 @@ and replaces an existing file only after it has been synced and read back. Requi
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
-		Action: remote.Action(snapshotSave),
+		Action: remote.Action(func(c *cli.Context, client *api.Client) error { return snapshotSave(c, client, name == "backup") }),
+	}
+	return &cli.Command{
+		Name: name, Category: command.CategoryCluster, Usage: usage,
+		Subcommands: []*cli.Command{save, snapshotInspectCommand(name), snapshotRestoreCommand(name)},
 	}
 }
 
-func snapshotSave(c *cli.Context, client *api.Client) error {
+func snapshotSave(c *cli.Context, client *api.Client, withHistory bool) error {
 	path := c.Args().First()
 	file, err := newSnapshotFile(path)
 	if err != nil {
@@ -75,6 +78,9 @@ func snapshotSave(c *cli.Context, client *api.Client) error {
 		return file.begin(bar.Update)
 	})
 	bar.Finish()
+	if err == nil && withHistory {
+		err = file.addHistory(ctx, client, c.Bool("stale"))
+	}
 	if err != nil {
 		return err
 	}
@@ -82,19 +88,22 @@ func snapshotSave(c *cli.Context, client *api.Client) error {
 	if err != nil {
 		return err
 	}
-	out := toSnapshotOutput(path, size, contents)
-	return command.Printf(c, out, "Saved cluster %s up to entry %d: %d jobs, %d nodes, %d plugins; %s has %d bytes\n",
-		contents.ClusterID, out.Index, contents.Jobs.Total(), out.Nodes, out.Plugins, path, size)
+	out, history := toSnapshotOutput(path, size, contents), ""
+	if withHistory {
+		history = fmt.Sprintf(", %d records of history", *out.History)
+	}
+	return command.Printf(c, out, "Saved cluster %s up to entry %d: %d jobs, %d nodes, %d plugins%s; %s has %d bytes\n",
+		contents.ClusterID, out.Index, contents.Jobs.Total(), out.Nodes, out.Plugins, history, path, size)
 }
 
-func snapshotInspectCommand() *cli.Command {
+func snapshotInspectCommand(name string) *cli.Command {
 	return &cli.Command{
 		Name:      "inspect",
-		Usage:     "verify a snapshot file and summarize its contents",
+		Usage:     "verify a backup or a snapshot and summarize its contents",
 		ArgsUsage: "FILE",
 		Description: command.Manual(`Reads all of FILE and verifies its checksums, without contacting a controller. FILE
 can also be a state.bin under raft/snapshots in a controller's data_dir.`,
-			`rowel snapshot inspect /backup/rowel-2026-12-01.snap`,
+			`rowel `+name+` inspect /backup/rowel-2026-12-01`+extensions[name],
 			"0 the file is intact", command.ExitUsage, exitBadSnapshot),
 		Flags:  []cli.Flag{command.JSONFlag()},
 		Before: command.Args(1, 1),
@@ -113,7 +122,7 @@ func snapshotInspect(c *cli.Context) error {
 	if err != nil {
 		return core.Errorf(core.Invalid, "read the snapshot: %w", err)
 	}
-	contents, damage := controller.InspectSnapshot(file)
+	contents, damage := inspectFile(file, io.Discard)
 	out := toSnapshotOutput(path, info.Size(), contents)
 	if damage != nil {
 		damage = core.Errorf(core.Invalid, "%s: %w", path, damage)
@@ -128,7 +137,7 @@ func snapshotInspect(c *cli.Context) error {
 	return errors.Join(damage, err)
 }
 
-// snapshotOutput is the JSON output of snapshot save and snapshot inspect.
+// snapshotOutput is the JSON output of snapshot save, snapshot inspect, backup save, backup inspect.
 type snapshotOutput struct {
 	File      string            `json:"file"`       // path of the snapshot
 	Bytes     int64             `json:"bytes"`      // its size
@@ -146,15 +155,18 @@ type snapshotOutput struct {
 	Nodes     int               `json:"nodes"`      // number of nodes
 	Members   int               `json:"members"`    // number of controllers with a recorded address
 	Plugins   int               `json:"plugins"`    // number of installed plugins
+
+	History *int `json:"history,omitempty"` // number of records of finished jobs; only in a backup
 }
 
-func toSnapshotOutput(path string, size int64, s controller.SnapshotContents) snapshotOutput {
+func toSnapshotOutput(path string, size int64, s backupContents) snapshotOutput {
 	out := snapshotOutput{
 		File: path, Bytes: size, Whole: true, Format: s.Format, ClusterID: view.OrNull(s.ClusterID),
 		Cluster: view.OrNull(s.Cluster),
 		Index:   s.Index, Term: view.OrNull(s.Term), At: view.TimeOrNull(s.At), Version: view.OrNull(s.Version),
 		SHA256:  view.OrNull(s.SHA256),
 		NextJob: uint64(s.NextJob), Jobs: map[string]uint64{}, Nodes: s.Nodes, Members: s.Members, Plugins: s.Plugins,
+		History: s.history,
 	}
 	for state := core.JobPending; state.Known(); state++ {
 		if n := s.Jobs.Of(state); n > 0 {
@@ -196,6 +208,9 @@ func writeSnapshot(w io.Writer, s snapshotOutput) error {
 	fact("Jobs", "%s; the next job ID is %d", view.StateCounts(s.Jobs, view.JobStateNames()), s.NextJob)
 	fact("Nodes", "%d", s.Nodes)
 	fact("Plugins", "%d", s.Plugins)
+	if s.History != nil {
+		fact("History", "%d records", *s.History)
+	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }

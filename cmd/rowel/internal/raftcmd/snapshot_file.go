@@ -10,7 +10,6 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/controller"
 )
 
 // snapshotFile is a snapshot being written. It has a temporary name until it is verified.
@@ -43,12 +42,12 @@ func (s *snapshotFile) begin(sent func(int)) (io.Writer, error) {
 }
 
 // complete syncs and verifies the file, then renames it into place.
-func (s *snapshotFile) complete() (contents controller.SnapshotContents, size int64, err error) {
+func (s *snapshotFile) complete() (contents backupContents, size int64, err error) {
 	if err := s.file.Sync(); err != nil {
 		return contents, 0, cannotCreate(err)
 	}
 	if _, err = s.file.Seek(0, io.SeekStart); err == nil {
-		contents, err = controller.InspectSnapshot(s.file)
+		contents, err = inspectFile(s.file.File, io.Discard)
 	}
 	if err != nil {
 		return contents, 0, fmt.Errorf("the snapshot received from the controller is corrupt and was discarded: %w", err)

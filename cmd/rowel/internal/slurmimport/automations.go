@@ -11,7 +11,7 @@ import (
 const (
 	budgetVersion = "0.2.0"
 	exportVersion = "0.1.1"
-	powerVersion  = "0.2.0"
+	powerVersion  = "0.2.1"
 )
 
 // command is a command block.

@@ -155,6 +155,8 @@ func checkRequired(job values) error {
 
 func (c *call) checkOwner(job values) error {
 	switch id := c.caller; {
+	case id.UID == math.MaxUint32 && id.Role == core.RoleViewer:
+		return failf(slurmerr.AccessDenied, "permission denied: a viewer cannot submit jobs; with a service token, name a user other than %s in X-SLURM-USER-NAME", id.User)
 	case id.UID == math.MaxUint32:
 		return failf(slurmerr.InvalidUser, "user %s not found on the controller: create the account there to submit jobs", id.User)
 	case !slices.Contains([]string{"", id.User, view.Decimal(id.UID)}, job.text("user_id")):

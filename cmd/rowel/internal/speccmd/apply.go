@@ -88,6 +88,11 @@ func apply(c *cli.Context) error {
 		if err := keepMode(c, client, src, before, spec); err != nil {
 			return err
 		}
+		if preserves, err := client.Preserves(c.Context); err != nil {
+			return err
+		} else if preserves {
+			spec.PreserveStrictDefaults()
+		}
 		plugins, err := planPlugins(c, client, before, spec)
 		if err != nil {
 			return err

@@ -60,9 +60,13 @@ func planPlugins(c *cli.Context, client *api.Client, before, spec *core.ClusterS
 		return nil, err
 	}
 	for _, use := range pluginUses(spec) {
-		current := plugin.ShippedVersion(use.Name)
+		current, schema := plugin.ShippedVersion(use.Name), plugin.ShippedOutline(use.Name).ConfigSchema
+		if at := slices.IndexFunc(before.Plugins, func(u core.PluginUse) bool { return u.Name == use.Name }); at >= 0 && use.Version == current {
+			shipped.KeepBehaviour(c.App.ErrWriter, schema, refOf(&before.Plugins[at]), use.Config, "add that to its config to keep it")
+		}
 		if p.find(refOf(use)) == nil && use.SHA256 == "" && plugin.Outdated("", refOf(use)) {
 			command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", refOf(use), current))
+			use.Config = shipped.KeepBehaviour(c.App.ErrWriter, schema, refOf(use), use.Config, shipped.KeysAdded)
 			use.Version = current
 		}
 		if use.Version == current && p.find(refOf(use)) == nil && !slices.Contains(p.shipped, use.Name) {

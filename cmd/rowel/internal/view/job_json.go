@@ -96,7 +96,7 @@ func ToJob(j *core.Job, now time.Time) Job {
 		WorkDir: s.WorkDir, Output: OrNull(s.Output), Error: OrNull(s.Error),
 		Nodes: []placementOutput{}, Policy: j.PlacedBy().Policy, Cycle: j.PlacedBy().Cycle,
 		SubmittedAt: TimeOrNull(j.SubmittedAt), StartedAt: TimeOrNull(j.StartedAt), EndedAt: TimeOrNull(j.EndedAt),
-		ElapsedSeconds: int64(j.Elapsed(now) / time.Second), Signal: OrNull(j.Signal),
+		ElapsedSeconds: int64(j.Accounted(now) / time.Second), Signal: OrNull(j.Signal),
 		CPUSeconds: OrNull(j.Usage.CPUTime.Seconds()), MaxRSS: OrNull(j.Usage.MaxRSS), termsOutput: toTermsOutput(j),
 	}
 	for _, p := range j.Placements {

@@ -111,7 +111,7 @@ func batchState(job *core.Job) core.JobState {
 		return core.JobRunning
 	case !job.State.Terminal(), job.State == core.JobCompleted, job.State == core.JobOutOfMemory:
 		return job.State
-	case job.Signal == 0 && (job.ExitCode != 0 || job.State == core.JobFailed):
+	case job.Signal == 0 && job.State != core.JobNodeFail && (job.ExitCode != 0 || job.State == core.JobFailed):
 		return core.JobFailed
 	}
 	return core.JobCancelled
@@ -120,7 +120,7 @@ func batchState(job *core.Job) core.JobState {
 // Elapsed returns the run time at now, as End minus Start in whole seconds. That of a batch script, like its job's, excludes suspensions.
 func (r Record) Elapsed(now time.Time) time.Duration {
 	if r.Step == nil || r.Step.ID == core.BatchStep && r.Step.Imported == "" {
-		return r.Job.Elapsed(now)
+		return r.Job.Accounted(now)
 	}
 	ran := cmp.Or(r.Step.EndedAt, now).Truncate(time.Second).Sub(r.Step.StartedAt.Truncate(time.Second))
 	return max(ran-ImportedSuspension(r.Step), 0)

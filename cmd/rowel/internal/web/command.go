@@ -74,6 +74,15 @@ func run(c *cli.Context) error {
 	return server.Serve(ctx, listener)
 }
 
+// CheckFiles reads the configured files as the server does at its start.
+func CheckFiles(c *config.Config) error {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	c.Web.Controllers = append(c.Web.Controllers, "127.0.0.1:6817") // the list may be empty; nothing connects
+	_, err := New(ctx, c, nil, hclog.NewNullLogger())
+	return err
+}
+
 // StartDev is the daemoncmd.Console of "rowel dev". If its port is taken, it uses another.
 func StartDev(ctx context.Context, c *config.Config, owner *client.Client, logger hclog.Logger) (link string, wait func(), err error) {
 	server, err := New(ctx, c, nil, logger)

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/oidc"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -101,7 +102,7 @@ func newProvider(c *config.Config) (_ *auth.Provider, err error) {
 	}
 	return &auth.Provider{
 		Issuer: c.OIDC.Issuer, ClientID: c.OIDC.Audience, Secret: strings.TrimSpace(string(secret)),
-		Scopes: c.Web.OIDCScopes, Parameters: c.Web.OIDCParameters,
+		Scopes: c.Web.OIDCScopes, Parameters: c.Web.OIDCParameters, NeedsUserInfo: oidc.Config(c.OIDC).NeedsUserInfo,
 	}, err
 }
 

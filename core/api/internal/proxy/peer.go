@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"errors"
 	"net"
 	"os/user"
 	"strconv"
@@ -17,8 +16,8 @@ const spareConnections = 64
 type peer struct {
 	net.Conn
 	uid     uint32
-	excess  bool                   // beyond its user's limit
-	name    func() (string, error) // empty: the UID has no account
+	excess  bool          // beyond its user's limit
+	name    func() string // empty: the lookup of the UID failed
 	release func()
 }
 
@@ -71,7 +70,7 @@ func (l peerListener) Accept() (net.Conn, error) {
 		open := l.connections.add(uid, 1)
 		accepted := &peer{
 			Conn: conn, uid: uid, excess: open > l.limit,
-			name:    sync.OnceValues(func() (string, error) { return userName(uid) }), // later, because NSS can hang
+			name:    sync.OnceValue(func() string { return userName(uid) }), // later, because NSS can hang
 			release: sync.OnceFunc(func() { l.connections.add(uid, -1) }),
 		}
 		if open <= l.limit+spareConnections {
@@ -81,13 +80,10 @@ func (l peerListener) Accept() (net.Conn, error) {
 	}
 }
 
-func userName(uid uint32) (string, error) {
-	account, err := user.LookupId(strconv.FormatUint(uint64(uid), 10))
-	if errors.As(err, new(user.UnknownUserIdError)) {
-		return "", nil
+// userName returns "" if the lookup fails. The controller then knows the caller by UID.
+func userName(uid uint32) string {
+	if account, err := user.LookupId(strconv.FormatUint(uint64(uid), 10)); err == nil {
+		return account.Username
 	}
-	if err != nil {
-		return "", err
-	}
-	return account.Username, nil
+	return ""
 }

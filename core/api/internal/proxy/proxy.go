@@ -148,11 +148,7 @@ func refuse(w http.ResponseWriter, r *http.Request, err error) {
 // RoundTrip forwards a caller's request. It reads the whole body first, so that it can try several controllers.
 func (p *Proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	caller := peerOf(r)
-	user, err := caller.name()
-	if err != nil {
-		return nil, core.Errorf(core.Unavailable, "look up uid %d on node %s: %w", caller.uid, p.config.Node, err)
-	}
-	claim, err := json.Marshal(rpc.NodeCaller{Node: p.config.Node, UID: caller.uid, User: user})
+	claim, err := json.Marshal(rpc.NodeCaller{Node: p.config.Node, UID: caller.uid, User: caller.name()})
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func TestLimitsArePerUser(t *testing.T) {
 		{peer{uid: 0}, list, strings.Repeat(" ", 11), forwarded},
 		{peer{uid: 0}, wireconnect.AgentServiceConnectProcedure, "", "permission_denied"},
 	} {
-		tc.caller.name = func() (string, error) { return "ann", nil }
+		tc.caller.name = func() string { return "ann" }
 		ctx := context.WithValue(t.Context(), peerKey{}, &tc.caller)
 		request := httptest.NewRequestWithContext(ctx, http.MethodPost, tc.path, strings.NewReader(tc.body))
 		request.Header.Set("Content-Type", "application/json")

@@ -29,6 +29,7 @@ type LazyConn struct {
 	Plugins      func() wireconnect.PluginServiceClient
 	Members      func() wireconnect.MemberServiceClient
 	Snapshots    func() wireconnect.SnapshotServiceClient
+	Backups      func() wireconnect.BackupServiceClient
 	Cycles       func() wireconnect.CycleServiceClient
 	Data         func() wireconnect.DataServiceClient
 	StepLinks    func() wireconnect.StepLinkServiceClient
@@ -69,6 +70,7 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 		Plugins:     lazily(wireconnect.NewPluginServiceClient, e, options),
 		Members:     lazily(wireconnect.NewMemberServiceClient, e, options),
 		Snapshots:   lazily(wireconnect.NewSnapshotServiceClient, e, options),
+		Backups:     lazily(wireconnect.NewBackupServiceClient, e, options),
 		Data:        lazily(wireconnect.NewDataServiceClient, e, options, uncompressed),
 		Cycles:      lazily(wireconnect.NewCycleServiceClient, e, options, uncompressed),
 		StepLinks:   lazily(wireconnect.NewStepLinkServiceClient, e, options),

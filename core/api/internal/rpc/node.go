@@ -25,9 +25,9 @@ const (
 
 // NodeCaller is an agent's claim about the process that sent a request.
 type NodeCaller struct {
-	Node string `json:"node"` // ignored if the agent has an agent certificate
-	UID  uint32 `json:"uid"`
-	User string `json:"user"`          // empty: the UID has no account on the node
+	Node string `json:"node"`          // ignored if the agent has an agent certificate
+	UID  uint32 `json:"uid"`           // the highest value: the controller looks up User
+	User string `json:"user"`          // empty: the node cannot look up the UID
 	Web  bool   `json:"web,omitempty"` // the user presented a token that a portal signed
 }
 

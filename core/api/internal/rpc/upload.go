@@ -50,6 +50,9 @@ var SnapshotUpload = Upload[wire.RestoreSnapshotHeader, wire.RestoreSnapshotRequ
 	getChunk:  (*wire.RestoreSnapshotRequest).GetData,
 }
 
+// PreviewUpload is the stream of BackupService.Preview.
+var PreviewUpload = Upload[wire.RestoreSnapshotHeader, wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse](SnapshotUpload)
+
 // FeedUpload is the stream of DataService.PutFeed.
 var FeedUpload = Upload[wire.PutFeedHeader, wire.PutFeedRequest, wire.PutFeedResponse]{
 	noun:      "feed",

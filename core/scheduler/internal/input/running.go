@@ -71,7 +71,7 @@ func (b *Builder) describeRunning(q *eligible.Queue, job *core.Job) (*runningJob
 	for i := range job.Placements {
 		placement := &job.Placements[i]
 		row, known := q.Nodes.Rows[placement.Node]
-		if !known {
+		if !known || placement.Released {
 			continue
 		}
 		shown := q.Nodes.Held(job, *placement)

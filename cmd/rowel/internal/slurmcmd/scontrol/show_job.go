@@ -99,7 +99,7 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 			"Reboot", 0, "ExitCode", j.Exit(),
 		},
 		{"DerivedExitCode", when(details, j.Derived)},
-		{"RunTime", notation.Duration(j.Elapsed(now)), "TimeLimit", notation.TimeLimit(spec.TimeLimit), "TimeMin", minTime},
+		{"RunTime", notation.Duration(j.Accounted(now)), "TimeLimit", notation.TimeLimit(spec.TimeLimit), "TimeMin", minTime},
 		{"SubmitTime", at(j.SubmittedAt), "EligibleTime", at(j.Eligible())},
 		{"AccrueTime", at(j.AccrueTime())},
 		{"StartTime", at(j.Start()), "EndTime", at(j.End()), "Deadline", timeOr(on.End, now, notAvailable)},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmjwt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -24,6 +25,8 @@ func token(s *session, args []string) error {
 		switch key, value, _ := strings.Cut(arg, "="); {
 		case isOneOf(key, "username") && value != "":
 			request.Name = value
+		case isOneOf(key, "actsfor") && value != "":
+			request.ActsFor = value
 		case isOneOf(key, "lifespan"):
 			seconds, err := strconv.ParseUint(value, 10, 64)
 			switch {
@@ -36,7 +39,7 @@ func token(s *session, args []string) error {
 				request.Life = time.Duration(seconds) * time.Second
 			}
 		default:
-			return usagef("invalid option %.80q: use lifespan=SECONDS or username=NAME", arg)
+			return usagef("invalid option %.80q: use lifespan=SECONDS, username=NAME or actsfor=self|users|root", arg)
 		}
 	}
 	return s.connect(func(from *client.Client, _ string) error {
@@ -44,6 +47,7 @@ func token(s *session, args []string) error {
 		if err != nil {
 			return err
 		}
+		remote.WarnOfTokenRight(s.App.ErrWriter, request.ActsFor, made)
 		return s.printf("SLURM_JWT=%s\n", slurmjwt.Wrap(secret, made.Name, made.ExpiresAt.Add(-request.Life), made.ExpiresAt))
 	})
 }

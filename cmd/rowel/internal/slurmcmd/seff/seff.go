@@ -93,7 +93,7 @@ func measure(job *core.Job, steps []core.Step, now time.Time) efficiency {
 	allocated := slurmfmt.Allocated(job)
 	e := efficiency{
 		job: job, cpus: max(allocated.CPUs, 1), nodes: max(allocated.Nodes, 1),
-		elapsed: job.Elapsed(now), allocatedMemory: allocated.MemoryMiB << 20,
+		elapsed: job.Accounted(now), allocatedMemory: allocated.MemoryMiB << 20,
 	}
 	e.cpuTime, e.usedMemory = view.UsageOf(job, view.StepRecords(job, steps))
 	e.cpuTime = e.cpuTime.Round(time.Second)

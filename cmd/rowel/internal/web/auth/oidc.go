@@ -24,6 +24,8 @@ type Provider struct {
 	Scopes     []string // beside openid; empty: profile and email
 	Parameters []string // NAME=VALUE, for the authorization request
 
+	NeedsUserInfo func(claims map[string]any) bool // of an ID token; nil: never
+
 	discovered atomic.Pointer[oidc.Provider]
 	renewals   renewals
 }
@@ -88,13 +90,13 @@ func (p *Provider) Finish(ctx context.Context, callback, secret string, query ur
 	if err != nil {
 		return Session{}, core.Errorf(core.Denied, "the identity provider gave no token: %.300s", err)
 	}
-	session := sessionOf(tokens)
-	verified, err := p.discovered.Load().Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, session.Token)
+	idToken, _ := tokens.Extra("id_token").(string)
+	verified, err := p.discovered.Load().Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, idToken)
 	if err != nil {
 		return Session{}, core.Errorf(core.Denied, "invalid ID token: %w", err)
 	}
 	if verified.Nonce != stateOf(secret) {
 		return Session{}, core.Errorf(core.Denied, "invalid ID token: it belongs to another sign-in; start again")
 	}
-	return session, nil
+	return p.sessionOf(tokens), nil
 }

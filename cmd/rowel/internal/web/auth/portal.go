@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"math"
 	"os/user"
 	"strconv"
 	"strings"
@@ -75,14 +76,13 @@ func (a *Authenticator) portalUser(ctx context.Context, signed *jwt.JSONWebToken
 		a.config.Accepted(ctx, name)
 		name = claimed
 	}
-	account, err := user.Lookup(name)
-	if err != nil {
-		return nil, core.Errorf(core.Denied, "not authenticated: user %.80q has no account on %s; create one", name, p.Node)
+	uid := uint64(math.MaxUint32) // if the lookup fails here, the controller's decides
+	if account, err := user.Lookup(name); err == nil {
+		name = account.Username
+		if uid, err = strconv.ParseUint(account.Uid, 10, 32); err != nil {
+			return nil, err
+		}
 	}
-	uid, err := strconv.ParseUint(account.Uid, 10, 32)
-	if err != nil {
-		return nil, err
-	}
-	key := clientKey{user: account.Username, uid: account.Uid}
-	return a.connect(ctx, key, client.WithTLS(p.TLS), client.WithDelegatedUser(p.Node, account.Username, uint32(uid)))
+	key := clientKey{user: name, uid: strconv.FormatUint(uid, 10)}
+	return a.connect(ctx, key, client.WithTLS(p.TLS), client.WithDelegatedUser(p.Node, name, uint32(uid)))
 }

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/oidc"
 )
 
 const (
@@ -24,17 +25,21 @@ const (
 
 // Session is what a browser keeps after a sign-in.
 type Session struct {
-	Token   string // an API token or an ID token
+	Token   string // an API token, or an ID token and perhaps its access token
 	Refresh string // the provider's refresh token; empty: the session ends with Token
 }
 
-// timeLeft does not verify the token: the controller does.
+// readClaims does not verify the token: the controller does. An invalid one has no claims.
+func readClaims(token string, claims any) {
+	if parts := strings.Split(token, "."); len(parts) >= 3 {
+		payload, _ := base64.RawURLEncoding.DecodeString(parts[1])
+		_ = json.Unmarshal(payload, claims)
+	}
+}
+
 func (s Session) timeLeft(now time.Time) (left time.Duration, due bool) {
 	var claims struct{ Iat, Exp float64 }
-	if parts := strings.Split(s.Token, "."); len(parts) == 3 {
-		payload, _ := base64.RawURLEncoding.DecodeString(parts[1])
-		_ = json.Unmarshal(payload, &claims) // an invalid token has expired
-	}
+	readClaims(s.Token, &claims)
 	left = time.Unix(int64(claims.Exp), 0).Sub(now)
 	return left, left <= 0 || left.Seconds() <= min(renewBefore.Seconds(), (claims.Exp-claims.Iat)/2)
 }
@@ -117,14 +122,20 @@ func (p *Provider) refresh(ctx context.Context, refreshToken string) (Session, e
 	} else if err != nil {
 		return Session{}, core.Errorf(core.Unavailable, "cannot renew the session at the identity provider %s: %.300s", p.Issuer, err)
 	}
-	next := sessionOf(tokens)
+	next := p.sessionOf(tokens)
 	if next.Token == "" {
 		return Session{}, core.Errorf(core.Denied, "the session has expired, and the identity provider gave no new ID token: sign in again")
 	}
 	return next, nil
 }
 
-func sessionOf(tokens *oauth2.Token) Session {
+// sessionOf adds the access token only if the controller needs it, because proxies limit the size of cookies.
+func (p *Provider) sessionOf(tokens *oauth2.Token) Session {
 	token, _ := tokens.Extra("id_token").(string)
+	var claims map[string]any
+	readClaims(token, &claims)
+	if token != "" && p.NeedsUserInfo != nil && p.NeedsUserInfo(claims) {
+		token += oidc.TokenSeparator + tokens.AccessToken
+	}
 	return Session{Token: token, Refresh: tokens.RefreshToken}
 }

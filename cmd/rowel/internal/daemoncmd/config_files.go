@@ -1,0 +1,71 @@
+package daemoncmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/config"
+)
+
+// unitUsers are the users of the packaged units. The agent's runs as root.
+var unitUsers = map[string]string{"controller": "rowel", "web": "rowel-web"}
+
+// asUnitUser calls check with the effective IDs of a role's unit, if this process is root and the unit's user exists.
+func asUnitUser(role string, check func() error) error {
+	account, err := user.Lookup(unitUsers[role])
+	if err != nil || os.Geteuid() != 0 {
+		return check()
+	}
+	texts, err := account.GroupIds()
+	var ids []int
+	for _, text := range append([]string{account.Uid, account.Gid}, texts...) {
+		id, _ := strconv.Atoi(text) // decimal on Linux
+		ids = append(ids, id)
+	}
+	if err := cmp.Or(err, syscall.Setgroups(ids[2:]), syscall.Setegid(ids[1]), syscall.Seteuid(ids[0])); err != nil {
+		return fmt.Errorf("switch to user %s: %w", account.Username, err)
+	}
+	defer func() { _ = syscall.Seteuid(0) }() // the process only prints and exits, so it needs no groups
+	if err := check(); err != nil {
+		return errors.Join(err, fmt.Errorf("these files were read as %s, the user of the packaged unit", account.Username))
+	}
+	return nil
+}
+
+// accessWarnings names the files that a daemon needs only after its start, or the configuration itself, if it cannot open them.
+func accessWarnings(c *config.Config, file, role string) (warnings []string) {
+	check := func(key string, mode uint32, paths ...string) {
+		for _, path := range paths {
+			err := unix.Faccessat(unix.AT_FDCWD, path, mode, unix.AT_EACCESS)
+			if err != nil && filepath.IsAbs(path) && !strings.ContainsAny(path, "*?[") {
+				warnings = append(warnings, fmt.Sprintf("%s: uid %d cannot use %s: %v", key, os.Geteuid(), path, err))
+			}
+		}
+	}
+	check("configuration file", unix.R_OK, file)
+	switch hooks := c.Hooks; role {
+	case "web":
+		return warnings
+	case "agent":
+		check("hooks", unix.X_OK, append(strings.Split(hooks.Prolog+"\n"+hooks.Epilog, "\n"), hooks.TaskProlog, hooks.TaskEpilog)...)
+		check("containers.ca_files", unix.R_OK, c.Containers.CAFiles...)
+	case "controller":
+		check("mail.program", unix.X_OK, c.Mail.Program)
+		for _, seed := range c.Seeds {
+			check("plugin "+seed.Name, unix.R_OK, seed.File)
+		}
+	}
+	for _, command := range c.Commands {
+		check("command "+command.Name, unix.X_OK, command.Argv[0])
+	}
+	return warnings
+}

@@ -1,0 +1,83 @@
+package api
+
+import (
+	"context"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// maxRestoreEffects keeps the answer of Preview within a message.
+const maxRestoreEffects = 20_000
+
+// backupService answers rowel.v1.BackupService.
+type backupService struct{ server *Server }
+
+// History sends the history that belongs to a snapshot.
+func (s backupService) History(
+	ctx context.Context, request *connect.Request[wire.BackupHistoryRequest], stream *connect.ServerStream[wire.ImportBatch],
+) error {
+	config := s.server.config.Imports
+	if config == nil {
+		return core.Refuse(core.NotFound, "history_import_unsupported")
+	}
+	if !request.Msg.GetStale() {
+		if here, err := forwardStream(ctx, s.server, request, wireconnect.BackupServiceClient.History, stream); !here {
+			return err
+		}
+		if err := config.History.AwaitComplete(ctx, request.Msg.GetIndex()); err != nil {
+			return err
+		}
+	}
+	return config.History.Export(request.Msg.GetIndex(), stream.Send)
+}
+
+// Preview applies a restore to a copy of the leader's state.
+func (s backupService) Preview(
+	ctx context.Context, stream *connect.ClientStream[wire.RestoreSnapshotRequest],
+) (*connect.Response[wire.PreviewRestoreResponse], error) {
+	return takeSnapshot(ctx, s.server, stream, rpc.PreviewUpload, wireconnect.BackupServiceClient.Preview,
+		func(_ context.Context, command core.RestoreState, upload UnpackedSnapshot) (*wire.PreviewRestoreResponse, error) {
+			restored, effects, err := s.server.config.View().TryRestore(upload.State, command, time.Now())
+			listed := min(len(effects), maxRestoreEffects)
+			answer := &wire.PreviewRestoreResponse{Restored: wire.FromRestored(restored), Omitted: uint64(len(effects) - listed)}
+			for _, e := range effects[:listed] {
+				answer.Effects = append(answer.Effects, &wire.RestoreEffect{Effect: e.Effect, Job: e.Job, User: e.User, Name: e.Name})
+			}
+			return answer, err
+		})
+}
+
+func hasOwnJobs(batch *wire.ImportBatch) bool {
+	return len(batch.GetOwn())+len(batch.GetOwnSteps()) > 0
+}
+
+// restoreOwn stores a batch of a backup on every controller, because none copies such records later. The leader is last,
+// so a batch that it has needs no other controller.
+func (s *historyService) restoreOwn(ctx context.Context, config *ImportConfig, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
+	view := s.server.config.View()
+	if view.Level() < state.EndsLevel {
+		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "restoring job history")
+	}
+	missing, err := config.History.RestoreOwn(batch, true)
+	if err != nil {
+		return nil, err
+	}
+	batch.BackupIndex = view.Index() + 1 // after all that the PostgreSQL archive has copied
+	for _, address := range config.OtherMembers() {
+		if err := (historyPeer{s.server, address}).put(ctx, batch); err != nil && missing > 0 {
+			return nil, core.Refuse(core.Unavailable, "history_restore_incomplete", address, err)
+		}
+	}
+	answer, err := s.store(config, batch)
+	if err == nil {
+		s.limitAudit(callerOf(ctx), missing > 0)
+	}
+	return answer, err
+}
