@@ -114,8 +114,8 @@ func TestJobsPullFromARegistry(t *testing.T) {
 	if stdout, stderr, _ = cli(t, c, "", "run", rowel, "image", "list", "--noheader"); strings.Count(stdout, "\n") != 1 {
 		t.Errorf("the cache has:\n%s%s", stdout, stderr)
 	}
-	if left, _ := os.ReadDir(filepath.Join(cache, fmt.Sprint(os.Getuid()))); len(left) != 5 {
-		t.Errorf("want an image with its lock and name, the cache's lock and the pins, got %v", left)
+	if left, _ := os.ReadDir(filepath.Join(cache, fmt.Sprint(os.Getuid()))); len(left) != 6 {
+		t.Errorf("want an image with its lock, lease and name, the cache's lock and the pins, got %v", left)
 	}
 
 	// The outer step gives the inner srun a terminal.

@@ -17,6 +17,9 @@ func containerOptions() []Option {
 	}
 	list := func(variable string, check func(string) error) func(*Request, string) error {
 		return func(r *Request, v string) error {
+			if slices.Contains(strings.Split(v, ","), "") || variable == containerenv.Keep && strings.Contains(v, "=") {
+				return errors.New("empty or invalid list item: check for a stray comma, an unset variable, or a value after a name")
+			}
 			r.contained[variable] = strings.Trim(r.contained[variable]+","+v, ",")
 			return check(v)
 		}
@@ -45,7 +48,7 @@ func containerOptions() []Option {
 		},
 		{
 			Name: "container-workdir", Value: "DIR",
-			Usage: "working directory in the container (default: the image's)",
+			Usage: "working directory in the container, which must exist (default: the image's)",
 			set:   text(containerenv.Workdir, isText),
 		},
 		{

@@ -39,6 +39,8 @@ func TestInvalidContainerOptionsAreRefused(t *testing.T) {
 	for _, options := range []string{
 		"--container-image=", "--container-mounts=data:/data", "--container-mounts=/a:/b:ro+fast", "--container-name=:exec",
 		"--container-name=a:b", "--container-save=dir/", "--container-unshare=pid", "--container-writable --container-readonly",
+		"--container-env=A,", "--container-env=A,,B", "--container-env=A=1", "--container-mounts=,/a", "--container-unshare=net,",
+		"--container-mounts=/a:../x", "--container-mounts=../x", "--container-mounts=/a:/b/../../x", "--container-mounts=.",
 	} {
 		if err := New(testNow).try(strings.Fields(options)...); err == nil {
 			t.Errorf("%s was accepted", options)

@@ -99,6 +99,9 @@ func (k *keeper) capture(
 		Args: slices.Concat(words, []string{"/bin/sh", "-c", captureScript}), Env: listOf(given), Dir: s.dir,
 		Namespaces: s.instance.namespaces,
 	}
+	if !s.instance.hasDir(s.dir) { // the entry point may create it
+		command.Dir = "/"
+	}
 	if s.asRoot {
 		command.Filter = ownershipFilter()
 	} else {

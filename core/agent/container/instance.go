@@ -27,6 +27,7 @@ type instance struct {
 	key        string
 	bundle     string
 	namespaces []*os.File // the mount namespace first
+	root       *os.File   // its root directory, with its mounts
 	mountID    string     // the link of that namespace in /proc
 
 	active  int // tasks with a lease
@@ -105,7 +106,17 @@ func (k *keeper) createInstance(ctx context.Context, t *task, p *plan) (_ *insta
 		}
 		i.namespaces = append(i.namespaces, namespace)
 	}
+	if i.root, err = os.OpenFile(fmt.Sprintf("/proc/%d/root", pid), unix.O_PATH, 0); err != nil {
+		return nil, fmt.Errorf("enter the container: %w", err)
+	}
 	return i, nil
+}
+
+func (i *instance) hasDir(name string) bool {
+	root := fmt.Sprint("/proc/self/fd/", i.root.Fd())
+	name, unresolved := resolve(root, name)
+	info, err := os.Stat(root + name)
+	return unresolved == nil && err == nil && info.IsDir()
 }
 
 // runRuntime runs a command of the runtime on an instance. Its messages are in the bundle's file "output".
@@ -147,6 +158,6 @@ func (i *instance) hasProcesses() bool {
 }
 
 func (i *instance) close() {
-	containerlink.CloseAll(i.namespaces)
+	containerlink.CloseAll(append(i.namespaces, i.root))
 	_ = os.RemoveAll(i.bundle) // the job's end removes the rest
 }

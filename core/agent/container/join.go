@@ -119,32 +119,17 @@ func create(ctx context.Context, t *task, self []string) (conn *net.UnixConn, di
 		return nil, "", err
 	}
 	defer stored.close()
-	name := t.options[Image]
-	if name == "" {
-		name = stored.imageName()
-	}
-	if name == "" {
-		return nil, "", fmt.Errorf("container %q not found on this node: create it with --container-image", t.name)
-	}
 	environment := t.Environment
 	if rank, _, _ := strings.Cut(t.variables["SLURM_GTIDS"], ","); rank != "" { // rank 0 shows a pull, and this task acts for all
 		environment = append(slices.Clip(environment), "SLURM_PROCID="+rank)
 	}
-	c.Image, err = imagestore.Open(ctx, imagestore.Request{
-		Name: name, Dir: t.Dir, Scratch: t.tmp, Environment: environment, Settings: c.Settings, Progress: os.Stderr,
+	err = stored.attach(ctx, c, imagestore.Request{
+		Name: t.options[Image], Dir: t.Dir, Scratch: t.tmp, Environment: environment, Settings: c.Settings, Progress: os.Stderr,
 	})
-	if err == nil {
-		defer c.Image.Close()
-		c.ImageName, err = containerenv.ResolveImage(name, t.Dir)
-	}
-	if errors.Is(err, containerenv.ErrPassword) {
-		return nil, "", err
-	} else if err != nil {
-		return nil, "", fmt.Errorf("container image %s: %w", name, err)
-	}
-	if err := stored.attach(t, c); err != nil {
+	if err != nil {
 		return nil, "", err
 	}
+	defer c.Image.Close()
 	if dir, err = os.MkdirTemp(containerlink.Dir(t.tmp), "keeper-"); err != nil {
 		return nil, "", fmt.Errorf("directory for the container: %w", err)
 	}
@@ -152,6 +137,19 @@ func create(ctx context.Context, t *task, self []string) (conn *net.UnixConn, di
 		return nil, "", errors.Join(fmt.Errorf("start the container: %w", err), os.RemoveAll(dir))
 	}
 	return conn, dir, nil
+}
+
+func (c *keeperConfig) openImage(ctx context.Context, r imagestore.Request) (err error) {
+	if r.Name == "" {
+		return fmt.Errorf("container %q not found on this node: create it with --container-image", c.Name)
+	}
+	if c.ImageName, err = containerenv.ResolveImage(r.Name, r.Dir); err != nil {
+		return err // without the name, which may have a password
+	}
+	if c.Image, err = imagestore.Open(ctx, r); err != nil {
+		return fmt.Errorf("container image %s: %w", r.Name, err)
+	}
+	return nil
 }
 
 func notRunning(name string) error {

@@ -34,6 +34,7 @@ type keeperConfig struct {
 	Image     *imagestore.Image
 	Layer     string // the directory of a layer that outlives the job; empty: none
 	NewLayer  bool   // no job has used that yet
+	KeepFile  string // keeps its image in the cache; empty: none
 	Runtime   string
 	Identity  identity
 	Settings  containerenv.Settings
@@ -75,6 +76,7 @@ func keep(dir string) error {
 	k.connections.Add(1) // the first is already waiting
 	go k.accept(ctx, listener)
 	go k.watch(ctx, terminate)
+	go k.Image.Renew(ctx)
 	<-ctx.Done()
 	_ = os.Remove(filepath.Join(containerlink.Dir(k.Tmp), k.Key)) // before another keeper can take its place
 	_ = listener.Close()
@@ -86,7 +88,7 @@ func keep(dir string) error {
 		return err
 	}
 	if k.NewLayer && !k.used {
-		err = os.RemoveAll(k.Layer)
+		err = errors.Join(os.RemoveAll(k.Layer), os.RemoveAll(k.KeepFile))
 	}
 	return errors.Join(err, os.RemoveAll(dir))
 }

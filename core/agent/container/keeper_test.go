@@ -282,21 +282,29 @@ func TestNamedContainer(t *testing.T) {
 	j.awaitNothingLeft()
 }
 
-func TestGlobalContainerOutlivesItsJob(t *testing.T) {
-	j := newTestJob(t, nil)
-	j.configure(func(s *containerenv.Settings) { s.Scope, s.DataDir = "global", j.dir })
-	j.want("_NAME=a _IMAGE=image.sqsh", "echo kept >/etc/marker", "")
-	j.begin() // beside the first job
-	j.want("_NAME=a", "", `container "a" is in use by another job…`)
-	j.want("_NAME=a _IMAGE=image.sqsh", "cat /etc/marker", "…gets its own original")
-	j.end()
-	j.begin()
-	j.want("_NAME=a:create _IMAGE=image.sqsh", "", `container "a" already exists…`)
-	j.want("_NAME=a", "cat /etc/marker", "kept")
-	j.end()
-	j.squash("image.sqsh", "-all-root", "-noD")
-	j.want("_NAME=a", "", "…has changed…")
-	j.want("_NAME=a _IMAGE=image.sqsh", "cat /etc/marker", "…created again original")
+func TestWorkingDirectoryMustExist(t *testing.T) {
+	j := newTestJob(t, map[string]string{"/etc/rc": "mkdir -p /app\ncd \"/app\" && unset OLDPWD || exit 1\nmkdir /made\nexec \"$@\"\n"})
+	put(t, j.dir+"/out/sub/file", "")
+	must(t, os.Symlink("/results/sub", j.dir+"/root/link"))
+	j.squash("image.sqsh", "-all-root")
+	const mount = " _MOUNTS=./out:/results"
+	for _, image := range []string{"_IMAGE=image.sqsh", "_IMAGE=image.sqsh _WRITABLE=0", "_IMAGE=root"} {
+		for _, dir := range []string{"/resluts", "/results/new", "/etc/marker"} {
+			j.want(image+mount+" _WORKDIR="+dir, "echo ran", "working directory "+dir+" …[exit status 1]")
+		}
+		j.want(image+mount+" _WORKDIR=/link", "ls", "file")
+	}
+	if _, err := os.Stat(j.dir + "/out/new"); err == nil {
+		t.Error("a directory was created in the mount's source")
+	}
+	j.want("_IMAGE=image.sqsh _WORKDIR=/app", "pwd", "/app") // the image's own is created
+	j.want("_IMAGE=image.sqsh _WORKDIR=/made _ENTRYPOINT=1", "pwd", "/made")
+
+	_, finish := j.background("_IMAGE=image.sqsh _NAME=a", "echo up; read -r x")
+	j.want("_NAME=a _WORKDIR=/later", "echo ran", "working directory /later …[exit status 1]")
+	j.want("_NAME=a", "mkdir /later", "")
+	j.want("_NAME=a _WORKDIR=/later", "pwd", "/later")
+	finish()
 }
 
 func TestCorruptImageOrCancelLeavesNothing(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 // plan is what a step wants of its container. Steps with equal plans can use the same instance.
 type plan struct {
 	root
-	Dir     string
+	Dir     string // the runtime creates it, so it is only ever the image's own
 	Script  string
 	Mounts  []specs.Mount // without those that take time to find
 	Sources [][2]uint64   // the device and inode of each, which change when it is replaced
@@ -39,7 +39,10 @@ func (p *plan) key() string {
 
 // planOf returns what every container has of its node, and what the image and the task ask for.
 func (k *keeper) planOf(t *task, s *step, r root) (p *plan, err error) {
-	p = &plan{root: r, Dir: s.dir, Script: "/tmp/" + scriptName, home: t.wants(Home, k.Settings.MountHome)}
+	p = &plan{root: r, Dir: "/", Script: "/tmp/" + scriptName, home: t.wants(Home, k.Settings.MountHome)}
+	if s.dir == path.Join("/", k.root.config.workdir) {
+		p.Dir = s.dir
+	}
 	p.Unshare = slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.unshare, k.Settings.Unshare))))
 	if p.RDMA = t.variables[rdmaVariable]; p.RDMA == "" {
 		p.RDMA = s.image[rdmaVariable]

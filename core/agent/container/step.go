@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -132,10 +133,7 @@ func (k *keeper) prepare(ctx context.Context, t *task, s *step) error {
 		return fmt.Errorf("container image %s: %w", k.ImageName, err)
 	}
 	s.image = k.root.config.variables(t.variables)
-	s.dir = path.Join("/", k.root.config.workdir)
-	if dir := t.options[Workdir]; dir != "" {
-		s.dir = path.Join("/", dir)
-	}
+	s.dir = path.Join("/", cmp.Or(t.options[Workdir], k.root.config.workdir))
 	// The user was always root under runc, which could not do otherwise when it started the tasks itself.
 	s.asRoot = t.wants(Root, orDefault(k.Settings.RemapRoot, filepath.Base(k.Runtime) == "runc"))
 	want, err := k.planOf(t, s, root)
@@ -147,6 +145,9 @@ func (k *keeper) prepare(ctx context.Context, t *task, s *step) error {
 	}
 	if err := k.runImageScripts(ctx, t, s); err != nil {
 		return err
+	}
+	if !s.instance.hasDir(s.dir) {
+		return fmt.Errorf("working directory %s is not a directory in the container: check --container-workdir and --container-mounts", s.dir)
 	}
 	if s.instance.active == 0 {
 		s.instance.asRoot, s.instance.options = s.asRoot, t.options

@@ -21,6 +21,8 @@ import (
 // imagesOutput is the JSON output of image list, image pull, image remove.
 type imagesOutput struct {
 	Images []imageOutput `json:"images"` // the images that were listed, pulled or removed
+
+	RemovedContainers []string `json:"removed_containers,omitempty"` // only with image remove --container
 }
 
 type imageOutput struct {
@@ -31,6 +33,7 @@ type imageOutput struct {
 	SizeBytes    int64      `json:"size_bytes"`   // of that file
 	LastUsed     *time.Time `json:"last_used"`    // when it was last pulled or started; null for image pull
 	InUse        bool       `json:"in_use"`       // a job has it mounted; false for image pull
+	Containers   []string   `json:"containers"`   // the named containers that keep it in the cache, as NODE/NAME
 }
 
 func toImagesOutput(images []container.CachedImage) imagesOutput {
@@ -38,7 +41,7 @@ func toImagesOutput(images []container.CachedImage) imagesOutput {
 	for _, i := range images {
 		output.Images = append(output.Images, imageOutput{
 			Names: append([]string{}, i.Names...), Digest: i.Digest, Architecture: i.Architecture, Path: i.Path, SizeBytes: i.Size,
-			LastUsed: view.TimeOrNull(i.LastUsed), InUse: i.InUse,
+			LastUsed: view.TimeOrNull(i.LastUsed), InUse: i.InUse, Containers: append([]string{}, i.Containers...),
 		})
 	}
 	return output
@@ -163,16 +166,24 @@ func listCommand(load Settings) *cli.Command {
 func removeCommand(load Settings) *cli.Command {
 	return &cli.Command{
 		Name:      "remove",
-		Usage:     "remove images from your cache",
-		ArgsUsage: "[IMAGE|DIGEST...]",
-		Description: command.Manual(`Removes images by name, or by a digest as "rowel image list" shows it. An image that a job uses is not removed.`,
+		Usage:     "remove images from your cache, or named containers",
+		ArgsUsage: "[IMAGE|DIGEST...|--container NAME...]",
+		Description: command.Manual(`Removes images by name, or by a digest as "rowel image list" shows it. An image that a job or a named container
+uses is not removed. With --container it permanently deletes named containers and their files; run it on their node, with srun.`,
 			`rowel image remove registry.example.org/team/app:1
 			rowel image remove --all`,
 			command.ExitDone, "1 not found or in use", command.ExitUsage, "65 invalid name", exitBadConfig),
-		Flags:  []cli.Flag{&cli.BoolFlag{Name: "all", Usage: "remove every image that is not in use"}},
+		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "all", Usage: "remove every image that is not in use"},
+			&cli.BoolFlag{Name: "container", Usage: "the arguments are named containers of this node, not images"},
+		},
 		Before: command.Args(0, -1),
 		Action: func(c *cli.Context) error {
 			names := c.Args().Slice()
+			if c.Bool("container") && (c.Bool("all") || len(names) == 0 || !containerenv.InJob()) {
+				return command.UsageErrorf("%s: --container takes names, and requires a job on their node: "+
+					"srun -w NODE rowel image remove --container NAME", command.Name(c))
+			}
 			if c.Bool("all") == (len(names) > 0) || slices.Contains(names, "") {
 				return command.UsageErrorf("%s: name images, or give --all", command.Name(c))
 			}
@@ -182,6 +193,14 @@ func removeCommand(load Settings) *cli.Command {
 			settings, err := load(c.String("config"))
 			if err != nil {
 				return err
+			}
+			if c.Bool("container") {
+				for _, name := range names {
+					if err := container.RemoveNamed(settings, name); err != nil {
+						return err
+					}
+				}
+				return command.Printf(c, imagesOutput{[]imageOutput{}, names}, "Removed %s\n", strings.Join(names, " "))
 			}
 			var removed []container.CachedImage
 			for _, name := range names {

@@ -3,6 +3,7 @@ package containerenv
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -59,6 +60,9 @@ func ParseMounts(list string) (mounts []Mount, err error) {
 		if !isPath(m.Target) || !isPath(m.Source) && m.Source != "tmpfs" && m.Source != "umount" {
 			return nil, fmt.Errorf("invalid container mount %.200q: use SRC[:DST[:FLAGS]] with paths that start with / or ./, "+
 				"or tmpfs or umount as SRC", entry)
+		}
+		if !filepath.IsLocal("./"+m.Target) || filepath.Clean(m.Target) == "." {
+			return nil, fmt.Errorf("invalid container mount %.200q: give a DST below the container's root, as in ../data:/data", entry)
 		}
 		for _, flag := range m.Flags {
 			if !m.Accepts(flag) {

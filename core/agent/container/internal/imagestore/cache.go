@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,12 +23,14 @@ import (
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 )
 
-// cache is one user's directory of pulled images, which nodes may share. KEY is DIGEST-ARCHITECTURE.
+// cache is one user's directory of pulled images, which nodes may share. Its locks may not reach other nodes, so files
+// appear atomically, and each pull has its own temporary ones. KEY is DIGEST-ARCHITECTURE.
 //
 //	KEY.sqsh     an image; its users hold a shared lock
 //	KEY.lock     locked during its pull, and has the pull's status; modified at each use
-//	KEY.partial  a directory for what the pull cannot keep in unnamed files
+//	KEY.lease    see Renew
 //	HASH.name    the key that a name had when it was last pulled
+//	HASH.keep    the key of a named container's image, which is not removed
 //	cache.lock   locked to add or remove images
 //	jobs/        see pin
 type cache struct {
@@ -130,7 +133,8 @@ func (c *cache) hold(key string) *Image {
 	}
 	// Touching the image itself would make the other NFS clients drop their cached pages.
 	_ = os.Chtimes(c.path(key, ".lock"), time.Time{}, time.Now()) // only the order of eviction depends on it
-	return &Image{File: file}
+	digest, _, _ := splitKey(key)
+	return &Image{File: file, Digest: digest, Lease: c.path(key, ".lease")}
 }
 
 // locked runs a change of the set of images.
@@ -157,10 +161,15 @@ func (c *cache) add(ctx context.Context, key string, file *partialFile) (image *
 		if image = c.hold(key); image != nil { // of a pull that was suspended
 			return nil
 		}
-		if err := c.evictFor(info.Size()); err != nil {
+		if err := c.evictFor(ctx, key, info.Size()); err != nil {
 			return err
 		}
-		if err := file.publish(c.path(key, ".sqsh")); err != nil {
+		_ = file.link(c.path(key, ".sqsh"))                // unlike a rename, it leaves an image that another node has just added
+		_ = os.WriteFile(c.path(key, ".lock"), nil, 0o600) // for the order of eviction; another node may have swept it
+		if image = c.hold(key); image != nil {
+			return nil
+		}
+		if err := file.publish(c.path(key, ".sqsh")); err != nil { // over a corrupt one, or without hard links
 			return err
 		}
 		if image = c.hold(key); image == nil {
@@ -193,8 +202,35 @@ func readName(path string) (r nameRecord) {
 // remember records a name. The image is usable without that, so errors are dropped.
 func (c *cache) remember(r nameRecord) {
 	if path := c.namePath(r.Name, r.Architecture); readName(path) != r {
-		_ = replaceFile(path, 0o600, func(file *os.File) error { return json.NewEncoder(file).Encode(r) })
+		_ = WriteJSON(path, r)
 	}
+}
+
+// WriteJSON replaces a private file atomically.
+func WriteJSON(path string, value any) error {
+	return replaceFile(path, 0o600, func(file *os.File) error { return json.NewEncoder(file).Encode(value) })
+}
+
+// Keep protects an image from removal for a named container, until Release or until the returned file is removed. It
+// does nothing for an image outside the cache.
+func (i *Image) Keep(container string) (path string, err error) {
+	if i.Digest == "" {
+		return "", nil
+	}
+	path = filepath.Join(filepath.Dir(i.File.Name()), hashOf(container)+".keep")
+	if r := (nameRecord{container, i.Digest, runtime.GOARCH}); readName(path) != r {
+		err = WriteJSON(path, r)
+	}
+	return path, err
+}
+
+// Release undoes Keep.
+func Release(settings containerenv.Settings, container string) error {
+	c, err := openCache(settings)
+	if err != nil {
+		return err
+	}
+	return os.RemoveAll(c.path(hashOf(container), ".keep"))
 }
 
 // maxUnpacked bounds the files of an image, against archives that expand without end.

@@ -39,7 +39,7 @@ func TestLeastRecentlyUsedImagesAreEvictedUnlessInUse(t *testing.T) {
 	must(t, use("c").Close())
 	d := use("d")
 	expect("da")
-	s.fails(s.job(r.host+"/app:b"), "running jobs use")
+	s.fails(s.job(r.host+"/app:b"), "image cache full")
 	must(t, d.Close())
 	s.fails(s.job(r.host+"/app:large"), "image cache full")
 	s.fails(s.job(r.host+"/app:huge"), "image cache full")

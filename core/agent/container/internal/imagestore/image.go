@@ -26,6 +26,7 @@ type Request struct {
 	Progress    io.Writer // for the messages of a pull; nil: none
 
 	Architecture string // empty: this node's
+	Digest       string // if set, it replaces the tag of a name that is pulled
 }
 
 func (r Request) variable(name string) string {
@@ -43,6 +44,8 @@ type Image struct {
 	// has this file open, so the process that serves the mount must inherit it.
 	File   *os.File `json:"-"`
 	Offset int64    // not 0 in a SIF file
+	Digest string   // of an image in the cache
+	Lease  string   // the file of Renew, for such an image
 
 	Root   string
 	Shared bool // Root is not the job's own copy, and must not be written to
@@ -74,6 +77,9 @@ func Open(ctx context.Context, r Request) (*Image, error) {
 	parsed, err := parseReference(name)
 	if err != nil {
 		return nil, err
+	}
+	if r.Digest != "" {
+		parsed.tag, parsed.digest = "", r.Digest
 	}
 	for _, dir := range r.Settings.ImageDirs {
 		for _, file := range parsed.siteNames() {

@@ -1,6 +1,7 @@
 package imagestore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,8 @@ import (
 
 var errLocked = errors.New("locked by another process")
 
-// tryLock opens a file and locks it until it is closed, also against other nodes. It returns errLocked instead of waiting.
+// tryLock opens a file and locks it until it is closed. It returns errLocked instead of waiting. The lock may exclude only
+// this node's processes, or none if the file system has no locks.
 func tryLock(path string, flags, how int) (*os.File, error) {
 	for {
 		file, err := os.OpenFile(path, flags|unix.O_NOFOLLOW, 0o600)
@@ -22,15 +24,13 @@ func tryLock(path string, flags, how int) (*os.File, error) {
 			return nil, err
 		}
 		err = unix.Flock(int(file.Fd()), how|unix.LOCK_NB)
-		if err == nil && isAt(file, path) {
+		locked := errors.Is(err, unix.EWOULDBLOCK)
+		if !locked && isAt(file, path) {
 			return file, nil
 		}
 		_ = file.Close()
-		switch {
-		case errors.Is(err, unix.EWOULDBLOCK):
+		if locked {
 			return nil, errLocked
-		case err != nil && !errors.Is(err, unix.EINTR) && !errors.Is(err, unix.ESTALE):
-			return nil, fmt.Errorf("lock %s: %w; the file system must support flock", path, err)
 		}
 	}
 }
@@ -65,4 +65,26 @@ func awaitLock(ctx context.Context, path string, giveUp func() bool) (*os.File, 
 			return nil, context.Cause(ctx)
 		}
 	}
+}
+
+const renewInterval, leaseTerm = 10 * time.Second, 25 * time.Second
+
+// Renew shows nodes that do not see this node's locks that a cached image is in use, until the context ends.
+func (i *Image) Renew(ctx context.Context) {
+	for running := i.Lease != ""; running; running = retry.Sleep(ctx, renewInterval) {
+		_ = os.WriteFile(i.Lease, fmt.Append(nil, time.Now().UnixNano()), 0o600) // if it fails, only the lock protects the image
+	}
+}
+
+// isRenewed waits until a lease is renewed or expires. A cancelled wait counts as a renewal.
+func isRenewed(ctx context.Context, lease string) bool {
+	first, _ := os.ReadFile(lease) // opening it also refreshes NFS's attributes
+	info, err := os.Stat(lease)
+	for start := time.Now(); err == nil && max(time.Since(start), time.Since(info.ModTime())) < leaseTerm; {
+		cancelled := !retry.Sleep(ctx, time.Second)
+		if now, _ := os.ReadFile(lease); cancelled || !bytes.Equal(now, first) {
+			return true
+		}
+	}
+	return false
 }

@@ -114,11 +114,14 @@ func Remove(ctx context.Context, settings containerenv.Settings, name string) (r
 			return core.Errorf(core.NotFound, "image %s not found in %s: see rowel image list", name, c.dir)
 		}
 		for _, image := range images {
-			switch err := c.remove(image); {
+			switch err := c.remove(ctx, image); {
 			case err == nil:
 				removed = append(removed, image)
 			case !errors.Is(err, errLocked):
 				return err
+			case name != "" && len(image.Containers) > 0:
+				return core.Errorf(core.Conflict, "image %s is in use by the named containers %s: remove them first, "+
+					"with srun -w NODE rowel image remove --container NAME", name, strings.Join(image.Containers, ", "))
 			case name != "":
 				return core.Errorf(core.Conflict, "image %s is in use: remove it after its jobs have ended", name)
 			}

@@ -39,16 +39,15 @@ func createPartial(dir string, mode fs.FileMode) (*partialFile, error) {
 	return p, nil
 }
 
-func hasUnnamedFiles(dir string) bool {
-	file, err := os.OpenFile(dir, unix.O_TMPFILE|os.O_RDWR, 0o600)
-	return err == nil && file.Close() == nil
+// link gives the file a name, unless that exists.
+func (p *partialFile) link(path string) error {
+	return unix.Linkat(unix.AT_FDCWD, fmt.Sprint("/proc/self/fd/", p.Fd()), unix.AT_FDCWD, path, unix.AT_SYMLINK_FOLLOW)
 }
 
 // publish renames the file, which the caller has synced.
 func (p *partialFile) publish(path string) error {
 	if p.unnamed {
-		err := unix.Linkat(unix.AT_FDCWD, fmt.Sprint("/proc/self/fd/", p.Fd()), unix.AT_FDCWD, p.temporary, unix.AT_SYMLINK_FOLLOW)
-		if err != nil {
+		if err := p.link(p.temporary); err != nil {
 			return fmt.Errorf("create %s: %w", path, err)
 		}
 	}

@@ -139,7 +139,7 @@ func (p *puller) hold(digest string) *Image {
 
 // forJob returns the image that the job's other tasks and steps get.
 func (p *puller) forJob(ctx context.Context) (image *Image, failed error) {
-	path := p.cache.pinPath(p.request, p.reference.String()+" "+p.architecture)
+	path := p.cache.pinPath(p.request, p.reference.String()+" "+p.architecture+p.request.Digest)
 	step := p.request.variable("ROWEL_STEP_ID")
 	var agreed pin
 	settled := func() bool {
@@ -221,7 +221,7 @@ func (p *puller) intoCache(ctx context.Context, digest string) (image *Image, er
 		}
 		return time.Since(changed) > p.patience // its job is suspended, or its node hangs
 	})
-	if err != nil {
+	if err != nil && ctx.Err() != nil { // any other failure costs at most a second download
 		return nil, err
 	}
 	if lock != nil {
@@ -239,19 +239,12 @@ func (p *puller) intoCache(ctx context.Context, digest string) (image *Image, er
 
 // pull adds an image to the cache. It reports its status in lock, unless that is nil.
 func (p *puller) pull(ctx context.Context, digest string, lock *os.File) (*Image, error) {
-	key, dir := keyOf(digest, p.architecture), p.cache.dir
-	if lock != nil && (p.request.Scratch == "" || !hasUnnamedFiles(dir)) {
-		dir = p.cache.path(key, ".partial")
-		if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
-			return nil, err
-		}
-	}
-	file, err := createPartial(dir, 0o600)
+	file, err := createPartial(p.cache.dir, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer file.discard()
-	b := &build{disk: diskOf(dir), makeRoom: func(d disk, download int64) error { return p.cache.makeRoom(ctx, d, download) }}
+	b := &build{disk: diskOf(p.cache.dir), makeRoom: func(d disk, download int64) error { return p.cache.makeRoom(ctx, d, download) }}
 	err = p.convert(ctx, digest, b, file.File, func(status string) error {
 		if lock != nil { // only those who wait read it
 			_, _ = lock.WriteAt(fmt.Appendf(nil, "%-*s\n%20d", statusBytes, status, time.Now().UnixNano()), 0)
@@ -265,7 +258,7 @@ func (p *puller) pull(ctx context.Context, digest string, lock *os.File) (*Image
 	if err != nil {
 		return nil, err
 	}
-	return p.cache.add(ctx, key, file)
+	return p.cache.add(ctx, keyOf(digest, p.architecture), file)
 }
 
 // convert writes the squashfs of an image to a file. Meanwhile it calls check regularly, whose error ends it.

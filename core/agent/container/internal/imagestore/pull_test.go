@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -179,6 +180,9 @@ func TestFirstTaskShowsTheProgressOfAnotherNode(t *testing.T) {
 func child(text string) int {
 	r := Request{Name: os.Args[1]}
 	err := json.Unmarshal([]byte(text), &r.Settings)
+	if result, unset := strconv.Atoi(os.Getenv(flockVariable)); err == nil && unset == nil {
+		err = stubFlock(uint32(result))
+	}
 	if err == nil {
 		_, err = Open(context.Background(), r)
 	}
