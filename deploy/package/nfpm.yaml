@@ -25,6 +25,7 @@ overrides:
     recommends: [squashfuse, squashfs-tools, fuse-overlayfs, (crun or runc), ca-certificates]
     suggests: [gcc, pmix-devel]
 scripts:
+  preinstall: deploy/package/preinst
   postinstall: deploy/package/postinst
   preremove: deploy/package/prerm
   postremove: deploy/package/postrm
@@ -32,6 +33,8 @@ deb:
   triggers:
     interest_noawait:
       - /usr/sbin/postdrop
+      - /sbin/apparmor_parser
+      - /usr/sbin/apparmor_parser
 rpm:
   buildhost: localhost
 contents:
@@ -40,6 +43,7 @@ contents:
   - {src: bin/plugins/*.wasm, dst: /usr/lib/rowel/plugins/, file_info: &file {mode: 0644}}
   - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/, file_info: *file}
   - {src: deploy/systemd/sudo.conf, dst: /usr/share/rowel/sudo.conf, file_info: *file}
+  - {src: deploy/package/apparmor, dst: /usr/share/rowel/apparmor, file_info: *file}
   - {src: deploy/package/config.hcl, dst: /etc/rowel/config.hcl, type: config|noreplace, file_info: *file}
   - {src: deploy/pam/rowel-ssh, dst: /etc/pam.d/rowel-ssh, type: config|noreplace, file_info: *file}
   - {src: config.hcl.example, dst: /usr/share/doc/rowel/examples/config.hcl, file_info: *file}
