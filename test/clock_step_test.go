@@ -88,3 +88,32 @@ func TestControllerStartsWithAPostdatedCertificate(t *testing.T) {
 	r.start()
 	eventually(t, hangTimeout, "a TLS client accepts the controller", r.leads)
 }
+
+// After a leader's clock was ahead, cluster time stays ahead of it for hours.
+func TestDelaysEndAndUsageCountsWhileClusterTimeIsAhead(t *testing.T) {
+	t.Parallel()
+	if !canShiftClock {
+		testenv.Missing(t, "amd64 to shift the clock of a process")
+	}
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 2)
+	for _, by := range []time.Duration{time.Hour, 0} {
+		if err := shiftClock(c.replicas[0].daemon(), by); err != nil {
+			t.Fatal(err)
+		}
+		c.finish(c.submit(c.script("dated", ""))[0], hangTimeout)
+	}
+	job := c.script("requeued", `echo >>starts; test "$SLURM_RESTART_COUNT" = 2 && exec sleep 3; sleep 300`)
+	job.Spec.Requeue = true
+	id := c.submit(job)[0]
+	for starts := 1; starts <= 2; starts++ { // the second requeue has a delay
+		c.awaitFile("starts", "\n", starts)
+		if _, err := c.client.Requeue(t.Context(), core.JobSelection{Refs: []core.JobRef{{ID: id}}}, false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ended := c.finish(id, hangTimeout)
+	if ran := ended.Accounted(time.Now()); ended.State != core.JobCompleted || ran < time.Second {
+		t.Errorf("the job is %s after %v, want COMPLETED after half of its 3 s", ended.State, ran)
+	}
+}

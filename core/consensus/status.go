@@ -159,6 +159,9 @@ func (m *Member) describeServer(r *raft.Raft, server raft.Server) Server {
 	return s
 }
 
+// Time returns cluster time: the time that this member, as the leader, would give an entry now.
+func (m *Member) Time() time.Time { return m.fsm.Clock.Read() }
+
 // PreviousTermEnd returns when an earlier leader last appended a command or probe, by that leader's clock: the
 // start of the outage that the current term ended. It reads the log, and returns zero once that entry is compacted.
 func (m *Member) PreviousTermEnd() time.Time { return m.progress.PreviousTermEnd(m.parts.log) }

@@ -11,7 +11,7 @@ import (
 
 // clocks keep a step of the system clock out of what a controller stores.
 type clocks struct {
-	// cluster stamps log entries. Cluster time never goes back, so a step that it follows can pause it for as long.
+	// cluster stamps log entries. Cluster time never goes back, so a step that it follows can slow it down for twice as long.
 	cluster *wallclock.Clock
 	// strict dates certificates, which are valid from five minutes earlier, and decides what is old enough to delete.
 	strict *wallclock.Clock

@@ -35,7 +35,7 @@ func (s *Scheduler) accrue(ctx context.Context, view *state.View, out *Outcome) 
 		return nil
 	}
 	s.accrual = accrual{next: now.Add(interval)}
-	changes := view.Rules().Accrue(view.Pending(), now, map[cluster.Count]uint64{})
+	changes := view.Rules().Accrue(view.Pending(), s.clusterTime(view, now), map[cluster.Count]uint64{})
 	if len(changes) == 0 {
 		return nil
 	}

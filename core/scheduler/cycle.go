@@ -129,17 +129,27 @@ func (s *Scheduler) assign(view *state.View) (assignments []assignment, release 
 
 // scopeOf returns the subject of an assignment's cycle.
 func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligible.Scope {
-	if now.Before(view.Time()) { // this controller's clock is behind an earlier leader's
-		now = view.Time()
-	}
 	scope := eligible.Scope{
-		Source: a.sourceOf(view), Now: now, Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel,
+		Source: a.sourceOf(view), Now: s.clusterTime(view, now), Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel,
 		OnlyEmpty: view.Level() < state.LevelOfStartsBesideSuspended,
 		Schedules: a.schedules, SeesAlternatives: a.alternatives,
 	}
 	agents, known := s.absent.agents.(ShareAgents)
 	scope.Splits = !scope.RoundUp && a.splits && (!known || agents.TakeUnequalShares())
 	return scope
+}
+
+// clusterTime returns the time by which Apply would judge a plan. It is later than now while this controller's clock is
+// behind an earlier leader's.
+func (s *Scheduler) clusterTime(view *state.View, now time.Time) time.Time {
+	stamp := view.Time()
+	if s.config.ClusterTime != nil {
+		stamp = s.config.ClusterTime()
+	}
+	if stamp.After(now) {
+		return stamp
+	}
+	return now
 }
 
 func (s *Scheduler) pipelineOf(policy Policy) *pipeline {

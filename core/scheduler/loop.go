@@ -96,7 +96,7 @@ func (s *Scheduler) idleTimeout(waiting bool, decided time.Time) time.Duration {
 	for _, p := range s.pipelines {
 		waiting = waiting || p.queue.Timed
 		if !p.queue.Next.IsZero() {
-			timeout = min(timeout, max(p.queue.Next.Sub(s.clock()), time.Millisecond))
+			timeout = min(timeout, max(p.queue.Next.Sub(s.clusterTime(s.view(), s.clock())), time.Millisecond))
 		}
 	}
 	if s.accrual.deferred {

@@ -113,6 +113,9 @@ type Config struct {
 	RetryInterval time.Duration
 	RetryMost     time.Duration
 
+	// ClusterTime returns the time that a log entry would get now. Nil: the scheduler's clock.
+	ClusterTime func() time.Time
+
 	// Agents tells which nodes can be sent a job now. Nil: every node that is not down.
 	Agents Agents
 

@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
@@ -82,39 +81,4 @@ func (c *Checkpoints) Changes() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.pending
-}
-
-// Clock provides the times of entries: the wall clock, but never earlier than a time that was stamped or applied here.
-type Clock struct {
-	Now func() time.Time
-
-	mu   sync.Mutex
-	last time.Time // guarded by mu
-}
-
-// Stamp returns the time for the next entry.
-func (c *Clock) Stamp() time.Time {
-	now := c.Now()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if now.After(c.last) {
-		c.last = now
-	}
-	return c.last
-}
-
-// atLeast sets a lower bound for later stamps.
-func (c *Clock) atLeast(at time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if at.After(c.last) {
-		c.last = at
-	}
-}
-
-// Latest returns the newest time that was stamped or applied, zero for none.
-func (c *Clock) Latest() time.Time {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.last
 }

@@ -42,7 +42,7 @@ func restore(t *testing.T, snapshot []byte) (*journal, *failstop.Latch, error) {
 	t.Helper()
 	j, failure := &journal{Commands: []string{"before"}}, failstop.NewLatch(func() {})
 	f := &FSM{
-		Machine: j, Ops: failstop.NewOperations(failure, nil, j), Progress: raftstate.NewProgress(), Clock: &Clock{}, Checkpoints: &Checkpoints{},
+		Machine: j, Ops: failstop.NewOperations(failure, nil, j), Progress: raftstate.NewProgress(), Clock: &Clock{Now: time.Now}, Checkpoints: &Checkpoints{},
 		ClusterID: func() string { return "5d0c3f" }, Level: NewLevel(1),
 	}
 	return j, failure, f.Restore(io.NopCloser(bytes.NewReader(snapshot)))
