@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
-	"time"
 
 	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/proto"
@@ -21,9 +20,6 @@ import (
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// helloTimeout is how long a shim may take to answer a call.
-const helloTimeout = 20 * time.Second
 
 // processName is what ps shows of a shim.
 const processName = localsock.ShimName
@@ -71,10 +67,15 @@ func Start(command []string, s *spool.Spool, name string) (*Client, error) {
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1") // it mostly waits: more would look for work in vain
 	cmd.ExtraFiles = []*os.File{file}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // what ends the agent does not reach it
-	if err := withSlack(shimSlack, cmd.Start); err != nil {
-		return nil, errors.Join(fmt.Errorf("start a shim: %w", err), os.Remove(filepath.Join(s.ShimDir(), name)))
+	// The call is queued before the shim starts, so the shim does not give up on an agent that hangs in between.
+	conn, err := localsock.Dial(filepath.Join(s.ShimDir(), name))
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("connect to shim %s: %w", name, err), os.Remove(filepath.Join(s.ShimDir(), name)))
 	}
-	c, err := Call(s, name)
+	if err := withSlack(shimSlack, cmd.Start); err != nil {
+		return nil, errors.Join(fmt.Errorf("start a shim: %w", err), conn.Close(), os.Remove(filepath.Join(s.ShimDir(), name)))
+	}
+	c, err := handshake(s, name, conn)
 	if err != nil {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
@@ -90,14 +91,19 @@ func Call(s *spool.Spool, name string) (*Client, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to shim %s: %w", name, err)
 	}
-	c := &Client{spool: s, name: name, conn: conn, in: bufio.NewReader(conn)}
-	_ = conn.SetReadDeadline(time.Now().Add(helloTimeout))
+	return handshake(s, name, conn)
+}
+
+// handshake reads a shim's hello. It closes conn if there is none.
+func handshake(s *spool.Spool, name string, conn *net.UnixConn) (*Client, error) {
+	reader := &helloReader{conn: conn}
+	c := &Client{spool: s, name: name, conn: conn, in: bufio.NewReader(reader)}
 	news, err := c.next()
 	if err != nil || news.GetHello() == nil {
 		_ = conn.Close()
 		return nil, fmt.Errorf("handshake with shim %s: %w", name, err)
 	}
-	_ = conn.SetReadDeadline(time.Time{})
+	reader.end()
 	c.setsTimeLimit = news.GetHello().GetSetsTimeLimit()
 	if running := news.GetHello().GetRunning(); running != nil {
 		c.running, c.hello = spool.ToAttempt(running), news.GetHello()
