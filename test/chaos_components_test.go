@@ -55,6 +55,7 @@ func (l *chaosLoad) watchComponents(ctx context.Context, client *api.Client) {
 		ask, cancel := context.WithTimeout(ctx, time.Second)
 		jobs, err := client.Jobs(ask, api.JobFilter{All: true})
 		cancel()
+		l.noteFinished(jobs)
 		if err == nil && !l.checkPairs(jobs) {
 			return
 		}
@@ -62,15 +63,13 @@ func (l *chaosLoad) watchComponents(ctx context.Context, client *api.Client) {
 }
 
 // checkComponents requires that both components of a finished job have ended together.
-func (l *chaosLoad) checkComponents(want chaosJob) {
+func (l *chaosLoad) checkComponents(want chaosJob, records jobRecords) {
 	if !want.het {
 		return
 	}
-	ctx, cancel := timeout(l.t, chaosRecovery)
-	defer cancel()
-	jobs, err := l.client.Wait(ctx, core.JobRef{ID: want.id})
-	if err != nil || len(jobs) != 2 {
-		l.t.Errorf("job %d has %d components (%v)", want.id, len(jobs), err)
+	jobs := []*core.Job{records.last(core.JobRef{ID: want.id}), records.last(core.JobRef{ID: want.id + 1})}
+	if jobs[1] == nil || jobs[1].HetLeader() != want.id {
+		l.t.Errorf("job %d has no second component", want.id)
 		return
 	}
 	l.checkPairs(jobs)

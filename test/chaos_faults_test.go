@@ -91,12 +91,16 @@ type chaosFault struct {
 	alone     bool // no other fault of its round does harm
 }
 
-func (c *chaos) drawFaults() []chaosFault {
+func (c *chaos) drawFaults(scenarios []chaosKind) []chaosFault {
 	upTo := func(d time.Duration) time.Duration {
 		return time.Duration(c.random.Int64N(int64(d))).Round(time.Millisecond)
 	}
 	drawn := make([]chaosFault, 2+c.random.IntN(4))
-	long := c.random.IntN(5) == 0 // outlasts the readiness bound and health.down_after
+	longOneIn := 12
+	if hasKind(scenarios, frozenAgent) && c.overlapsScenario { // that round is long anyway
+		longOneIn = 2
+	}
+	long := c.random.IntN(longOneIn) == 0 // outlasts the readiness bound and health.down_after
 	for i := range drawn {
 		kinds := transientFaults
 		if i == 0 {
@@ -112,7 +116,7 @@ func (c *chaos) drawFaults() []chaosFault {
 		}
 		if i == 1 {
 			f.lasts += 2 * recordingTime // for jobs to finish, and for a controller to start
-			drawn[0].alone = len(drawn) == 2 && f.harm == harmless
+			drawn[0].alone = len(drawn) == 2 && f.harm == harmless && len(scenarios) == 0
 		}
 		f.link = linkFault{
 			others:   [][]int{toAll, toAll, toControllers, toAgents, {c.random.IntN(lanClient)}}[c.random.IntN(5)],
@@ -127,7 +131,18 @@ func (c *chaos) drawFaults() []chaosFault {
 		}
 		drawn[i] = f
 	}
-	return drawn
+	var first []chaosFault
+	for _, kind := range scenarios {
+		f := chaosFault{chaosKind: kind, lasts: 2*recordingTime + upTo(3*time.Second)}
+		if kind.onAgent {
+			f.host = lanControllers + c.random.IntN(lanAgents)
+		}
+		if kind.name == frozenAgent.name && c.overlapsScenario {
+			f.lasts = lanDownAfter + time.Millisecond
+		}
+		first = append(first, f)
+	}
+	return append(first, drawn...)
 }
 
 func (c *chaos) inject(f chaosFault) (end func()) {

@@ -78,6 +78,7 @@ func (l *chaosLoad) checkSuccess(want chaosJob, job *core.Job) string {
 		switch {
 		case restarts < last && (!away || ran && next.node == ended.node && next.at.After(ended.at)):
 			return fmt.Sprintf("its script exited 0 on %s at %s and was started again", ended.node, ended.at.Format(time.StampMilli))
+		case restarts == last && job.State == core.JobNodeFail && away && l.shortRetention: // too late for a correction
 		case restarts == last && job.State != core.JobCompleted:
 			return fmt.Sprintf("its script exited 0 on %s at %s", ended.node, ended.at.Format(time.StampMilli))
 		}

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -27,8 +28,10 @@ const (
 // TestChaos runs three controllers, two agents and a stream of jobs through rounds of overlapping faults. The seed
 // decides the configuration, the faults and their timing; the operating system's scheduling is not reproduced.
 // ROWEL_SEEDS=7 or ROWEL_SEEDS=1-50 chooses seeds. ROWEL_TORTURE runs 200. ROWEL_TEST_BINARY tests another binary.
+//
+// Its rules include deadlines, and a cluster uses over half a core. So it runs beside no other test, with a core for each seed.
 func TestChaos(t *testing.T) {
-	t.Parallel()
+	cores := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var first, last uint64 = 1, 4
 	if os.Getenv(torture) != "" {
 		last = 200
@@ -41,15 +44,23 @@ func TestChaos(t *testing.T) {
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
+			cores <- struct{}{}
+			t.Cleanup(func() { <-cores })
 			c := newChaos(t, seed)
 			load := c.startLoad(seed)
 			defer load.stop()
-			for range chaosRounds {
-				c.round()
+			scenarios, scenarioRound := scenariosOf(seed)
+			for round := range chaosRounds {
+				if round == scenarioRound {
+					c.round(scenarios...)
+				} else {
+					c.round()
+				}
 				c.awaitRecovery()
 			}
 			load.stop()
 			load.check()
+			c.checkUsage()
 			c.checkEdits()
 			c.checkExports()
 			c.supervise()
@@ -72,6 +83,11 @@ type chaos struct {
 	rollbacks    rollbacks
 	credentials  credentials
 	edits        chaosEdits
+
+	shortRetention   bool // finished jobs leave the state after chaosRetention
+	overlapsScenario bool // other faults begin before a frozen agent's node is down, or a backup's jobs have finished
+	cancellations    cancellations
+	finalChecks      []func(jobRecords) // of the scenarios, for when the queue is empty; only the test's goroutine
 }
 
 // chaosHost is what the faults have done to a machine.
@@ -103,6 +119,19 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 		}
 	}
 	c.blocks = c.exportCommand() + c.powerCommands()
+	scenarios, _ := scenariosOf(seed)
+	c.overlapsScenario = seed/4%2 == 1
+	if hasKind(scenarios, oldBackup) {
+		c.shortRetention = true
+		c.blocks += fmt.Sprintf("jobs { retention = %q }\n", chaosRetention)
+	}
+	if hasKind(scenarios, nameOutage) {
+		c.prepare = c.mountNames
+		c.serveNames(true, slices.Concat(toControllers, toAgents)...)
+		if err := os.Chmod(c.dir, 0o755); err != nil { // the user's script is in a spool below it
+			t.Fatal(err)
+		}
+	}
 	c.startAll(func(i int) []int {
 		if c.grown {
 			return c.all()[:min(i, 1)]
@@ -115,6 +144,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 		c.issueCredentials()
 	}
 	c.addReservations()
+	c.addAccounts()
 	c.activateAutomation("export", "")
 	if seed%2 == 0 {
 		c.activateAutomation("power", `{"idle_seconds": 0, "suspend_seconds": 0}`)
@@ -133,7 +163,7 @@ func (c *chaos) restart(host int) {
 		lendMachineCode(c.t, m.data)
 	}
 	m.started.Store(new(time.Now()))
-	c.onHost(host, m.start)
+	c.launch(host, m.start)
 }
 
 func (m *chaosHost) exited() bool {
@@ -168,16 +198,16 @@ func (c *chaos) supervise() {
 	}
 }
 
-// round injects up to five faults that overlap at random, and returns when all have ended. The schedule pauses while the
+// round injects the scenarios and up to five faults that overlap at random, and returns when all have ended. The schedule pauses while the
 // service is checked, so the faults last until a client has been served despite them.
-func (c *chaos) round() {
+func (c *chaos) round(scenarios ...chaosKind) {
 	type event struct {
 		at time.Duration
 		do func()
 	}
 	var events []event
 	var lastStart, firstEnd time.Duration = 0, time.Hour
-	for _, f := range c.drawFaults() {
+	for _, f := range c.drawFaults(scenarios) {
 		var undo func()
 		events = append(events, event{f.at, func() { undo = c.inject(f) }}, event{f.at + f.lasts, func() { undo() }})
 		lastStart, firstEnd = max(lastStart, f.at), min(firstEnd, f.at+f.lasts)

@@ -80,7 +80,7 @@ func (l *lan) startAll(peers func(controller int) []int) {
 		file := writeFile(l.t, l.dir, m.name+".hcl", fmt.Sprintf("name = %q\ndata_dir = %q\n%s\n"+
 			"agent {\ncontrollers = %s\ncpus = 16\nmemory = \"64GiB\"\nkill_wait = \"1s\"\ncontrol_groups = \"off\"\nsocket = \"none\"\n}\n",
 			m.name, m.data, l.secure.settings("agent", m.name), hclList(controllers)), 0o644)
-		l.onHost(lanControllers+i, func() { m.process = start(l.t, m.name, "agent", "-config", file) })
+		l.launch(lanControllers+i, func() { m.process = start(l.t, m.name, "agent", "-config", file) })
 	}
 	if l.secure != nil {
 		eventually(l.t, hangTimeout, "the client has logged in", func() bool {
@@ -193,6 +193,7 @@ func (l *lan) awaitService(nodes []string, idle func()) {
 	l.checks++
 	began, output := time.Now(), filepath.Join(l.dir, fmt.Sprint("service-", l.checks))
 	var job string
+	var overtook bool
 	problem := fmt.Errorf("no controller is ready")
 	for ; time.Since(began) < serviceBound; waitFor(l.t.Context(), 100*time.Millisecond) {
 		if idle(); job != "" {
@@ -200,6 +201,9 @@ func (l *lan) awaitService(nodes []string, idle func()) {
 			if problem = checkStepOutput(string(text), len(nodes)); problem == nil {
 				l.logf("job %s ran on %v after %s", job, nodes, time.Since(began).Round(time.Millisecond))
 				return
+			}
+			if time.Since(began) > serviceBound/3 && !overtook {
+				overtook = l.overtakePowerWaits(job, nodes)
 			}
 		} else if address := l.endpoint(); address != "" {
 			ctx, cancel := timeout(l.t, 4*time.Second)
@@ -220,6 +224,21 @@ func (l *lan) awaitService(nodes []string, idle func()) {
 		}
 	}
 	l.t.Fatalf("no job ran on %v within %s from %s: %v", nodes, serviceBound, began.Format(time.TimeOnly), problem)
+}
+
+// overtakePowerWaits puts a job first in the queue if a faulty node is powering up, and reports whether it did. The jobs that
+// wait for that node rightly keep their share of the healthy ones until power's resume_seconds are over.
+func (l *lan) overtakePowerWaits(job string, healthy []string) bool {
+	ctx, cancel := timeout(l.t, time.Second)
+	defer cancel()
+	nodes, _ := l.client.Nodes(ctx, false) // none after an error
+	if !slices.ContainsFunc(nodes, func(n *core.Node) bool { return n.Power.State == core.PoweringUp && !slices.Contains(healthy, n.Name) }) {
+		return false
+	}
+	id, _ := strconv.ParseUint(job, 10, 64)
+	_, err := l.client.Update(ctx, core.JobSelection{Refs: []core.JobRef{{ID: core.JobID(id)}}}, core.JobChanges{Priority: new(uint32(1 << 31))})
+	l.logf("job %s overtakes the jobs that wait for a faulty node to power up: error %v", job, err)
+	return err == nil
 }
 
 // linkFault damages the paths between one controller and other hosts.

@@ -3,11 +3,12 @@
 .PHONY: test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
 .PHONY: compat test-mutations test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
 
+# Each stage can keep two cores busy. Beside compilers, real clusters miss their heartbeats and deadlines.
 test-rest: plugins ## after make test, run the rest of test-all
-	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 test-parallel test-timed
+	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 test-parallel test-cluster test-timed
 
 test-parallel:
-	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-cluster test-slow test-race test-kubernetes
+	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-slow test-race test-kubernetes
 
 test-cluster: plugins
 	@go $(GOTEST) -skip '^Test(Smoke|Timed)' ./test
@@ -83,8 +84,8 @@ test-migration: plugins ## install Debian's Slurm and move running sites from it
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)
 
-torture: plugins ## inject power cuts, network partitions and process kills for up to two hours; requires root
-	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -parallel 4 -run TestChaos ./test
+torture: plugins ## inject power cuts, network partitions and process kills for two to three hours; requires root
+	ROWEL_TORTURE=1 go test -count=1 -timeout 3h -run TestChaos ./test
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
 
 FUZZTIME  ?= 1m

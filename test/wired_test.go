@@ -22,6 +22,8 @@ type wired struct {
 	net    *network.Network
 	settle time.Duration // a new replica's stabilization_time
 	raft   string        // more keys of the raft block
+
+	prepare func(host int) error // called on the thread that starts a daemon; may be nil
 }
 
 // newWired lays out n controllers that are not configured yet, with their data on the disks, as far as there
@@ -101,12 +103,25 @@ func (w *wired) start(i int) {
 	w.t.Helper()
 	r := w.replicas[i]
 	lendMachineCode(w.t, r.data)
-	err := w.net.Hosts[i].Run(func() error {
+	w.launch(i, func() {
 		if r.process == nil {
 			r.process = start(w.t, r.name, "controller", "-config", r.config)
 		} else {
 			r.process.start()
 		}
+	})
+}
+
+// launch calls a function that starts the daemon of a host.
+func (w *wired) launch(host int, start func()) {
+	w.t.Helper()
+	err := w.net.Hosts[host].Run(func() error {
+		if w.prepare != nil {
+			if err := w.prepare(host); err != nil {
+				return err
+			}
+		}
+		start()
 		return nil
 	})
 	if err != nil {
