@@ -7,6 +7,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // past is the embedded history as the API asks it: it reads a local file, which nobody can
@@ -95,9 +96,13 @@ func (c *Controller) keepInDatabase(ctx context.Context) error {
 type otherHistory struct {
 	history.Peer
 
+	server  string
 	address string
 	options []api.Option
 }
+
+// String returns the controller's server ID.
+func (o otherHistory) String() string { return o.server }
 
 // Ended implements history.Other.
 func (o otherHistory) Ended(ctx context.Context, after history.Mark, limit int) ([]*core.Job, history.Mark, error) {
@@ -121,6 +126,19 @@ func (o otherHistory) EndedSteps(ctx context.Context, after history.Mark, limit 
 
 const otherPatience = 5 * time.Second
 
+// mendHistory fills the gaps in the history from the other members. A controller that starts or joins has its state
+// before its Raft configuration, and must not conclude in between that it is alone.
+func (c *Controller) mendHistory(ctx context.Context) error {
+	return c.history.Mend(ctx, func() []history.Other {
+		for len(c.member.Status().Servers) == 0 {
+			if !retry.Sleep(ctx, 100*time.Millisecond) {
+				return nil
+			}
+		}
+		return c.otherHistories()
+	})
+}
+
 // otherHistories returns those of all other members that have said where they are.
 func (c *Controller) otherHistories() []history.Other {
 	var others []history.Other
@@ -128,7 +146,7 @@ func (c *Controller) otherHistories() []history.Other {
 		if m.GetServerId() == c.member.ServerID() {
 			continue
 		}
-		other := otherHistory{Peer: c.api.HistoryPeer(m.GetApiAddress()), address: m.GetApiAddress()}
+		other := otherHistory{Peer: c.api.HistoryPeer(m.GetApiAddress()), server: m.GetServerId(), address: m.GetApiAddress()}
 		if c.credentials != nil {
 			other.options = append(other.options, api.WithTLS(c.credentials.Client()))
 		}

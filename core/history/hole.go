@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -100,14 +101,16 @@ func (f *follower) findHole(view *state.View) error {
 	return f.history.tear(f.whole.index)
 }
 
-// Mend fills holes from the histories of others until ctx is done. others returns all that
-// there are; one of them must answer, or there must be none.
+// Mend fills holes from the histories of others until ctx is done. others returns all that there are; one of them must
+// answer, or there must be none. That one may lack records too, so the rest are asked until they have answered. An Other
+// that implements [fmt.Stringer] is recognised by that name, and answers only once.
 func (h *History) Mend(ctx context.Context, others func() []Other) error {
 	ticker := time.NewTicker(mendEvery)
 	defer ticker.Stop()
+	unanswered := map[string]uint64{}
 	for {
-		if _, open, _ := h.hole.get(); open {
-			if err := h.mendOnce(ctx, others()); err != nil && ctx.Err() == nil {
+		if _, open, _ := h.hole.get(); open || len(unanswered) > 0 {
+			if err := h.mendOnce(ctx, others(), unanswered); err != nil && ctx.Err() == nil {
 				h.logger.Warn("job history may lack jobs that finished while this controller was down, retrying", "error", err)
 			}
 		}
@@ -120,26 +123,45 @@ func (h *History) Mend(ctx context.Context, others func() []Other) error {
 	}
 }
 
-func (h *History) mendOnce(ctx context.Context, others []Other) error {
-	after, _, torn := h.hole.get()
-	answered, filled := len(others) == 0, 0
+// mendOnce asks all others if there is a hole, and else those in unanswered, which has the index to ask them from.
+func (h *History) mendOnce(ctx context.Context, others []Other, unanswered map[string]uint64) error {
+	after, open, torn := h.hole.get()
+	answered, filled, before := len(others) == 0 && ctx.Err() == nil, 0, maps.Clone(unanswered)
+	clear(unanswered)
 	var trouble error
 	for _, other := range others {
-		n, err := h.fill(ctx, other, after)
+		from, due := before[nameOf(other)]
+		if open && (!due || after < from) {
+			from, due = after, true
+		}
+		if !due {
+			continue
+		}
+		n, err := h.fill(ctx, other, from)
 		filled += n
 		if err != nil {
-			trouble = err
+			trouble, unanswered[nameOf(other)] = err, from
 			continue
 		}
 		answered = true
 	}
-	if !answered {
-		return trouble
-	}
-	if filled > 0 {
+	if filled > 0 && answered {
 		h.logger.Info("job history gap filled from other controllers", "records", filled)
 	}
+	switch {
+	case !open:
+		return nil
+	case !answered:
+		return trouble
+	}
 	return h.closeHole(torn)
+}
+
+func nameOf(other Other) string {
+	if named, ok := other.(fmt.Stringer); ok {
+		return named.String()
+	}
+	return ""
 }
 
 // fill takes over what another history has behind an index, and returns how much that was.
@@ -160,7 +182,7 @@ func (h *History) fill(ctx context.Context, other Other, after uint64) (records 
 		}
 		err = h.db.Update(func(tx *bolt.Tx) error {
 			for _, job := range jobs {
-				if err := put(tx, job); err != nil {
+				if err := putUnlessOutdated(tx, job); err != nil {
 					return err
 				}
 			}
@@ -176,4 +198,13 @@ func (h *History) fill(ctx context.Context, other Other, after uint64) (records 
 		}
 		records, mark = records+len(jobs), next
 	}
+}
+
+// putUnlessOutdated is put for the record of another history, which may not have a later correction yet.
+func putUnlessOutdated(tx *bolt.Tx, job *core.Job) error {
+	key := recordKey(job.ID, AttemptOf(job))
+	if own, err := decodeRecord(key, tx.Bucket(bucketJobs).Get(key)); err == nil && own.ModifyIndex > job.ModifyIndex {
+		return nil
+	}
+	return put(tx, job)
 }
