@@ -158,7 +158,7 @@ func (c *Controller) openRooms(context.Context) error {
 	}, view, c.door(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
-		Loading: policies{room: c.room}, Gates: policies{room: c.room}, ClusterTime: c.member.Time,
+		Loading: policies{room: c.room}, Gates: policies{room: c.room}, ClusterClock: c.member,
 	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
 	limiter := queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning)
 	c.api = api.NewServer(api.Config{

@@ -143,8 +143,8 @@ func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligi
 // behind an earlier leader's.
 func (s *Scheduler) clusterTime(view *state.View, now time.Time) time.Time {
 	stamp := view.Time()
-	if s.config.ClusterTime != nil {
-		stamp = s.config.ClusterTime()
+	if s.config.ClusterClock != nil {
+		stamp = s.config.ClusterClock.Time()
 	}
 	if stamp.After(now) {
 		return stamp

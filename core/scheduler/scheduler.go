@@ -113,8 +113,8 @@ type Config struct {
 	RetryInterval time.Duration
 	RetryMost     time.Duration
 
-	// ClusterTime returns the time that a log entry would get now. Nil: the scheduler's clock.
-	ClusterTime func() time.Time
+	// ClusterClock gives the time that a log entry would get now. Nil: that of the last entry.
+	ClusterClock interface{ Time() time.Time }
 
 	// Agents tells which nodes can be sent a job now. Nil: every node that is not down.
 	Agents Agents
