@@ -71,7 +71,7 @@ func appendAction(out []byte, a *abi.Action) []byte {
 	out = appendFlag(appendFlag(out, "ahead", a.Ahead), "on_node", a.OnNode)
 	out = appendFlag(appendFlag(out, "retry", a.Retry), "remove", a.Remove)
 	out = appendFlag(appendFlag(out, "undrain", a.Undrain), "split", a.Split)
-	out = appendNumber(out, "signal", int64(a.Signal))
+	out = appendFlag(appendNumber(out, "signal", int64(a.Signal)), "with_previous", a.WithPrevious)
 	if a.Set != nil {
 		out = append(appendAmendment(append(json.AppendField(out, "set"), '{'), a.Set), '}')
 	}

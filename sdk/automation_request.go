@@ -120,6 +120,8 @@ func readJobField(d *json.Decoder, j *abi.JobInfo, key string) {
 		j.MemoryMiB = d.Uint()
 	case "gpus":
 		j.GPUs = d.Uint()
+	case "shared_milli_gpus":
+		j.SharedMilliGPUs = d.Uint()
 	case "shards":
 		j.Shards = d.Uint()
 	case "billing":

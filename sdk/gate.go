@@ -41,11 +41,37 @@ func (g Gate) work(request, out []byte) []byte {
 	for i, exclusion := range answer.Excluded {
 		out = append(appendList(beginVerdict(out, i, exclusion.Jobs, exclusion.Reason), "nodes", exclusion.Nodes), '}')
 	}
-	return append(out, "]}"...)
+	out = append(out, ']')
+	if len(answer.Preferred) > 0 {
+		out = append(out, `,"preferred":[`...)
+		for i, preference := range answer.Preferred {
+			out = append(appendScores(beginJobs(out, i, preference.Jobs), preference.Scores), '}')
+		}
+		out = append(out, ']')
+	}
+	if len(answer.Scores) > 0 {
+		out = appendScores(out, answer.Scores)
+	}
+	return append(out, '}')
+}
+
+func appendScores(out []byte, scores []float64) []byte {
+	out = append(out, `,"scores":[`...)
+	for i, score := range scores {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = strconv.AppendFloat(out, score, 'g', -1, 64)
+	}
+	return append(out, ']')
 }
 
 // beginVerdict appends the fields that a deferral and an exclusion share, as element i of a list.
 func beginVerdict(out []byte, i int, jobs []uint64, reason string) []byte {
+	return json.AppendString(append(beginJobs(out, i, jobs), `,"reason":`...), cut(reason))
+}
+
+func beginJobs(out []byte, i int, jobs []uint64) []byte {
 	if i > 0 {
 		out = append(out, ',')
 	}
@@ -56,7 +82,7 @@ func beginVerdict(out []byte, i int, jobs []uint64, reason string) []byte {
 		}
 		out = strconv.AppendUint(out, job, 10)
 	}
-	return json.AppendString(append(out, `],"reason":`...), cut(reason))
+	return append(out, ']')
 }
 
 func readGate(d *json.Decoder) *abi.GateRequest {
@@ -65,6 +91,8 @@ func readGate(d *json.Decoder) *abi.GateRequest {
 		switch key {
 		case "now":
 			r.Now = d.Int()
+		case "scoring":
+			r.Scoring = d.Bool()
 		case "jobs":
 			d.Array(func() { readGateJob(d, appendZero(&r.Jobs)) })
 		case "running":
@@ -109,10 +137,38 @@ func readGateJob(d *json.Decoder, j *abi.GateJob) {
 			j.TimeSeconds = d.Uint()
 		case "submitted":
 			j.Submitted = d.Int()
+		case "waited_seconds":
+			j.WaitedSeconds = d.Uint()
+		case "priority":
+			j.Priority = d.Value().Float(0)
+		case "factors":
+			readFactors(d, &j.Factors)
+		case "request":
+			j.Request = &abi.Submission{}
+			readSubmission(d, j.Request)
 		case "start":
 			j.Start = d.Int()
 		case "nodes":
 			j.Nodes = d.Texts()
+		}
+	})
+}
+
+func readFactors(d *json.Decoder, f *abi.PriorityFactors) {
+	d.Object(func(key string) {
+		switch value := uint32(d.Uint()); key {
+		case "age":
+			f.Age = value
+		case "fair_share":
+			f.FairShare = value
+		case "job_size":
+			f.JobSize = value
+		case "partition":
+			f.Partition = value
+		case "qos":
+			f.QOS = value
+		case "nice":
+			f.Nice = value
 		}
 	})
 }

@@ -2,6 +2,9 @@ package sdk
 
 import (
 	"errors"
+	"runtime"
+	"slices"
+	"strings"
 
 	"github.com/rowelhq/rowel/sdk/cycle"
 	"github.com/rowelhq/rowel/sdk/json"
@@ -24,7 +27,7 @@ type Info struct {
 // shown to the operator.
 type Configure func(config json.Value) error
 
-// Plugin is a Policy, a Check, an Admission, a Gate or an Automation.
+// Plugin is a Rule, a Policy, a Check, an Admission, a Gate or an Automation.
 type Plugin interface {
 	describe() []byte
 	configure() Configure
@@ -67,3 +70,15 @@ func Work(p Plugin, request []byte) []byte { return p.work(request, nil) }
 // Log writes one line to the host's log, at one of the log levels of package abi. The host keeps a limited
 // number of lines per call and drops the rest.
 func Log(level int32, line string) { cycle.Log(level, line) }
+
+// nameUndeclared is deferred. It adds to a run-time error the optional inputs that the plugin does not declare, because
+// reading one of them is the usual cause.
+func nameUndeclared(declared []string, optional ...string) {
+	optional = slices.DeleteFunc(optional, func(input string) bool { return slices.Contains(declared, input) })
+	cause := recover()
+	if err, isRuntime := cause.(runtime.Error); isRuntime && len(optional) > 0 {
+		panic(err.Error() + " (undeclared inputs: " + strings.Join(optional, ", ") + ")")
+	} else if cause != nil {
+		panic(cause)
+	}
+}

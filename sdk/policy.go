@@ -1,6 +1,8 @@
 package sdk
 
 import (
+	"slices"
+
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/cycle"
@@ -14,13 +16,14 @@ type Cycle = cycle.Cycle
 // It must keep nothing in memory between calls, and return equal plans for equal inputs.
 type Schedule = func(*Cycle)
 
-// Policy is a scheduling policy: it orders the queue and chooses nodes. Only Info is required; package
+// Policy is a scheduling policy, for a site that needs more than a Rule: it orders the queue and chooses nodes. Only Info is required; package
 // backfill supplies the defaults. Jobs and nodes are identified by their rows in the scheduling input.
 type Policy struct {
 	Info
 	Configure Configure
 
-	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi.
+	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi. Without
+	// Schedule, those for the kinds of job are implied.
 	Inputs []string
 
 	// Defer keeps a job pending in this cycle by returning the reason, which users see; "" lets it be scheduled.
@@ -68,9 +71,27 @@ type Policy struct {
 	Schedule Schedule
 }
 
+// AllInputs returns Inputs with the implied ones.
+func (p Policy) AllInputs() []string {
+	if p.Schedule != nil {
+		return p.Inputs
+	}
+	return withInputs(p.Inputs, abi.InputShares, abi.InputComponents, abi.InputAlternatives)
+}
+
+func withInputs(inputs []string, implied ...string) []string {
+	for _, input := range implied {
+		if !slices.Contains(inputs, input) {
+			inputs = append(slices.Clip(inputs), input)
+		}
+	}
+	return inputs
+}
+
 // Run runs one cycle natively, with the same result as in a guest. It does not modify the input.
 func (p Policy) Run(picture *abi.Picture) *abi.Plan {
-	picture = picture.Select(p.Inputs)
+	picture = picture.Select(p.AllInputs())
+	defer nameUndeclared(p.AllInputs(), abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputLoad)
 	if p.Schedule != nil {
 		return Run(p.Schedule, picture)
 	}
@@ -90,7 +111,7 @@ func Run(schedule Schedule, picture *abi.Picture) *abi.Plan {
 	return c.Plan()
 }
 
-func (p Policy) describe() []byte     { return p.manifest(abi.KindPolicy, p.Inputs, nil, "") }
+func (p Policy) describe() []byte     { return p.manifest(abi.KindPolicy, p.AllInputs(), nil, "") }
 func (p Policy) configure() Configure { return p.Configure }
 
 func (p Policy) work(request, out []byte) []byte {

@@ -19,7 +19,14 @@ func (p *Plugin) Gate(ctx context.Context, request *abi.GateRequest) (answer abi
 
 // checkGateAnswer checks that an answer names only jobs of its request, and makes its reasons printable.
 func checkGateAnswer(request *abi.GateRequest, answer *abi.GateAnswer) error {
-	if len(answer.Deferred)+len(answer.Excluded) == 0 {
+	verdicts := len(answer.Deferred) + len(answer.Excluded) + len(answer.Preferred)
+	switch {
+	case request.Scoring && (verdicts > 0 || len(answer.Scores) != len(request.Jobs)):
+		return fmt.Errorf("%d scores and %d verdicts for %d jobs: a request for scores takes one score for each job, and no verdict",
+			len(answer.Scores), verdicts, len(request.Jobs))
+	case !request.Scoring && len(answer.Scores) > 0:
+		return fmt.Errorf("the request is not for scores: declare the input %s, and give them only if the request has it set", abi.InputScoring)
+	case verdicts == 0:
 		return nil
 	}
 	asked := make(map[uint64]bool, len(request.Jobs))
@@ -32,7 +39,15 @@ func checkGateAnswer(request *abi.GateRequest, answer *abi.GateAnswer) error {
 				return fmt.Errorf("job %d is %s, but is not a pending job of the request", job, verdict)
 			}
 		}
-		return sentence(reason, true, verdict)
+		return sentence(reason, verdict != "preferred", verdict)
+	}
+	for _, p := range answer.Preferred {
+		if len(p.Scores) != len(request.Nodes) {
+			return fmt.Errorf("a preference has %d scores for %d nodes: declare the input nodes, and score each", len(p.Scores), len(request.Nodes))
+		}
+		if err := check("preferred", p.Jobs, new("")); err != nil {
+			return err
+		}
 	}
 	for i := range answer.Deferred {
 		if err := check("deferred", answer.Deferred[i].Jobs, &answer.Deferred[i].Reason); err != nil {

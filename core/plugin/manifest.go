@@ -74,6 +74,9 @@ func checkInputs(m abi.Manifest) error {
 		abi.KindGate:       abi.GateInputs(),
 		abi.KindAutomation: abi.AutomationInputs(),
 	}[m.Kind]
+	if slices.Contains(m.Inputs, abi.InputOnlyScoring) && !slices.Contains(m.Inputs, abi.InputScoring) {
+		return fmt.Errorf("the input %s requires the input %s", abi.InputOnlyScoring, abi.InputScoring)
+	}
 	for _, input := range m.Inputs {
 		if isData, err := checkDataInput(input); err != nil {
 			return err

@@ -104,8 +104,13 @@ func (o *output) words() string {
 		return printable(shorten(tail[strings.LastIndexByte(tail, '\n')+1:]))
 	}
 	lines := strings.Split(tail[start:], "\n")
-	said := printable(shorten(lines[0]))
-	for i := 1; i+1 < len(lines); i++ {
+	said, first := printable(shorten(strings.TrimSuffix(lines[0], " [recovered, repanicked]"))), 1
+	for i, line := range lines {
+		if strings.HasPrefix(line, "panic(") { // the frames above it have only passed the panic on
+			first = i
+		}
+	}
+	for i := first; i+1 < len(lines); i++ {
 		function, place := lines[i], strings.TrimSpace(lines[i+1])
 		if !strings.HasPrefix(lines[i+1], "\t") || strings.HasPrefix(function, "panic(") || strings.HasPrefix(function, "runtime.") {
 			continue

@@ -142,6 +142,8 @@ func describeCall(ctx context.Context, p *plugin.Plugin, err error) *wire.Record
 
 // EncodePlan returns a plan as it is recorded: equal plans are equal bytes.
 func EncodePlan(plan *abi.Plan) []byte {
+	plan = new(*plan)
+	plan.Ordered = false // the order decides nothing, and a replay compares plans of all ABI versions
 	encoded := make([]byte, plan.Size())
 	plan.Encode(encoded)
 	return encoded

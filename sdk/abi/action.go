@@ -100,6 +100,9 @@ type Action struct {
 	Undrain bool       `json:"undrain,omitempty"` // PoweringDown also ends any drain, also an operator's; requires ActionResume's grant
 	Split   bool       `json:"split,omitempty"`   // with Retry: each line of Stdin is a record, so a failing run can be halved
 	Holder  string     `json:"holder,omitempty"`  // in place of Account: of a Budget
+
+	// WithPrevious joins the action to the one before it: if either is refused, both are. Since ABI 1.6.
+	WithPrevious bool `json:"with_previous,omitempty"`
 }
 
 // Wake asks for a timer call no later than at.

@@ -139,12 +139,13 @@ type JobInfo struct {
 	ExitCode int32  `json:"exit_code"`
 	Signal   int32  `json:"signal,omitempty"`
 
-	Nodes     []string `json:"nodes,omitempty"`
-	CPUs      uint64   `json:"cpus"`
-	MemoryMiB uint64   `json:"memory_mib"`
-	GPUs      uint64   `json:"gpus"`
-	Shards    uint64   `json:"shards,omitempty"` // of shared GPUs, which GPUs does not count
-	Billing   uint64   `json:"billing"`
+	Nodes           []string `json:"nodes,omitempty"`
+	CPUs            uint64   `json:"cpus"`
+	MemoryMiB       uint64   `json:"memory_mib"`
+	GPUs            uint64   `json:"gpus"`
+	Shards          uint64   `json:"shards,omitempty"`            // of shared GPUs, which GPUs does not count
+	SharedMilliGPUs uint64   `json:"shared_milli_gpus,omitempty"` // those shards in thousandths of a GPU, once it has started; since ABI 1.6
+	Billing         uint64   `json:"billing"`
 
 	TimeSeconds uint64 `json:"time_seconds,omitempty"` // its limit; 0: none
 	Submitted   int64  `json:"submitted"`

@@ -1,7 +1,18 @@
 package abi
 
+// The inputs that select the calls of a gate. Since ABI 1.6.
+const (
+	InputScoring     = "scoring"      // it also gets requests with Scoring
+	InputOnlyScoring = "only-scoring" // it gets no other requests
+)
+
 // GateInputs returns the inputs that a gate can declare, besides state and feeds.
-func GateInputs() []string { return []string{InputNodes, InputRunning} }
+func GateInputs() []string {
+	return []string{InputNodes, InputRunning, InputRequests, InputScoring, InputOnlyScoring}
+}
+
+// ScoringBatch is the usual number of jobs in a request for scores.
+const ScoringBatch = 1000
 
 // MaxGateAnswerBytes is the size limit of a gate's answer.
 const MaxGateAnswerBytes = 16 << 20
@@ -9,6 +20,10 @@ const MaxGateAnswerBytes = 16 << 20
 // GateRequest is the input of one call of a gate. Times are in Unix milliseconds.
 type GateRequest struct {
 	Now int64 `json:"now"`
+
+	// Scoring asks for GateAnswer.Scores instead of verdicts. Jobs is then any part of the pending jobs, and changes
+	// to the state are discarded. Since ABI 1.6.
+	Scoring bool `json:"scoring,omitempty"`
 
 	// Jobs holds pending jobs that have passed the earlier gates, in queue order. With InputRunning or InputState, it
 	// has all that the policy could start next. Other gates get only the jobs that need a new verdict.
@@ -40,9 +55,25 @@ type GateJob struct {
 	TimeSeconds uint64 `json:"time_seconds,omitempty"` // its limit; 0: none
 	Submitted   int64  `json:"submitted"`
 
+	// Since ABI 1.6.
+	WaitedSeconds uint64          `json:"waited_seconds,omitempty"` // since it became eligible, as for the age factor
+	Priority      float64         `json:"priority,omitempty"`       // the sum of Factors, or the score from an earlier gate
+	Factors       PriorityFactors `json:"factors,omitzero"`
+	Request       *Submission     `json:"request,omitempty"` // without Script, Argv and Environment; requires InputRequests
+
 	// Of a running job.
 	Start int64    `json:"start,omitempty"`
 	Nodes []string `json:"nodes,omitempty"`
+}
+
+// PriorityFactors are the weighted factors of a pending job's priority. They leave out the base, which all jobs share.
+type PriorityFactors struct {
+	Age       uint32 `json:"age,omitempty"`
+	FairShare uint32 `json:"fair_share,omitempty"`
+	JobSize   uint32 `json:"job_size,omitempty"`
+	Partition uint32 `json:"partition,omitempty"`
+	QOS       uint32 `json:"qos,omitempty"`
+	Nice      uint32 `json:"nice,omitempty"` // is subtracted
 }
 
 // Hint returns the value of one of the job's hints, or "".
@@ -68,6 +99,16 @@ type GateNode struct {
 type GateAnswer struct {
 	Deferred []Deferral  `json:"deferred,omitempty"`
 	Excluded []Exclusion `json:"excluded,omitempty"`
+
+	// Since ABI 1.6.
+	Preferred []Preference `json:"preferred,omitempty"`
+	Scores    []float64    `json:"scores,omitempty"` // only with GateRequest.Scoring: one for each job; higher goes first
+}
+
+// Preference ranks the nodes for jobs of the request. It requires InputNodes.
+type Preference struct {
+	Jobs   []uint64  `json:"jobs"`
+	Scores []float64 `json:"scores"` // one for each of GateRequest.Nodes; a higher one is used first
 }
 
 // Deferral keeps jobs of the request pending.

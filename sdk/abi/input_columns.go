@@ -25,6 +25,8 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(7, nodes, &p.Nodes.Labels), InputLabels, toList},
 		{u32Column(8, nodes, &p.Nodes.Features), InputLabels, toList},
 		{u32Column(9, nodes, &p.Nodes.Load), InputLoad, toNothing},
+		{u8Column(14, jobs, &p.Jobs.Override), "", toNothing},
+		{u32Column(columnJobPreference, jobs, &p.Jobs.Preference), "", toNothing},
 		{u32Column(columnJobSplit, jobs, &p.Jobs.Split), InputShares, toNothing},
 		{u32Column(19, jobs, &p.Jobs.Peers), InputPeers, toNothing},
 		{u32Column(33, jobs, &p.Jobs.Account), InputJobs, toString},
@@ -102,6 +104,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(195, -1, &p.Components.Leader), InputComponents, toJob},
 		{u32Column(196, -1, &p.Alternatives.Job), InputAlternatives, toJob},
 		{u32Column(197, -1, &p.Alternatives.Default), InputAlternatives, toJob},
+		{u32Column(200, -1, &p.Preferences.Rank), "", toNothing},
 	}
 }
 
@@ -110,7 +113,7 @@ func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
 		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len()+
 		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len()+len(p.Reclaims.Job)+
-		p.Components.Len()+p.Alternatives.Len() > 0
+		p.Components.Len()+p.Alternatives.Len()+len(p.Jobs.Override)+len(p.Jobs.Preference) > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {

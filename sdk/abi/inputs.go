@@ -102,14 +102,21 @@ func (c *FinishedColumns) Len() int { return len(c.Job) }
 
 // Hint returns a hint of a pending job, or "". It requires InputJobs.
 func (p *Picture) Hint(job uint32, key string) string {
-	value, _ := p.Lookup(p.Jobs.Hints[job], key)
+	value, _ := p.Lookup(declared(p.Jobs.Hints, InputJobs)[job], key)
 	return value
 }
 
 // Label returns a label of a node, or "". It requires InputLabels.
 func (p *Picture) Label(node uint32, key string) string {
-	value, _ := p.Lookup(p.Nodes.Labels[node], key)
+	value, _ := p.Lookup(declared(p.Nodes.Labels, InputLabels)[node], key)
 	return value
+}
+
+func declared(column []uint32, input string) []uint32 {
+	if len(column) == 0 {
+		panic(`undeclared input "` + input + `": add it to Inputs`)
+	}
+	return column
 }
 
 // Lookup returns the value of a key in a list of Pairs.

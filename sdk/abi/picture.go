@@ -45,6 +45,8 @@ type Picture struct {
 	DeviceUses DeviceUseColumns
 	Reclaims   ReclaimColumns
 
+	Preferences PreferenceColumns // only if a gate prefers nodes
+
 	// Data holds the state and the feeds. It is not encoded: a guest reads it through host functions.
 	Data *Data
 
@@ -98,6 +100,10 @@ type JobColumns struct {
 	// With InputShares: 1 + its row of Splits; 0: it takes only equal shares. Nodes, CPUs, Memory and Demand give the
 	// equal shares, which the nodes in the set of a job with a split may be too small for.
 	Split []uint32
+
+	// Since ABI 1.6. Each is omitted if it is all zero.
+	Override   []uint8  // OverrideUp or OverrideDown if an operator has set the priority
+	Preference []uint32 // 1 + its list in Preferences; 0: it has none
 }
 
 // Len returns the number of jobs.
@@ -154,6 +160,7 @@ const (
 	columnNodeMemoryFree  = 4
 	columnNodeWeight      = 5
 	columnNodeName        = 6
+	columnJobPreference   = 16
 	columnJobSplit        = 18
 	columnJobID           = 20
 	columnJobPriority     = 21

@@ -67,6 +67,11 @@ type Plan struct {
 	// VictimOrders has at most one order for each job of Picture.Reclaims. Since ABI 1.5.
 	VictimOrders []VictimOrder
 
+	// Ordered says that the policy reports the order in which it takes the jobs. That is Order, as job rows, or the
+	// order of the input if Order is empty. Since ABI 1.6.
+	Ordered bool
+	Order   []uint32
+
 	// State holds the changes made through Picture.Data, sorted by key. It is not encoded.
 	State []Entry
 }

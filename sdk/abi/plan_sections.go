@@ -11,6 +11,7 @@ const (
 	sectionShares = 2 // from minor version 4: the next elements of Plan.Shares, each {tasks u32, gres u32}
 	sectionGPUs   = 3 // from minor version 5: elements of Plan.GPUs, each {index u32, device u32}
 	sectionOrder  = 4 // from minor version 5: one of Plan.VictimOrders, as {job u32, holders u32...}
+	sectionQueue  = 5 // from minor version 6: Plan.Order, each {job u32}
 	pairSize      = 8
 )
 
@@ -39,6 +40,9 @@ func (p *Plan) wordSections(emit func(kind uint32, words []uint32)) {
 	}
 	for _, order := range p.VictimOrders {
 		emit(sectionOrder, append([]uint32{order.Job}, order.Holders...))
+	}
+	if p.Ordered {
+		emit(sectionQueue, p.Order)
 	}
 }
 
@@ -89,6 +93,11 @@ func (p *Plan) decodeSections(src []byte, picture *Picture) (err error) {
 			err = p.decodeGPUs(body, &picture.Devices)
 		case sectionOrder:
 			err = p.decodeVictimOrder(body, picture)
+		case sectionQueue:
+			p.Ordered, p.Order = true, wordsOf(body)
+			if len(body) != 4*len(p.Order) || len(p.Order) > picture.Jobs.Len() || beyond(p.Order, picture.Jobs.Len()) >= 0 {
+				return malformed("plan's order of # bytes is not a list of the # job rows", len(body), picture.Jobs.Len())
+			}
 		default:
 			return malformed("plan has a section of the unknown kind #", int(kind))
 		}
@@ -111,11 +120,15 @@ func (p *Plan) decodeGPUs(body []byte, devices *DeviceColumns) error {
 	return nil
 }
 
-func (p *Plan) decodeVictimOrder(body []byte, picture *Picture) error {
-	rows := make([]uint32, len(body)/4)
-	for i := range rows {
-		rows[i] = binary.LittleEndian.Uint32(body[4*i:])
+func wordsOf(body []byte) (words []uint32) {
+	for ; len(body) >= 4; body = body[4:] {
+		words = append(words, binary.LittleEndian.Uint32(body))
 	}
+	return words
+}
+
+func (p *Plan) decodeVictimOrder(body []byte, picture *Picture) error {
+	rows := wordsOf(body)
 	if len(body) != 4*len(rows) || len(rows) == 0 || len(p.VictimOrders) == len(picture.Reclaims.Job) ||
 		rows[0] >= uint32(picture.Jobs.Len()) || beyond(rows[1:], picture.Running.Len()) >= 0 {
 		return malformed("victim order # has a row out of range, or fewer jobs lack licenses", len(p.VictimOrders))

@@ -3,6 +3,7 @@ package abi_test
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"strings"
 	"testing"
 
@@ -127,6 +128,7 @@ func TestResultHoldsPointerAndSize(t *testing.T) {
 func FuzzDecodePlan(f *testing.F) {
 	f.Add(encodePlan(smallPlan()), uint64(7), uint16(3), uint16(3), uint16(2))
 	f.Add(withSections([]uint32{3, 1, 1, 0, 2}, []uint32{4, 1, 1, 0}), uint64(7), uint16(3), uint16(3), uint16(2))
+	f.Add(withSections([]uint32{5, 2, 0, 1}), uint64(7), uint16(3), uint16(3), uint16(2))
 	f.Add(encodePlan(&abi.Plan{}), uint64(0), uint16(0), uint16(0), uint16(0))
 	f.Fuzz(func(t *testing.T, src []byte, cycle uint64, nodes, jobs, running uint16) {
 		picture := answered(cycle, int(nodes), int(jobs), int(running))
@@ -157,4 +159,18 @@ func FuzzDecodePlan(f *testing.F) {
 			t.Error(diff)
 		}
 	})
+}
+
+func TestPlanReportsItsOrder(t *testing.T) {
+	for _, c := range []struct {
+		rows  []uint32
+		valid bool
+	}{{nil, true}, {[]uint32{2, 0, 1}, true}, {[]uint32{3}, false}, {[]uint32{0, 1, 2, 0}, false}} {
+		plan := smallPlan()
+		plan.Ordered, plan.Order = true, c.rows
+		got, err := abi.DecodePlan(encodePlan(plan), answered(7, 3, 3, 2))
+		if (err == nil) != c.valid || c.valid && (!got.Ordered || !slices.Equal(got.Order, c.rows)) {
+			t.Errorf("%v: %+v, %v", c.rows, got, err)
+		}
+	}
 }

@@ -152,6 +152,7 @@ func (p *Picture) checkTables() error {
 		{columnJobDemand, demands, p.Jobs.Demand},
 		{columnRunningDemand, demands, p.Running.Demand},
 		{columnJobSplit, p.Splits.Len() + 1, p.Jobs.Split},
+		{columnJobPreference, len(p.Preferences.Rank)/max(nodes, 1) + 1, p.Jobs.Preference},
 		{columnSplitDemand, demands, p.Splits.Demand},
 		{columnSplitDemand + 1, demands, p.Splits.UnitDemand},
 		{columnJobTakes, lists, p.Jobs.Takes},

@@ -25,7 +25,7 @@ declare function hostLog(level: i32, pointer: usize, size: i32): void;
 
 // The result of rowel_abi_v1.
 // BEGIN GENERATED version: go test ./sdk/abi -update
-export const MINOR: i32 = 5;
+export const MINOR: i32 = 6;
 // END GENERATED
 
 export enum Level { Debug, Info, Warn, Error }
@@ -171,6 +171,8 @@ export class Picture {
   nodeLabels: Rows<u32> = new Rows<u32>(7); // input "labels", a list of pairs
   nodeFeatures: Rows<u32> = new Rows<u32>(8); // input "labels", a list of pairs
   nodeLoad: Rows<u32> = new Rows<u32>(9); // input "load"
+  jobOverride: Rows<u8> = new Rows<u8>(14);
+  jobPreference: Rows<u32> = new Rows<u32>(16);
   jobSplit: Rows<u32> = new Rows<u32>(18); // input "shares"
   jobPeers: Rows<u32> = new Rows<u32>(19); // input "peers"
   jobAccount: Rows<u32> = new Rows<u32>(33); // input "jobs", a string
@@ -248,6 +250,7 @@ export class Picture {
   componentLeader: Rows<u32> = new Rows<u32>(195); // input "components"
   alternativeJob: Rows<u32> = new Rows<u32>(196); // input "alternatives"
   alternativeDefault: Rows<u32> = new Rows<u32>(197); // input "alternatives"
+  preferenceRank: Rows<u32> = new Rows<u32>(200);
   // END GENERATED
 
   /** The text for a value of a string column. */

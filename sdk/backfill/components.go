@@ -54,7 +54,7 @@ func (h *hetJob) consider() {
 	default:
 		h.wait()
 		for _, job := range h.jobs {
-			h.selector.explain(job)
+			h.explain(job)
 		}
 	}
 }

@@ -17,7 +17,7 @@ func (s *scheduler) find(job uint32, r request, passed int) bool {
 	if s.selector != nil && (s.selects(r) || s.o.NodeScore != nil) {
 		return s.selectNow(job, r, passed)
 	}
-	if s.chooses {
+	if s.chooses || s.prefers(job) {
 		return s.choose(job, r, passed)
 	}
 	return s.first(r, passed)
@@ -62,7 +62,7 @@ func (s *scheduler) first(r request, passed int) bool {
 func (s *scheduler) choose(job uint32, r request, passed int) bool {
 	var free, unpromised uint32 // nodes that have room: now, and beside what is promised
 	set, now, duration := s.c.Set(r.set), s.c.Now, lasting(s.c.Jobs.Limit[job])
-	ranks, rank := s.o.ranks(), s.ranking(job, r)
+	ranks, rank := s.o.ranks() || s.prefers(job), s.ranking(job, r)
 	s.picked, s.ranked = s.picked[:0], s.ranked[:0]
 	for _, at := range s.nodes.roomy(pair{}, r.need) {
 		n, room := uint32(at.second), s.nodes.free(at)
@@ -95,6 +95,8 @@ func (s *scheduler) choose(job uint32, r request, passed int) bool {
 		s.unmet.add(r, 0)
 	} else if unpromised < r.nodes {
 		s.unmetSpare.add(r, s.counted(job, passed))
+	} else {
+		s.filtered = job + 1
 	}
 	return false
 }

@@ -117,6 +117,8 @@ func TestEASYAgreesWithThePlainModel(t *testing.T) {
 		o.Mode = backfill.ModeEASY
 		got, want := sdk.Run(scheduleWith(o), p), sdk.Run(plainEASY(o), p)
 		for _, plan := range []*abi.Plan{got, want} { // which of two reasons is told that both hold is open
+			plan.Ordered, plan.Order, plan.Reasons = false, nil, nil
+			plan.Proposals = slices.DeleteFunc(plan.Proposals, func(p abi.Proposal) bool { return p.Reason == abi.BecausePolicy })
 			for i := range plan.Proposals {
 				if plan.Proposals[i].Reason == abi.BecauseLimit {
 					plan.Proposals[i].Reason = abi.BecausePriority
@@ -140,7 +142,7 @@ func TestNoModeProposesWhatTheCoreRefuses(t *testing.T) {
 		for _, proposal := range plan.Proposals {
 			if proposal.Kind == abi.Start {
 				starts[proposal.Job]++
-			} else {
+			} else if proposal.Reason != abi.BecausePolicy || o.Filter == nil { // which a filter adds
 				reasons[proposal.Job]++
 			}
 			for _, n := range plan.NodesOf(proposal) {

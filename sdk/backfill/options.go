@@ -82,6 +82,10 @@ type Options struct {
 	// Reservations is the number of pending jobs that get a backfill reservation in ModeConservative; 0 means
 	// DefaultReservations.
 	Reservations int
+
+	// FixedReservations is for a forecast in ModeConservative. The reservations of the input keep their nodes, and
+	// their times unless they overlap. The other jobs are planned around them.
+	FixedReservations bool
 }
 
 // Placement is the strategy for choosing among nodes with enough free resources.

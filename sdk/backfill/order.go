@@ -44,6 +44,8 @@ func (s *scheduler) firstTier(queue []uint32) (end int) {
 func (s *scheduler) followOrder(queue []uint32) {
 	c := s.c
 	waiting := make([]bool, c.Jobs.Len())
+	var pending []uint32
+	defer func() { c.ReportOrder(pending...) }()
 	try := func(job, starts uint32) {
 		left := c.Left(job)
 		if left == 0 || waiting[job] {
@@ -51,6 +53,9 @@ func (s *scheduler) followOrder(queue []uint32) {
 		}
 		s.visit(job, starts)
 		waiting[job] = c.Left(job) == left
+		if waiting[job] {
+			pending = append(pending, job)
+		}
 	}
 	for len(queue) > 0 {
 		end := s.firstTier(queue)

@@ -45,6 +45,21 @@ func (s *scheduler) recall() {
 	slices.SortStableFunc(s.promises, func(a, b promise) int { return int(min(max(a.at-b.at, -1), 1)) })
 }
 
+// repeatPromises applies Options.FixedReservations.
+func (s *scheduler) repeatPromises() {
+	for i := range s.promises {
+		if p := &s.promises[i]; s.c.Left(p.job) > 0 {
+			s.rebook(p)
+			if p.booked {
+				s.await(p.job, p.nodes)
+				s.expect(p.job, p.from, p.nodes, p.shares)
+			}
+			s.c.Throttle(p.job, 0)
+		}
+	}
+	s.promises = nil
+}
+
 func (s *scheduler) allows(job, n uint32) bool {
 	return has(s.c.Set(s.c.Jobs.Set[job]), n) && (s.o.Filter == nil || s.o.Filter(s.c, job, n))
 }

@@ -61,13 +61,26 @@ func levelRanks(levels *abi.LevelColumns) []uint64 {
 	return ranks
 }
 
-// queueBy is Queue by priorities of the policy's own.
+// queueBy is Queue by priorities of the policy's own, which those that an operator has set override.
 func queueBy(c *cycle.Cycle, priority func(c *cycle.Cycle, job uint32) int64) []uint32 {
 	keys := make([]uint64, c.Jobs.Len())
 	for i := range keys {
 		keys[i] = descending(priority(c, uint32(i)))
 	}
-	return byTier(c.Picture, ordered(c.Jobs.ID, keys))
+	order := ordered(c.Jobs.ID, keys)
+	if override := c.Jobs.Override; len(override) > 0 {
+		SortBy(order, func(job uint32) int64 {
+			switch override[job] {
+			case abi.OverrideUp:
+				return 1 + int64(c.Jobs.Priority[job])
+			case abi.OverrideDown:
+				return int64(c.Jobs.Priority[job]) - 1<<32
+			}
+			return 0
+		})
+	}
+	c.ReportOrder(order...)
+	return byTier(c.Picture, order)
 }
 
 // ordered returns the rows by key, least first, and equal ones by ID.

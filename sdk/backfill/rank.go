@@ -1,5 +1,7 @@
 package backfill
 
+import "math"
+
 // ranking says how early a node is used that has so much free: least first. The second
 // word of the pair ends in the node's row.
 type ranking func(n uint32, free room) pair
@@ -7,7 +9,34 @@ type ranking func(n uint32, free room) pair
 // ranks reports whether the order of the index is not the one in which nodes are used.
 func (o *Options) ranks() bool { return o.Score != nil || o.Placement == LeastWaste }
 
+// prefers reports whether a gate ranks the nodes for a job.
+func (s *scheduler) prefers(job uint32) bool { return s.c.RanksFor(job) != nil }
+
+// ranking goes by a gate's preference, and among equal nodes by the policy's own.
 func (s *scheduler) ranking(job uint32, r request) ranking {
+	own, ranks := s.ownRanking(job, r), s.c.RanksFor(job)
+	if ranks == nil {
+		return own
+	}
+	return func(n uint32, free room) pair {
+		p := own(n, free)
+		return pair{uint64(ranks[n])<<32 | s.shorten(p.first), p.second}
+	}
+}
+
+// shorten returns the 32 most significant bits of the first word from ownRanking.
+func (s *scheduler) shorten(key uint64) uint64 {
+	switch {
+	case s.o.Score != nil:
+		bits := math.Float32bits(float32(int64(key ^ 1<<63)))
+		return uint64(bits ^ (uint32(int32(bits)>>31) | 1<<31))
+	case s.o.Placement == LeastWaste:
+		return key
+	}
+	return key >> 32
+}
+
+func (s *scheduler) ownRanking(job uint32, r request) ranking {
 	switch {
 	case s.o.Score != nil:
 		return func(n uint32, _ room) pair {

@@ -26,6 +26,10 @@ func Schedule(c *cycle.Cycle, o Options) {
 	defer orderLicenseVictims(c, o)
 	s := newScheduler(c, o)
 	s.recall()
+	if o.FixedReservations {
+		s.repeatPromises()
+		order = slices.DeleteFunc(order, func(job uint32) bool { return c.Left(job) == 0 })
+	}
 	if o.Order != nil {
 		s.followOrder(order)
 		return
@@ -46,6 +50,7 @@ func Schedule(c *cycle.Cycle, o Options) {
 
 func orderOf(c *cycle.Cycle, o Options) []uint32 {
 	if o.Priority == nil {
+		c.ReportOrder()
 		return Queue(c.Picture)
 	}
 	return queueBy(c, o.Priority)
@@ -104,6 +109,8 @@ type scheduler struct {
 
 	visited  map[uint32]int // by the row of a heterogeneous job's leader: how many components have had their turn
 	searches int            // see mostSearches
+
+	filtered uint32 // the last job that only Options.Filter kept from starting, plus 1
 
 	last   cursor
 	picked []uint32
@@ -190,9 +197,17 @@ func (s *scheduler) consider(job, left uint32) {
 		}
 		if left > 0 {
 			s.wait(job, r)
-			s.selector.explain(job)
+			s.explain(job)
 		}
 	}
+}
+
+// explain gives a pending job the reason for which Select or Filter refused the nodes that have room.
+func (s *scheduler) explain(job uint32) {
+	if s.filtered == job+1 && !s.c.Deferred(job) {
+		s.c.Defer(job, "the policy does not let it use the nodes that have room")
+	}
+	s.selector.explain(job)
 }
 
 // passOver skips the next jobs as long as they are known not to fit, and returns the others. On a full cluster that
@@ -245,6 +260,7 @@ func (s *scheduler) allocate(job uint32, r request, d division, passed int) bool
 	if len(d.nodes) == 0 || !s.c.StartOnGPUs(job, d.nodes, d.shares, s.chooseGPUs(job, r, d)) {
 		return false
 	}
+	s.filtered = 0
 	limit := s.c.Jobs.Limit[job]
 	end := endOf(s.c.Now, limit)
 	for i, n := range d.nodes {

@@ -174,17 +174,22 @@ func (s *scheduler) selectNow(job uint32, r request, passed int) bool {
 			}
 		}
 		if sizeOf(set) < r.nodes {
+			s.filtered = job + 1
 			return false
 		}
 	}
-	if !s.selects(r) {
+	if !s.selects(r) && !s.prefers(job) {
 		s.picked = s.bestScored(job, set, r.nodes)
 		return true
 	}
 	rank := s.ranking(job, r)
 	from := &Candidates{Set: set, At: c.Now}
 	from.rank = func(n uint32) pair { return rank(n, roomOf(c.Free.CPUs[n], c.Free.Memory[n])) }
-	s.picked = append(s.picked[:0], s.callSelect(job, from).Nodes...)
+	if s.selects(r) {
+		s.picked = append(s.picked[:0], s.callSelect(job, from).Nodes...)
+	} else {
+		s.picked = from.Best(from.Nodes(), int(r.nodes))
+	}
 	return len(s.picked) > 0
 }
 

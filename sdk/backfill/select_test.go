@@ -28,6 +28,7 @@ func TestNeutralHooksChangeNoPlan(t *testing.T) {
 			for _, proposal := range plan.Proposals {
 				slices.Sort(plan.NodesOf(proposal))
 			}
+			plan.Order = nil
 			return plan
 		}
 		if !reflect.DeepEqual(plan(backfill.Options{}), plan(backfill.Options{Select: best, Order: inOrder})) {

@@ -169,6 +169,9 @@ func (x *splitter) fewest(offers []offer) []offer {
 
 // preference is the policy's rank of an offer's node, least first.
 func (x *splitter) preference(o *offer) uint64 {
+	if ranks := x.s.c.RanksFor(x.job); ranks != nil {
+		return uint64(ranks[o.node])
+	}
 	if score := x.s.o.Score; score != nil {
 		return descending(score(x.s.c, x.job, o.node))
 	}

@@ -87,6 +87,7 @@ func (x *splitter) scatter(passed int) division {
 			(s.booked == nil || s.booked.holds(n, r, c.Now, duration))
 	}
 	var tasks, gres uint64
+	roomy := 0
 	set, offers := c.Set(x.even.set), k.offers[:0]
 	for row, cpus := range c.Free.CPUs {
 		if n = uint32(row); cpus < x.Cost.MinCPUs || !has(set, n) {
@@ -94,6 +95,7 @@ func (x *splitter) scatter(passed int) division {
 		}
 		most := x.capacity(cpus, fits)
 		tasks, gres = tasks+uint64(most.Tasks), gres+uint64(most.Gres)
+		roomy += int(min(most.Tasks, 1))
 		if most.Tasks > 0 && (s.o.Filter == nil || s.o.Filter(c, x.job, n)) {
 			offers = append(offers, offer{n, most, roomOf(cpus, c.Free.Memory[n])})
 		}
@@ -106,6 +108,9 @@ func (x *splitter) scatter(passed int) division {
 	case gres < uint64(x.Gres):
 		known.most.Gres = uint32(gres)
 	default:
+		if len(offers) < roomy {
+			s.filtered = x.job + 1
+		}
 		return x.divide(offers, c.Now)
 	}
 	if list := &k.ceilings[x.even.set]; len(*list) < mostFailures {

@@ -13,7 +13,7 @@
 #include <string.h>
 
 /* BEGIN GENERATED version: go test ./sdk/abi -update */
-#define ROWEL_MINOR 5
+#define ROWEL_MINOR 6
 /* END GENERATED */
 
 #define ROWEL_IMPORT(name) __attribute__((import_module("rowel"), import_name(#name)))
@@ -136,6 +136,8 @@ typedef struct {
 	const uint32_t *node_labels; /* input "labels", a list of pairs */
 	const uint32_t *node_features; /* input "labels", a list of pairs */
 	const uint32_t *node_load; /* input "load" */
+	const uint8_t *job_override; /* optional */
+	const uint32_t *job_preference; /* optional */
 	const uint32_t *job_split; /* input "shares" */
 	const uint32_t *job_peers; /* input "peers" */
 	const uint32_t *job_account; /* input "jobs", a string */
@@ -222,6 +224,7 @@ typedef struct {
 	uint32_t alternatives; /* rows */
 	const uint32_t *alternative_job; /* input "alternatives" */
 	const uint32_t *alternative_default; /* input "alternatives" */
+	const uint32_t *preference_rank; /* optional */
 	/* END GENERATED */
 } rowel_picture;
 
@@ -299,6 +302,8 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 7: p->node_labels = at; break;
 		case 8: p->node_features = at; break;
 		case 9: p->node_load = at; break;
+		case 14: p->job_override = at; break;
+		case 16: p->job_preference = at; break;
 		case 18: p->job_split = at; break;
 		case 19: p->job_peers = at; break;
 		case 33: p->job_account = at; break;
@@ -376,6 +381,7 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 195: p->component_leader = at; break;
 		case 196: p->alternative_job = at, p->alternatives = length; break;
 		case 197: p->alternative_default = at; break;
+		case 200: p->preference_rank = at; break;
 		/* END GENERATED */
 		}
 	}

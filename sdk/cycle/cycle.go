@@ -135,6 +135,10 @@ func (c *Cycle) SkipAll(jobs []uint32, reason abi.SkipReason) {
 	}
 }
 
+// ReportOrder says in which order the policy takes the jobs, so that users see it. No rows stand for the order of the
+// input. Package backfill calls it.
+func (c *Cycle) ReportOrder(jobs ...uint32) { c.plan.Ordered, c.plan.Order = true, slices.Clone(jobs) }
+
 // Log writes one line to the controller's log, at one of the log levels of package abi. The controller keeps
 // a limited number of lines per cycle and drops the rest.
 func (c *Cycle) Log(level int32, line string) { Log(level, line) }

@@ -44,6 +44,9 @@ func Hide(p *abi.Picture, inputs []string) (shown *abi.Picture, restore func(*ab
 		for i := range plan.Proposals {
 			original(&plan.Proposals[i].Job)
 		}
+		for i := range plan.Order {
+			original(&plan.Order[i])
+		}
 		for i := range plan.VictimOrders {
 			original(&plan.VictimOrders[i].Job)
 		}
@@ -54,10 +57,10 @@ func Hide(p *abi.Picture, inputs []string) (shown *abi.Picture, restore func(*ab
 func withJobs(p *abi.Picture, rows []uint32) *abi.Picture {
 	shown := *p
 	j := &shown.Jobs
-	j.ID, j.Submitted = pick(j.ID, rows), pick(j.Submitted, rows)
+	j.ID, j.Submitted, j.Override = pick(j.ID, rows), pick(j.Submitted, rows), pick(j.Override, rows)
 	for _, column := range []*[]uint32{
 		&j.Priority, &j.Nodes, &j.CPUs, &j.Memory, &j.Limit, &j.Set, &j.Count, &j.User, &j.Demand, &j.Takes, &j.Level,
-		&j.Account, &j.QOS, &j.Partition, &j.Name, &j.Comment, &j.Hints, &j.Licenses, &j.Peers, &j.Split,
+		&j.Account, &j.QOS, &j.Partition, &j.Name, &j.Comment, &j.Hints, &j.Licenses, &j.Peers, &j.Split, &j.Preference,
 	} {
 		*column = pick(*column, rows)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/plancheck"
 	"github.com/rowelhq/rowel/sdk/sdktest"
 )
@@ -21,7 +22,9 @@ func mixedQueue() *sdktest.Cluster {
 }
 
 func TestHiddenComponentsLeaveAValidInput(t *testing.T) {
-	shown, _ := plancheck.Hide(mixedQueue().Picture(), nil)
+	picture := mixedQueue().Picture()
+	picture.Jobs.Override, picture.Jobs.Preference = make([]uint8, 4), make([]uint32, 4)
+	shown, _ := plancheck.Hide(picture, nil)
 	encoded := make([]byte, shown.Size())
 	shown.Encode(encoded)
 	if _, err := abi.OpenPicture(encoded); err != nil {
@@ -38,7 +41,7 @@ func TestHiddenComponentsLeaveAValidInput(t *testing.T) {
 }
 
 func TestPolicyWithoutComponentsIsTestedOnTheOtherJobs(t *testing.T) {
-	if got := sdktest.Propose(t, mixedQueue(), sdk.Policy{}, "").Started(); !slices.Equal(got, []uint64{3}) {
+	if got := sdktest.Propose(t, mixedQueue(), sdk.Policy{Schedule: backfill.EASY}, "").Started(); !slices.Equal(got, []uint64{3}) {
 		t.Errorf("it starts %v", got)
 	}
 }

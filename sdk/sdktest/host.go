@@ -64,7 +64,7 @@ func answerNatively(t testing.TB, p sdk.Plugin, request []byte, data *abi.Data) 
 			t.Fatalf("open the scheduling input: %v", err)
 		}
 		picture.Data = data.Clone()
-		picture, restoreRows := plancheck.Hide(picture, plugin.Inputs)
+		picture, restoreRows := plancheck.Hide(picture, plugin.AllInputs())
 		plan := plugin.Run(picture)
 		restoreRows(plan)
 		encoded := make([]byte, plan.Size())

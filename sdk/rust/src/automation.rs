@@ -80,6 +80,8 @@ pub struct Action {
     pub seconds: i64,
     /// For `allow`: removes the allowance.
     pub remove: bool,
+    /// Joins the action to the one before it: if either is refused, both are.
+    pub with_previous: bool,
 }
 
 impl Action {
@@ -133,7 +135,7 @@ impl From<&Action> for Json {
             ("user", &a.user),
             ("scope", &a.scope),
         ];
-        let others: [(&str, bool, Json); 13] = [
+        let others: [(&str, bool, Json); 14] = [
             ("job", a.job != 0, a.job.into()),
             ("attempt", a.attempt != 0, a.attempt.into()),
             ("keep_seconds", a.keep_seconds != 0, a.keep_seconds.into()),
@@ -146,6 +148,7 @@ impl From<&Action> for Json {
             ("on_node", a.on_node, true.into()),
             ("retry", a.retry, true.into()),
             ("remove", a.remove, true.into()),
+            ("with_previous", a.with_previous, true.into()),
             ("nodes", !a.nodes.is_empty(), a.nodes.iter().map(String::as_str).collect()),
         ];
         let fields = texts.into_iter().map(|(key, text)| (key, !text.is_empty(), Json::from(text))).chain(others);
@@ -186,6 +189,7 @@ impl From<&Json> for Action {
             resource: text("resource"),
             seconds: json["seconds"].as_i64().unwrap_or_default(),
             remove: flag("remove"),
+            with_previous: flag("with_previous"),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The columns of the scheduling input: number, name, type and type code.
 
 // BEGIN GENERATED columns: go test ./sdk/abi -update
-pub const MINOR: u16 = 5;
+pub const MINOR: u16 = 6;
 
 crate::picture::columns! {
     1 node_cpus: u32 = 3,
@@ -58,6 +58,8 @@ crate::picture::columns! {
     8 node_features: u32 = 3,
     /// With the input "load".
     9 node_load: u32 = 3,
+    14 job_override: u8 = 1,
+    16 job_preference: u32 = 3,
     /// With the input "shares".
     18 job_split: u32 = 3,
     /// With the input "peers".
@@ -199,5 +201,6 @@ crate::picture::columns! {
     196 alternative_job: u32 = 3,
     /// With the input "alternatives".
     197 alternative_default: u32 = 3,
+    200 preference_rank: u32 = 3,
 }
 // END GENERATED

@@ -1,9 +1,17 @@
 //! The module's exports. Only the macros use this directly.
 
 use crate::automation::Answer;
-use crate::{truncate, Admission, Automation, Check, Cycle, Json, Picture, Plugin, Policy, Verdict};
+use crate::{rule, truncate, Admission, Automation, Check, Cycle, Json, Picture, Plugin, Policy, Rule, Verdict};
 
 pub(crate) const MAX_MESSAGE: usize = 1024;
+
+/// Exports a [`Rule`](crate::Rule).
+#[macro_export]
+macro_rules! rule {
+    ($plugin:ty) => {
+        $crate::exports!($plugin, rowel_gate, judge, describe_rule);
+    };
+}
 
 /// Exports a [`Policy`](crate::Policy).
 #[macro_export]
@@ -118,23 +126,27 @@ impl<P: Plugin> Guest<P> {
     }
 }
 
+pub fn describe_rule<P: Rule>() -> Vec<u8> {
+    manifest::<P>("gate", if P::DENY_ON_FAILURE { "deny" } else { "allow" }, &[], &rule::inputs::<P>())
+}
+
 pub fn describe_policy<P: Policy>() -> Vec<u8> {
-    manifest::<P>("policy", "", &[])
+    manifest::<P>("policy", "", &[], P::INPUTS)
 }
 
 pub fn describe_check<P: Check>() -> Vec<u8> {
-    manifest::<P>("check", if P::DRAIN_ON_FAILURE { "drain" } else { "keep" }, P::GRANTS)
+    manifest::<P>("check", if P::DRAIN_ON_FAILURE { "drain" } else { "keep" }, P::GRANTS, P::INPUTS)
 }
 
 pub fn describe_admission<P: Admission>() -> Vec<u8> {
-    manifest::<P>("admission", if P::DENY_ON_FAILURE { "deny" } else { "allow" }, &[])
+    manifest::<P>("admission", if P::DENY_ON_FAILURE { "deny" } else { "allow" }, &[], P::INPUTS)
 }
 
 pub fn describe_automation<P: Automation>() -> Vec<u8> {
-    manifest::<P>("automation", "", P::GRANTS)
+    manifest::<P>("automation", "", P::GRANTS, P::INPUTS)
 }
 
-fn manifest<P: Plugin>(kind: &str, on_failure: &str, grants: &[&str]) -> Vec<u8> {
+fn manifest<P: Plugin>(kind: &str, on_failure: &str, grants: &[&str], inputs: &[&str]) -> Vec<u8> {
     encode([
         ("abi", 1.into()),
         ("kind", kind.into()),
@@ -143,9 +155,13 @@ fn manifest<P: Plugin>(kind: &str, on_failure: &str, grants: &[&str]) -> Vec<u8>
         ("description", P::DESCRIPTION.into()),
         ("config_schema", P::CONFIG_SCHEMA.into()),
         ("on_failure", on_failure.into()),
-        ("inputs", P::INPUTS.iter().copied().collect()),
+        ("inputs", inputs.iter().copied().collect()),
         ("grants", grants.iter().copied().collect()),
     ])
+}
+
+pub fn judge<P: Rule>(plugin: &mut P, request: &[u8]) -> Vec<u8> {
+    rule::judge(plugin, &Json::parse(request).expect("read the request")).to_string().into()
 }
 
 pub fn schedule<P: Policy>(plugin: &mut P, request: &[u8]) -> Vec<u8> {

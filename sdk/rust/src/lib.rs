@@ -1,5 +1,5 @@
-//! The SDK for Rowel plugins. Implement [`Plugin`] and one of [`Policy`], [`Check`], [`Admission`] and
-//! [`Automation`], and export the type with [`policy!`], [`check!`], [`admission!`] or [`automation!`].
+//! The SDK for Rowel plugins. Implement [`Plugin`] and one of [`Rule`], [`Policy`], [`Check`], [`Admission`] and
+//! [`Automation`], and export the type with [`rule!`], [`policy!`], [`check!`], [`admission!`] or [`automation!`].
 
 pub mod automation;
 #[cfg(not(target_arch = "wasm32"))]
@@ -17,6 +17,7 @@ mod picture;
 mod plan;
 #[cfg(not(target_arch = "wasm32"))]
 mod remote;
+mod rule;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod testing;
 
@@ -25,6 +26,7 @@ pub use cycle::Cycle;
 pub use json::Json;
 pub use picture::{NEVER, NO_LIMIT, UNMEASURED};
 pub use plan::{Action, Because, Plan, Proposal};
+pub use rule::{Job, Rule};
 
 /// The manifest and the configuration of a plugin. The host can discard an instance at any time: keep anything that
 /// must last in [`data`].
@@ -44,7 +46,7 @@ pub trait Plugin: Sized {
     fn new(config: &Json) -> Result<Self, String>;
 }
 
-/// A scheduling policy.
+/// A whole scheduling algorithm. A [`Rule`] changes the order and keeps backfill and preemption.
 pub trait Policy: Plugin {
     /// Proposes what to do with the pending jobs.
     fn schedule(&mut self, cycle: &mut Cycle);

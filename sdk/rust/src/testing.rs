@@ -7,12 +7,17 @@ use crate::columns::MINOR;
 use crate::plan::put;
 use crate::{
     automation_rules, data::Feed, export, host, remote, Admission, Automation, Check, Json, Picture, Plan, Plugin,
-    Policy, Verdict, NO_LIMIT, UNMEASURED,
+    Policy, Rule, Verdict, NO_LIMIT, UNMEASURED,
 };
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 /// The time in a test, in Unix milliseconds.
 pub const NOW: i64 = 1_700_000_000_000;
+
+/// Returns a rule's answer: `deferred`, `excluded` and `preferred`, or `scores` if the request has `"scoring": true`.
+pub fn judge<P: Rule>(config: &str, request: &str) -> Json {
+    Json::parse(call::<P>(config, request.as_bytes(), export::judge)).unwrap()
+}
 
 /// Runs one cycle of a policy.
 pub fn schedule<P: Policy>(config: &str, picture: &Picture) -> Plan {

@@ -1,0 +1,88 @@
+package sdk_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/sdk"
+	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/sdktest"
+)
+
+var info = sdk.Info{Name: "a", Version: "1.0.0"}
+
+func TestRuleDeclaresWhatItsFunctionsNeed(t *testing.T) {
+	score := func(*sdk.Job, *sdk.Cluster) float64 { return 0 }
+	for want, rule := range map[string]sdk.Rule{
+		"scoring only-scoring": {Score: score},
+		"scoring":              {Score: score, Defer: func(*sdk.Job, *sdk.Cluster) string { return "" }},
+		"running nodes":        {Inputs: []string{abi.InputRunning}, Prefer: func(*sdk.Job, *sdk.Node, *sdk.Cluster) float64 { return 0 }},
+	} {
+		if got := strings.Join(rule.Gate().Inputs, " "); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestRuleAnswersThroughTheABI(t *testing.T) {
+	calls := 0
+	rule := sdk.Rule{
+		Info: info, Inputs: []string{abi.InputRequests},
+		Score: func(job *sdk.Job, _ *sdk.Cluster) float64 {
+			return (job.Priority + float64(job.WaitedSeconds+uint64(job.Factors.QOS)+uint64(job.Request.Nice))) / float64(job.CPUs)
+		},
+		Defer: func(job *sdk.Job, _ *sdk.Cluster) string { return job.Comment },
+		Exclude: func(job *sdk.Job, node *sdk.Node, _ *sdk.Cluster) string {
+			calls++
+			return map[bool]string{true: "yours"}[node.Name == job.User]
+		},
+		Prefer: func(_ *sdk.Job, node *sdk.Node, _ *sdk.Cluster) float64 { return math.Log2(float64(node.CPUs)) },
+		Class:  func(job *sdk.Job) string { return job.User },
+	}
+	got := sdktest.Rule(t, rule, "", sdk.Cluster{
+		Nodes: []sdk.Node{{Name: "a", CPUs: 8}, {Name: "b"}},
+		Jobs: []sdk.Job{
+			{ID: 1, User: "a", CPUs: 2, Priority: -0.5, WaitedSeconds: 1, Factors: abi.PriorityFactors{QOS: 10}, Request: &abi.Submission{Nice: 100}},
+			{ID: 2, Comment: "later"}, {ID: 3, User: "b", Priority: 1}, {ID: 4, User: "a"},
+		},
+	})
+	want := abi.GateAnswer{
+		Scores: []float64{55.25, 0, 0, 0}, Deferred: []abi.Deferral{{Jobs: []uint64{2}, Reason: "later"}},
+		Excluded:  []abi.Exclusion{{Jobs: []uint64{1, 4}, Nodes: []string{"a"}, Reason: "yours"}, {Jobs: []uint64{3}, Nodes: []string{"b"}, Reason: "yours"}},
+		Preferred: []abi.Preference{{Jobs: []uint64{1, 3, 4}, Scores: []float64{3, 0}}},
+	}
+	if diff := cmp.Diff(want, got); diff != "" || calls%4 != 0 {
+		t.Errorf("%d calls for two classes and two nodes: %s", calls, diff)
+	}
+}
+
+func TestOnlyAPolicyWithTheSDKsAlgorithmHandlesEveryKindOfJob(t *testing.T) {
+	for _, input := range []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives} {
+		if !slices.Contains(sdk.Policy{}.AllInputs(), input) || slices.Contains(sdk.Policy{Schedule: func(*sdk.Cycle) {}}.AllInputs(), input) {
+			t.Error(input)
+		}
+	}
+}
+
+func TestReadingAnUndeclaredInputNamesIt(t *testing.T) {
+	picture := sdktest.New().Nodes(1, 1, 0).Queue(sdktest.Job{ID: 1}).Picture()
+	for want, read := range map[string]func(*sdk.Cycle, uint32) string{
+		`undeclared input "jobs"`:   func(c *sdk.Cycle, job uint32) string { return c.Hint(job, "a") },
+		`undeclared input "labels"`: func(c *sdk.Cycle, _ uint32) string { return c.Label(0, "a") },
+		"undeclared inputs: jobs,":  func(c *sdk.Cycle, job uint32) string { return c.String(c.Jobs.Account[job]) },
+	} {
+		func() {
+			defer func() {
+				if got := fmt.Sprint(recover()); !strings.Contains(got, want) {
+					t.Errorf("got %q, want %q", got, want)
+				}
+			}()
+			sdk.Policy{Defer: read}.Run(picture)
+		}()
+	}
+}
