@@ -33,9 +33,16 @@ func (r *Rules) AccountPath(name string) iter.Seq[string] {
 	}
 }
 
+// ShardAllowanceLevel is the feature level from which shards draw on an allowance of GPUs, by their fraction of a GPU.
+const ShardAllowanceLevel = 7
+
 // ResourceSeconds returns what a job of this size reserves of an allowance. Without a time limit that has no bound.
 func (r *Rules) ResourceSeconds(job *core.JobSpec, size *Demand, resource string) int64 {
-	amount := size.CPUs
+	amount, unit := size.CPUs, uint64(1)
+	shared := size.SharedMilliGPUs
+	if shared == 0 && size.Gres.Count(core.GresShard) > 0 { // not placed yet: at most a GPU on each node
+		shared = 1000 * size.Nodes
+	}
 	kind, _, _ := strings.Cut(resource, "/")
 	switch _, item := measureOf(resource); kind {
 	case "mem":
@@ -50,19 +57,20 @@ func (r *Rules) ResourceSeconds(job *core.JobSpec, size *Demand, resource string
 		amount = countOf(size.Licenses, item)
 	case "gpu":
 		amount = uint64(size.Gres.Count("gpu"))
-	case "billing":
-		if size.SharedMilliGPUs == 0 && size.Gres.Count(core.GresShard) > 0 { // not placed yet: at most a GPU on each node
-			size = new(*size)
-			size.SharedMilliGPUs = 1000 * size.Nodes
+		if shared > 0 && !size.OnlyWholeGPUs {
+			amount, unit = 1000*amount+shared, 1000
 		}
-		thousandths, _ := r.Billing(job, size)
+	case "billing":
+		placed := *size
+		placed.SharedMilliGPUs = shared
+		thousandths, _ := r.Billing(job, &placed)
 		amount = thousandths / 1000
 	}
 	high, low := bits.Mul64(amount, uint64(job.TimeLimit/time.Second))
 	if amount > 0 && (job.TimeLimit == core.Unlimited || high > 0 || low > math.MaxInt64) {
 		return math.MaxInt64
 	}
-	return int64(low)
+	return int64((low + unit - 1) / unit)
 }
 
 // Draws returns what a start takes of an allowance. As in Slurm, a budget counts the usage factor here but not in

@@ -98,6 +98,7 @@ func (e *entry) dropAllowances(slot string) {
 
 // drawOnAllowances reserves what a starting job can use. With a count of -1 it undoes that.
 func (e *entry) drawOnAllowances(spec *core.JobSpec, held *cluster.Demand, count int64) {
+	held.OnlyWholeGPUs = e.level < cluster.ShardAllowanceLevel
 	for _, a := range allowancesFor(e.txn, e.rules, spec) {
 		if next := *a; next.Slot != "" {
 			next.Left, next.Budget = next.Left-count*e.rules.Draws(spec, held, a), 0

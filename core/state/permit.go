@@ -38,6 +38,7 @@ func (e *entry) permits(job *core.Job, start core.Start) error {
 	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.level >= levelOfAllocationLimits {
 		return v.Error(core.Conflict)
 	}
+	held.OnlyWholeGPUs = e.level < cluster.ShardAllowanceLevel
 	if starts, v := e.rules.Affords(job.Spec, &held, allowancesFor(e.txn, e.rules, job.Spec)); starts == 0 {
 		return v.Error(core.Conflict)
 	}

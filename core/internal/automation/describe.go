@@ -37,7 +37,7 @@ func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.Jo
 		Partition: spec.Partition, Comment: spec.Comment, WorkDir: spec.WorkDir, Hints: spec.On().Hints,
 		State: job.State.String(), Message: job.Message, ExitCode: job.ExitCode, Signal: job.Signal,
 		CPUs: size.CPUs, MemoryMiB: size.MemoryMiB, GPUs: uint64(size.Gres.Count("gpu")), Billing: billing / 1000,
-		Shards:      uint64(size.Gres.Count(core.GresShard)),
+		Shards: uint64(size.Gres.Count(core.GresShard)), SharedMilliGPUs: size.SharedMilliGPUs,
 		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(job.Accounted(now) / time.Second),
 		Submitted: millis(job.SubmittedAt), Start: millis(job.StartedAt), End: millis(job.EndedAt),
 		Reason: string(job.Reason), Held: job.Held != core.NotHeld, Interactive: job.Interactive && spec.On().HetOffset == 0,

@@ -46,7 +46,7 @@ var settings struct {
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "budget", Version: "0.2.0", ConfigSchema: schema,
+		Name: "budget", Version: "0.3.0", ConfigSchema: schema,
 		Description: "Limits the time that accounts, users and QOS spend on each resource.",
 	},
 	Inputs: []string{abi.InputJobEnds, abi.InputAllowances, abi.InputBudgets, abi.InputState}, Grants: []string{"action:allow"},
@@ -138,14 +138,14 @@ func settle(data *abi.Data, job *abi.JobInfo, start int64) {
 	seconds := min(int64(job.RunSeconds), max(job.End-start, 0)/1000)
 	for _, account := range append([]string{job.Account}, job.Parents...) {
 		for _, b := range settings.byAccount[account] {
-			size := job.CPUs
+			thousandths := 1000 * job.CPUs
 			switch b.resource {
 			case abi.ResourceGPU:
-				size = job.GPUs
+				thousandths = 1000*job.GPUs + job.SharedMilliGPUs
 			case abi.ResourceBilling:
-				size = job.Billing
+				thousandths = 1000 * job.Billing
 			}
-			data.Set(b.key(), strconv.AppendInt(nil, number(data, b.key())+int64(size)*seconds, 10))
+			data.Set(b.key(), strconv.AppendInt(nil, number(data, b.key())+(int64(thousandths)*seconds+999)/1000, 10))
 		}
 	}
 }

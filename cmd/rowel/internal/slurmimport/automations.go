@@ -9,8 +9,8 @@ import (
 
 // The versions of the shipped automations that an imported specification can name.
 const (
-	budgetVersion = "0.2.0"
-	exportVersion = "0.1.1"
+	budgetVersion = "0.3.0"
+	exportVersion = "0.1.2"
 	powerVersion  = "0.2.1"
 )
 
