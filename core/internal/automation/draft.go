@@ -33,6 +33,7 @@ func needsDraft(a core.Action) bool {
 // draft completes the updates and submissions of a command. The caller calls end after it has proposed the command.
 func (r *Runner) draft(ctx context.Context, command *core.ApplyActions, given []abi.Action, now time.Time) (end func(), err error) {
 	if r.View().Level() < core.OperatorActionsLevel || !slices.ContainsFunc(command.Actions, needsDraft) {
+		r.refuseJoined(command, given, now)
 		return func() {}, nil
 	}
 	for {
@@ -43,7 +44,7 @@ func (r *Runner) draft(ctx context.Context, command *core.ApplyActions, given []
 			}
 		}
 		complete, err := r.draftEach(admission, command, given, now)
-		if complete {
+		if complete && !r.refuseJoined(command, given, now) {
 			command.State = append(command.State, admission.Changes()...)
 			slices.SortFunc(command.State, func(a, b core.StateChange) int { return strings.Compare(a.Plugin, b.Plugin) })
 			return admission.End, nil
@@ -94,6 +95,35 @@ func (r *Runner) draftEach(admission Admission, command *core.ApplyActions, give
 		}
 	}
 	return true, nil
+}
+
+// refuseJoined tries each group of joined actions, and refuses all of one if the state refuses any. It reports whether it
+// has refused a further action.
+func (r *Runner) refuseJoined(command *core.ApplyActions, given []abi.Action, now time.Time) (changed bool) {
+	view, tried := r.View(), 0
+	if slot := view.PluginSlot(core.PluginAutomation, r.Slot); slot == nil || slot.Active == nil {
+		return false
+	}
+	for first, end := 0, 1; end < len(command.Actions); first, end = end, end+1 {
+		for end < len(command.Actions) && given[end].WithPrevious {
+			end++
+		}
+		if end == first+1 {
+			continue
+		}
+		view, _ = view.TryActions(r.Slot, command.Actions[tried:first], now)
+		tried = first
+		var refusal error
+		for after, i := view, first; i < end && refusal == nil; i++ {
+			after, refusal = after.TryActions(r.Slot, command.Actions[i:i+1], now)
+		}
+		for i := first; i < end && refusal != nil; i++ {
+			if a := &command.Actions[i]; a.Refusal == (core.Message{}) {
+				a.Update, a.Submit, a.Refusal, changed = nil, nil, core.MessageOf(refusal).Shortened(abi.MaxSentence), true
+			}
+		}
+	}
+	return changed
 }
 
 func addPayload(before int, p *core.Payload) (size int, refusal error) {

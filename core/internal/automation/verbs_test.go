@@ -333,3 +333,32 @@ func refusals(t *testing.T, arrange func(*site), actions ...abi.Action) (real, m
 	}
 	return real, modelled
 }
+
+func TestJoinedActionsAreRefusedTogether(t *testing.T) {
+	for name, c := range map[string]struct {
+		partition string
+		joined    bool
+		attempt   uint32
+	}{"accepted": {"main", true, 2}, "refused": {"none", true, 1}, "not joined": {"none", false, 2}} {
+		t.Run(name, func(t *testing.T) {
+			s := newSite(t, 1)
+			s.specify(func(spec *core.ClusterSpec) { spec.Partitions = []core.Partition{{Name: "main", Default: true}} })
+			job := s.submit(1, requeueable)
+			s.native("test", nil, allGrants(), func(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
+				for _, e := range r.Events {
+					if e.Kind == abi.EventEnding {
+						answer.Do(abi.Action{Kind: abi.ActionRequeue, Job: e.Job.ID, Reason: "again"})
+						answer.Do(abi.Action{Kind: abi.ActionUpdate, Job: e.Job.ID, Set: &abi.Amendment{Partition: &c.partition}, Reason: "there", WithPrevious: c.joined})
+					}
+				}
+			})
+			s.pass(0)
+			s.end(job, core.JobFailed)
+			s.pass(time.Minute)
+			s.pass(time.Hour / 2)
+			if got := s.job(job); got.Attempt != c.attempt || (got.State == core.JobFailed) != (c.attempt == 1) {
+				t.Errorf("attempt %d is %s", got.Attempt, got.State)
+			}
+		})
+	}
+}

@@ -17,9 +17,11 @@ func TestMoreMemoryDoublesTheRequestTwice(t *testing.T) {
 	}
 	r.Send(ending("OUT_OF_MEMORY", 2)).Does(
 		abi.Action{Kind: abi.ActionRequeue, Job: 7, Attempt: 2},
-		abi.Action{Kind: abi.ActionUpdate, Job: 7, Set: &abi.Amendment{MemoryMiB: new(uint64(2000))}},
+		abi.Action{Kind: abi.ActionUpdate, Job: 7, Set: &abi.Amendment{MemoryMiB: new(uint64(2000))}, WithPrevious: true},
 	)
-	r.Send(ending("OUT_OF_MEMORY", 3), ending("FAILED", 1)).DoesNothing()
+	largest := ending("OUT_OF_MEMORY", 1)
+	largest.Job.MemoryMiB = 2 * maxMemoryMiB
+	r.Send(ending("OUT_OF_MEMORY", 3), ending("FAILED", 1), largest).DoesNothing()
 }
 
 func TestOverflowMovesJobsThatHaveWaited(t *testing.T) {

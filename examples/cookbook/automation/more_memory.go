@@ -7,6 +7,9 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
+// maxMemoryMiB is the memory of the largest node. A job that asked for more would wait for ever.
+const maxMemoryMiB = 256 << 10
+
 // MoreMemory starts a job that has run out of memory again with twice as much, up to its third attempt. Its end is held
 // open meanwhile, so dependent jobs and workflow tools never see the failure.
 var MoreMemory = sdk.Automation{
@@ -19,10 +22,16 @@ var MoreMemory = sdk.Automation{
 			if e.Kind != abi.EventEnding || job.State != "OUT_OF_MEMORY" || job.Attempt >= 3 || job.Request.NoRequeue {
 				continue
 			}
-			perNode := 2 * job.MemoryMiB / uint64(len(job.Nodes))
+			had := job.MemoryMiB / uint64(len(job.Nodes))
+			perNode := min(2*had, maxMemoryMiB)
+			if perNode <= had {
+				continue
+			}
 			reason := "out of memory; trying again with " + strconv.FormatUint(perNode, 10) + " MiB"
 			answer.Do(abi.Action{Kind: abi.ActionRequeue, Job: job.ID, Attempt: job.Attempt, Reason: reason})
-			answer.Do(abi.Action{Kind: abi.ActionUpdate, Job: job.ID, Set: &abi.Amendment{MemoryMiB: &perNode}, Reason: reason})
+			answer.Do(abi.Action{
+				Kind: abi.ActionUpdate, Job: job.ID, Set: &abi.Amendment{MemoryMiB: &perNode}, Reason: reason, WithPrevious: true,
+			})
 		}
 	},
 }
