@@ -19,7 +19,13 @@ type Explanation struct {
 	Free  uint32
 
 	Ahead    uint32        // pending jobs ahead of it in its partition
-	Expected ExpectedStart // the policy's estimate for this job, if any
+	Expected ExpectedStart // the forecast for this job, if any
+
+	Priority uint32
+	Site     int64   // the share of the site's rule or policy in Priority
+	Score    float64 // from the site's rule
+
+	UnknownOrder string // the name of its policy, if that does not report its order; Ahead is then 0
 }
 
 // RuleCount is the number of nodes that one rule eliminates for a job, with the first of them.

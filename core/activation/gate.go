@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -90,13 +91,29 @@ func (r *Room) loadedGate(view *state.View, s *seat) Gate {
 
 // rehearseGate asks a gate about a synthetic job, and drops its effects. Any verdict will do.
 func rehearseGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
-	now := time.Now().UnixMilli()
-	_, fault, err := p.Gate(ctx, &abi.GateRequest{Now: now, Data: data, Jobs: []abi.GateJob{{
+	now, inputs := time.Now().UnixMilli(), p.Manifest().Inputs
+	job := abi.GateJob{
 		ID: 1, Elements: 1, Name: "drill", User: "drill", Partition: core.DefaultPartition, NodeCount: 1, CPUs: 1,
 		TimeSeconds: 3600, Submitted: now,
-	}}})
-	if fault != nil {
-		return fmt.Errorf("test call with a synthetic job: %w", fault)
 	}
-	return err
+	if slices.Contains(inputs, abi.InputRequests) {
+		job.Request = &abi.Submission{JobName: job.Name, Partition: job.Partition, Nodes: 1, Tasks: 1, CPUsPerTask: 1, TimeSeconds: job.TimeSeconds}
+	}
+	for _, scoring := range []bool{false, true} {
+		if scoring && !slices.Contains(inputs, abi.InputScoring) || !scoring && slices.Contains(inputs, abi.InputOnlyScoring) {
+			continue
+		}
+		request := &abi.GateRequest{Now: now, Scoring: scoring, Data: data, Jobs: []abi.GateJob{job}}
+		if slices.Contains(inputs, abi.InputNodes) {
+			request.Nodes = []abi.GateNode{{Name: "drill", CPUs: 1}}
+		}
+		_, fault, err := p.Gate(ctx, request)
+		if fault != nil {
+			return fmt.Errorf("test call with a synthetic job: %w", fault)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

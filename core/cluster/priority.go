@@ -20,12 +20,22 @@ type Factors struct {
 	Partition uint32 `json:"partition"`  // factor for the partition
 	QOS       uint32 `json:"qos"`        // factor for the QOS
 	Nice      uint32 `json:"nice"`       // subtracted from the sum
+
+	Site  int64   `json:"site"`  // what the site's rule or policy adds to the sum, or takes from it
+	Score float64 `json:"score"` // the rule's score, from which Site follows
 }
 
 // Priority returns the sum.
 func (f Factors) Priority() uint32 {
 	sum := uint64(f.Base) + uint64(f.Age) + uint64(f.FairShare) + uint64(f.JobSize) + uint64(f.Partition) + uint64(f.QOS)
-	return uint32(min(sum-min(sum, uint64(f.Nice)), math.MaxUint32))
+	own := min(sum-min(sum, uint64(f.Nice)), math.MaxUint32)
+	return uint32(min(max(int64(own)+f.Site, 0), math.MaxUint32))
+}
+
+// Site gives pending jobs other priorities than their factors do. Only the leader has one.
+type Site interface {
+	// Priority returns that of a job in one of its partitions. given is false if the factors decide.
+	Priority(job *core.Job, partition string) (priority uint32, score float64, given bool)
 }
 
 // Priorities weighs jobs as of one moment, for one goroutine. What jobs of a class have in
@@ -37,6 +47,7 @@ type Priorities struct {
 	unixNano int64 // of now
 	maxAge   time.Duration
 	fair     *fairTree // nil: it has no weight
+	site     Site      // nil: none
 
 	nodes, cpus uint64 // of the cluster; 0: size has no weight
 
@@ -63,6 +74,15 @@ func (r *Rules) Priorities(now time.Time, nodes iter.Seq[*core.Node], bills iter
 	return p
 }
 
+// With makes p apply a site's priorities, and returns it.
+func (p *Priorities) With(site Site) *Priorities {
+	p.site = site
+	return p
+}
+
+// HasSite reports whether the priorities of pending jobs may differ from their factors.
+func (p *Priorities) HasSite() bool { return p.site != nil }
+
 // Costs yields what bills come to now.
 func (r *Rules) Costs(now time.Time, bills iter.Seq2[Payer, Bill]) iter.Seq2[Payer, uint64] {
 	return func(yield func(Payer, uint64) bool) {
@@ -83,7 +103,7 @@ func (p *Priorities) Weights() Factors {
 // Of returns the place of a job in the queue: higher goes first. A job that runs keeps the age at
 // which it started.
 func (p *Priorities) Of(job *core.Job) uint32 {
-	if !p.Moving() || fixed(job) {
+	if p.site == nil && (!p.Moving() || fixed(job)) {
 		return job.Priority
 	}
 	return p.Factors(job).Priority()
@@ -98,21 +118,54 @@ func (p *Priorities) Moving() bool {
 // Follows reports whether the priority of a job includes that of its class; see OfClass.
 func (p *Priorities) Follows(job *core.Job) bool { return p.Moving() && !fixed(job) }
 
-// fixed reports whether an operator gave the job its priority.
-func fixed(job *core.Job) bool { return job.Priority != job.Spec.Priority() }
+func fixed(job *core.Job) bool { return Override(job) != 0 }
+
+// Override returns 1 if an operator has raised a job's priority, -1 if one has lowered it, and otherwise 0.
+func Override(job *core.Job) int { return cmp.Compare(job.Priority, job.Spec.Priority()) }
+
+// TopPriority is above all priorities that follow from the scores of a rule.
+const TopPriority = 1 << 31
 
 // Factors returns what the priority of a job is made of. A pending job with a partition list has the highest of them.
-func (p *Priorities) Factors(job *core.Job) Factors {
+func (p *Priorities) Factors(job *core.Job) (best Factors) {
+	if job.State != core.JobPending || job.Spec.On().Partitions == "" {
+		return p.FactorsIn(job, job.Spec.Partition)
+	}
+	for i, partition := range job.Spec.Partitions() {
+		if f := p.FactorsIn(job, partition); i == 0 || f.Priority() > best.Priority() {
+			best = f
+		}
+	}
+	return best
+}
+
+// FactorsIn is Factors for one of a job's partitions.
+func (p *Priorities) FactorsIn(job *core.Job, partition string) Factors {
+	f := p.DefaultFactors(job, partition)
+	if p.site == nil || job.State != core.JobPending {
+		return f
+	}
+	priority, score, given := p.site.Priority(job, partition)
+	if given {
+		f.Site, f.Score = int64(priority)-int64(f.Priority()), score
+	}
+	return f
+}
+
+// DefaultFactors is FactorsIn without the site's share.
+func (p *Priorities) DefaultFactors(job *core.Job, partition string) Factors {
 	if fixed(job) {
 		return Factors{Base: job.Priority}
 	}
-	f := p.ofClass(job.Spec)
-	if job.State == core.JobPending && job.Spec.On().Partitions != "" {
-		f = p.ofBestPartition(*job.Spec)
+	spec := job.Spec
+	if partition != spec.Partition {
+		spec = new(*spec)
+		spec.Partition = partition
 	}
+	f := p.ofClass(spec)
 	f.Base, f.Nice = core.BasePriority, min(job.Spec.Nice, core.BasePriority)
 	if p.weights.Age > 0 {
-		f.Age = part(p.weights.Age, uint64(p.age(job)), uint64(p.maxAge))
+		f.Age = part(p.weights.Age, uint64(p.Waited(job)), uint64(p.maxAge))
 	}
 	if p.cpus > 0 {
 		f.JobSize = p.size(job.Spec)
@@ -133,7 +186,15 @@ const fixedWeight = math.MaxInt64
 func nanoseconds(t time.Time) int64 { return min(int64(t.Sub(time.Unix(0, 0))), fixedWeight-1) }
 
 // Weigh returns the weight of a job that waits.
-func (p *Priorities) Weigh(job *core.Job) Weight {
+func (p *Priorities) Weigh(job *core.Job) Weight { return p.WeighIn(job, job.Spec.Partition) }
+
+// WeighIn is Weigh for one of a job's partitions. They differ only with a Site.
+func (p *Priorities) WeighIn(job *core.Job, partition string) Weight {
+	if p.site != nil {
+		if priority, _, given := p.site.Priority(job, partition); given {
+			return Weight{since: fixedWeight, base: int64(priority)}
+		}
+	}
 	if !p.Moving() || fixed(job) {
 		return Weight{since: fixedWeight, base: int64(job.Priority)}
 	}
@@ -179,8 +240,8 @@ func (p *Priorities) AgesAt(w Weight) int64 {
 	return w.since + int64(min(age+min(rest, 1), uint64(math.MaxInt64-w.since)))
 }
 
-// age returns for how long a job has waited since it was submitted, released, or could begin.
-func (p *Priorities) age(job *core.Job) time.Duration {
+// Waited returns for how long a job has waited since it was submitted, released, or could begin.
+func (p *Priorities) Waited(job *core.Job) time.Duration {
 	if _, known := job.Earliest(); job.State == core.JobPending && (job.Held != core.NotHeld || !known) {
 		return 0
 	}
@@ -239,15 +300,6 @@ func (p *Priorities) ofClass(job *core.JobSpec) Factors {
 	}
 	p.lastKey, p.last, p.cached = key, f, true
 	return f
-}
-
-func (p *Priorities) ofBestPartition(job core.JobSpec) (best Factors) {
-	for _, job.Partition = range job.Partitions() {
-		if f := p.ofClass(&job); f.Priority() > best.Priority() {
-			best = f
-		}
-	}
-	return best
 }
 
 func (p *Priorities) weighClass(job *core.JobSpec) Factors {

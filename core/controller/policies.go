@@ -27,6 +27,7 @@ var (
 	_ scheduler.InputReader = followed{}
 	_ scheduler.InputReader = policy{}
 	_ scheduler.Waiter      = followed{}
+	_ scheduler.Observed    = followed{}
 	_ scheduler.Waiter      = stalled{}
 	_ scheduler.FaultError  = (*plugin.Fault)(nil)
 	_ scheduler.ShareAgents = (*dispatch.Dispatch)(nil)
@@ -86,6 +87,9 @@ func (f followed) Inputs() []string {
 	})
 	return slices.Concat(f.policy.Inputs(), shadow)
 }
+
+// Unobserved implements scheduler.Observed.
+func (f followed) Unobserved() scheduler.Policy { return f.policy }
 
 // Cycle implements scheduler.Policy.
 func (f followed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {

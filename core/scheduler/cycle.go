@@ -29,7 +29,12 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	defer release()
 	inherits := s.reserved.byPolicy == nil
 	if inherits {
-		s.reserved.byPolicy, s.reserved.all = map[Policy][]core.ExpectedStart{}, s.reserved.stored.Load(view, s.clock())
+		site, err := s.score(ctx, view)
+		if err != nil {
+			return total, err
+		}
+		s.reserved.byPolicy = map[Policy][]core.ExpectedStart{}
+		s.reserved.all = s.reserved.stored.Load(view, view.Priorities(s.clock()).With(site))
 		s.preemptions = inheritPreemptions(view)
 	}
 	if inherits && len(s.reserved.all) > 0 {
@@ -54,6 +59,7 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 		return !slices.ContainsFunc(assignments, func(a assignment) bool { return a.policy == policy })
 	})
 	s.reserved.keepOnly(assignments)
+	s.order.Store(s.order.Load().keepOnly(assignments))
 	for _, a := range assignments {
 		if err := s.oversubscribe(ctx, a, force, &total); err != nil {
 			return total, err
@@ -87,6 +93,10 @@ type assignment struct {
 
 	substitute  bool                // it has only the substituted jobs
 	substituted map[core.JobID]bool // the leaders of the heterogeneous jobs that no active policy can schedule
+}
+
+func (a assignment) has(partition string) bool {
+	return !a.substitute && (a.partitions == nil || slices.Contains(a.partitions, partition))
 }
 
 func assignmentOf(policy Policy) assignment {

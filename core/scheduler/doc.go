@@ -3,21 +3,23 @@
 //
 //  1. eligible finds the jobs that only busy resources keep from starting, and the nodes that each may use.
 //  2. window selects those that the policy sees.
-//  3. gate, if gates are active, removes the jobs and nodes that they defer or exclude.
+//  3. gate, if gates are active, removes the jobs and nodes that they defer or exclude. Their scores come first,
+//     because they order the queue.
 //  4. input builds the scheduling input.
 //  5. call calls the policy, which orders jobs and chooses nodes, or else the fallback policy.
 //  6. validate checks the plan, and discards all of it for one invalid proposal.
 //  7. commit proposes the plan to the replicated state, which validates it again.
 //
 // The stages share inventory, the table of nodes and their free resources, and match, which finds the nodes for a request.
-// Package ranking orders all pending jobs for Explain and Estimates.
+// Package ranking orders all pending jobs for Explain and Estimates, by the priorities of order.go.
 //
 // Start reading at Scheduler.runPass. A pipeline holds one policy's stages and their caches. Before its pass, the jobs
 // whose victims have exited start (preemptions.go). Afterwards, each partition whose jobs may share CPUs gets another
 // pass (oversubscribe.go). Starts wait for nodes that are powered down (power.go) or not connected (absent.go).
-// The fallback policy gets a pass for the heterogeneous jobs that no active policy can schedule (components.go).
+// The fallback policy gets a pass for the heterogeneous jobs that no active policy can schedule (components.go), on
+// the nodes that their own policies accept (probe.go).
 //
-// Some methods of the caller's types are optional: see InputReader, Waiter, FaultError, ShareAgents and NodeValues. Assert
+// Some methods of the caller's types are optional: see InputReader, Waiter, Observed, FaultError, ShareAgents and NodeValues. Assert
 // them at compile time, because scheduling changes silently without them.
 //
 // The loop runs only on the leader and is level-triggered: work left undone by a leader change or a timeout

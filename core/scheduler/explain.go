@@ -1,19 +1,18 @@
 package scheduler
 
 import (
-	"slices"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 )
 
-// Explain says why a pending job waits, from the newest state and the last plan. Any goroutine may call it. It passes
+// Explain says why a pending job waits, from the newest state and the forecast. Any goroutine may call it. It passes
 // once over the nodes and over a compact copy of the queue.
 func (s *Scheduler) Explain(job *core.Job) core.Explanation {
 	e := s.explain(job, false)
-	for _, expected := range s.Expected() {
+	for _, expected := range s.Estimates() {
 		if expected.Job == job.ID {
 			e.Expected = expected
+			break
 		}
 	}
 	return e
@@ -27,13 +26,18 @@ func (s *Scheduler) explain(job *core.Job, forecast bool) core.Explanation {
 	var own assignment
 	if assignments := s.assigned.Load(); assignments != nil {
 		for _, a := range *assignments {
-			own.splits = own.splits || a.splits && (a.partitions == nil || slices.Contains(a.partitions, job.Spec.Partition))
+			own.splits = own.splits || a.splits && a.has(job.Spec.Partition)
 		}
 	}
 	scope := s.scopeOf(own, s.view(), s.clock())
 	scope.Hidden = s.absent.hiddenNodes()
 	e := eligible.Explain(scope, job, forecast)
-	e.Ahead = s.ranking.Ahead(job, scope.Now)
+	f := scope.Source.Priorities(scope.Now).With(s.Site()).Factors(job)
+	e.Priority, e.Site, e.Score = f.Priority(), f.Site, f.Score
+	e.UnknownOrder = s.UnknownOrder(job.Spec.Partitions()...)
+	if e.UnknownOrder == "" {
+		e.Ahead = s.ranking.Ahead(job, scope.Now)
+	}
 	return e
 }
 

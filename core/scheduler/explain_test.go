@@ -14,7 +14,7 @@ import (
 
 // reserving says of the first job that it starts in an hour on the first node.
 func reserving(p *abi.Picture) (*abi.Plan, error) {
-	plan := &abi.Plan{Cycle: p.Cycle}
+	plan := &abi.Plan{Cycle: p.Cycle, Ordered: true}
 	plan.Add(abi.Proposal{Kind: abi.Reserve, Job: 0, At: p.Now + 3600_000}, 0)
 	return plan, nil
 }
@@ -37,8 +37,9 @@ func TestExplainSaysAtWhichRuleNodesFallOut(t *testing.T) {
 	}
 	got := s.Explain(c.job(id))
 	want := core.Explanation{
-		Job: c.job(id), Nodes: 2, Need: core.Resources{CPUs: 2}, Total: 6, Free: 1, Ahead: 1,
-		Reason: core.ReasonPriority, Message: "the policy did not start it and gave no reason", Coded: core.NewMessage("policy_gave_no_reason"),
+		Job: c.job(id), Nodes: 2, Need: core.Resources{CPUs: 2}, Total: 6, Free: 1, Ahead: 1, Priority: core.BasePriority,
+		Expected: core.ExpectedStart{Job: id, At: start.Add(time.Hour), Nodes: []string{"n2", "n4"}},
+		Reason:   core.ReasonPriority, Message: "the policy did not start it and gave no reason", Coded: core.NewMessage("policy_gave_no_reason"),
 		Rules: []core.RuleCount{
 			{Rule: "are not in partition main", Nodes: 1, Examples: []string{"n6"}},
 			{Rule: "are not among the nodes with ib", Nodes: 1, Examples: []string{"n1"}},

@@ -12,3 +12,9 @@ func (s *Scheduler) Surveys(policy Policy) uint64 {
 	}
 	return 0
 }
+
+// ScoreInBackground makes Step treat scores as Run does, and returns what ends that.
+func (s *Scheduler) ScoreInBackground() (stop func()) {
+	s.scorer.Background = true
+	return s.scorer.Stop
+}

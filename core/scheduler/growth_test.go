@@ -1,6 +1,7 @@
 package scheduler_test
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -16,9 +17,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler"
-	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
-	"github.com/rowelhq/rowel/sdk/backfill"
 )
 
 var growthNodes = flag.Int("nodes", 10_000, "nodes of the larger cluster in BenchmarkGrowth; each has 100 jobs")
@@ -87,6 +86,8 @@ type busyCluster struct {
 	s             *scheduler.Scheduler
 	random        *rand.Rand
 	nodes, serial int
+	gates         scheduler.Gates
+	policy        *policy             // nil: EASY as native code
 	vary          func(*core.JobSpec) // changes each job; may be nil
 }
 
@@ -136,10 +137,8 @@ func (l *busyCluster) finish(jobs int) {
 }
 
 func (l *busyCluster) restart() {
-	easy := withShares{newPolicy("backfill@1.0.0", func(p *abi.Picture) (*abi.Plan, error) {
-		return sdk.Run(backfill.EASY, p), nil
-	})}
-	l.s = l.scheduler(scheduler.Config{WatchStranded: true}, easy, easy)
+	easy := withShares{cmp.Or(l.policy, newPolicy("backfill@1.0.0", easy))}
+	l.s = l.scheduler(scheduler.Config{WatchStranded: true, Gates: l.gates}, easy, easy)
 }
 
 type withShares struct{ *policy }

@@ -29,6 +29,7 @@ type cluster struct {
 	mu       sync.Mutex
 	now      time.Time
 	commands []core.Command           // proposed by the scheduler
+	refusals []string                 // of their starts
 	refuse   func(core.Command) error // what Propose returns instead, if not nil
 }
 
@@ -57,7 +58,13 @@ func (c *cluster) Propose(_ context.Context, command core.Command) (core.Result,
 			return nil, err
 		}
 	}
-	return c.apply(command)
+	result, err := c.apply(command)
+	if planned, ok := result.(core.Planned); ok {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.refusals = append(c.refusals, planned.Refused...)
+	}
+	return result, err
 }
 
 func (c *cluster) apply(command core.Command) (core.Result, error) {

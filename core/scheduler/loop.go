@@ -17,9 +17,12 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	s.active.Lock()
 	defer s.active.Unlock()
 	force := true // a new leader does not know what was decided last
-	s.reserved.byPolicy = nil
+	s.reserved.byPolicy, s.scorer.Background = nil, true
 	defer func() { // a follower must not keep old job records alive
 		clear(s.pipelines)
+		s.scorer.Stop()
+		s.scorer.Background = false
+		s.order.Store(&queueOrder{})
 		s.publishStrandings()
 		clear(s.absent.since)
 	}()
@@ -101,6 +104,9 @@ func (s *Scheduler) idleTimeout(waiting bool, decided time.Time) time.Duration {
 	}
 	if s.accrual.deferred {
 		timeout = min(timeout, max(s.accrual.next.Sub(s.clock()), time.Millisecond))
+	}
+	if s.scorer.Active && s.view().Counts().Of(core.JobPending) > 0 { // also jobs that cannot start show their scores
+		timeout = min(timeout, s.config.SafetyInterval)
 	}
 	if waiting || s.throttle.Deferred {
 		timeout = min(timeout, s.config.SafetyInterval-time.Since(decided))

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -103,7 +104,13 @@ func (s *Scheduler) decide(ctx context.Context, p *pipeline, r pass, out *Outcom
 		return core.Plan{}, err
 	}
 	out.Policy = result.Policy
-	plan := p.planOf(result, &s.config)
+	plan := p.planOf(result, &s.config, s.newProber(ctx, p, r.view).consents)
+	if _, substitutes := r.policy.(substitute); substitutes {
+		plan.Starts = slices.DeleteFunc(plan.Starts, func(s core.Start) bool { return p.blocked[leaderOf(r.view, s.Job)] })
+		plan.Preempts = slices.DeleteFunc(plan.Preempts, func(s core.Preempt) bool { return p.blocked[leaderOf(r.view, s.Job)] })
+	} else if r.scope.Sharing.JobsPerCPU == 0 && !s.config.SkipReasons {
+		s.order.Store(s.order.Load().withPlan(r.policy, r.scope.Partitions, result, p.window.Jobs))
+	}
 	for _, id := range s.preemptions.protect(r.view, &plan) {
 		if job := r.view.Job(id); !s.config.SkipReasons && !eligible.HasQueueReason(job) {
 			p.queue.SetReason(job, cluster.Verdict{Reason: core.ReasonPriority})

@@ -31,6 +31,7 @@ type pipeline struct {
 	idle      idleWaits
 	gatedIdle idleWaits
 	claims    []eligible.Claim     // its reservations, as other policies must respect them
+	blocked   map[core.JobID]bool  // of the substitute: see prober.placeComponents
 	shared    map[string]*pipeline // by partition: for the jobs that share CPUs
 
 	turn     int // of the window's rotating share
@@ -111,9 +112,8 @@ func (p *pipeline) build(scope eligible.Scope, maxJobs int, cycle uint64, reuse 
 }
 
 // declareInputs selects a policy's optional inputs. view supplies its state and feeds.
-func (p *pipeline) declareInputs(policy Policy, loads Loads, view *state.View) {
+func declareInputs(optional *input.Optional, policy Policy, loads Loads, view *state.View) {
 	if reader, ok := policy.(InputReader); ok {
-		optional := &p.input.Optional
 		optional.Names, optional.Loads = reader.Inputs(), loads
 		optional.Plugin, optional.View = pluginName(policy), view
 	}
@@ -142,8 +142,8 @@ func (p *pipeline) call(ctx context.Context, caller call.Caller, policy Policy) 
 }
 
 // planOf returns the starts and preemptions of a call's valid plan, and sets the reasons of the window's other jobs.
-func (p *pipeline) planOf(result call.Result, config *Config) core.Plan {
-	p.validator.Adjust()
+func (p *pipeline) planOf(result call.Result, config *Config, consent validate.Consent) core.Plan {
+	p.validator.Adjust(consent)
 	if config.WatchStranded {
 		p.stranded.update(&p.input.Picture, result.Plan, result.Policy, p.queue.Now)
 		p.idle.update(plannedBesideIdle(&p.input.Picture, result.Plan), p.queue.Now)

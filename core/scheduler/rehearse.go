@@ -33,7 +33,7 @@ func (s *Scheduler) rehearse(ctx context.Context, policy Policy, source eligible
 	var p pipeline
 	scope := s.scopeOf(assignmentOf(policy), view, s.clock())
 	scope.Source = source
-	p.declareInputs(policy, s.config.Loads, view)
+	declareInputs(&p.input.Optional, policy, s.config.Loads, view)
 	p.build(scope, s.config.MaxJobs, view.Index(), false)
 	plan, err := policy.Cycle(ctx, &p.input.Picture)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/call"
 	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
+	"github.com/rowelhq/rowel/core/scheduler/internal/gate"
 	"github.com/rowelhq/rowel/core/scheduler/internal/ranking"
 	"github.com/rowelhq/rowel/core/scheduler/internal/validate"
 	"github.com/rowelhq/rowel/core/state"
@@ -24,7 +25,7 @@ type Proposer interface {
 	Propose(ctx context.Context, command core.Command) (core.Result, error)
 }
 
-// Policy answers pictures with plans. Its calls never overlap. It may also be an InputReader and a Waiter.
+// Policy answers pictures with plans. Its calls never overlap. It may also be an InputReader, a Waiter and Observed.
 type Policy interface {
 	// Name says what placed a job, such as "backfill@1.0.0".
 	Name() string
@@ -173,10 +174,13 @@ type Scheduler struct {
 	ranking   ranking.Ranking
 	assigned  atomic.Pointer[[]assignment] // in the last cycle; for Explain, which must not call their policies
 
+	order atomic.Pointer[queueOrder] // never nil
+
 	active sync.Mutex // held throughout Run, and by Standby while it fills the caches
 
 	// Only the goroutine in Run or Cycle, or the holder of active.
 	pipelines   map[Policy]*pipeline
+	scorer      gate.Scorer
 	number      uint64 // of the last cycle
 	reserved    reservations
 	preemptions preemptions
@@ -199,7 +203,7 @@ func New(
 ) *Scheduler {
 	config = config.withDefaults()
 	continues := func(id core.JobID) bool { return !slices.Contains([]core.JobID{0, id}, leaderOf(view(), id)) }
-	return &Scheduler{
+	s := &Scheduler{
 		config:    config,
 		view:      view,
 		policies:  policies,
@@ -208,8 +212,10 @@ func New(
 		absent:    absentNodes{agents: config.Agents},
 		caller:    call.Caller{Fallback: fallback, Clock: clock, Log: log},
 		committer: commit.Committer{Proposer: proposer, Timeout: config.ProposeTimeout, Log: log, Continues: continues},
-		ranking:   ranking.Ranking{View: view},
 		pipelines: map[Policy]*pipeline{},
 		throttle:  commit.Throttle{Interval: config.ReasonInterval, Disabled: config.SkipReasons},
 	}
+	s.ranking.View, s.ranking.Site = view, s.Site
+	s.order.Store(&queueOrder{})
+	return s
 }

@@ -24,6 +24,7 @@ type observed struct {
 var (
 	_ scheduler.Policy      = (*observed)(nil)
 	_ scheduler.InputReader = (*observed)(nil)
+	_ scheduler.Observed    = (*observed)(nil)
 )
 
 // Name says what placed a job, such as "backfill@1.0.0".
@@ -31,6 +32,9 @@ func (o *observed) Name() string { return o.Manifest().Name + "@" + o.Manifest()
 
 // Inputs implements scheduler.InputReader.
 func (o *observed) Inputs() []string { return o.Manifest().Inputs }
+
+// Unobserved implements scheduler.Observed.
+func (o *observed) Unobserved() scheduler.Policy { return &observed{Plugin: o.Plugin} }
 
 // Strike counts an illegal proposal.
 func (o *observed) Strike(kind string, cause error) { o.Plugin.Strike(plugin.FaultKind(kind), cause) }

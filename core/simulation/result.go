@@ -178,7 +178,7 @@ func (a *account) note(s *simulation) {
 
 func (a *account) result(s *simulation, policy *observed, stats scheduler.Stats) *Result {
 	r := &Result{
-		Policy: policy.Name(), Jobs: len(a.waits), Unfit: len(s.indices), Makespan: a.last, Busy: a.busyTotal, Wait: spreadOf(a.waits),
+		Policy: cmp.Or(s.config.Name, policy.Name()), Jobs: len(a.waits), Unfit: len(s.indices), Makespan: a.last, Busy: a.busyTotal, Wait: spreadOf(a.waits),
 		Slowdown: a.slowdowns / float64(max(len(a.waits), 1)), Backfilled: a.backfilled, Preemptions: a.preemptions,
 		Cycles: stats.Cycles, Fallbacks: stats.Fallbacks, PolicyTime: policy.took, Fuel: policy.fuel, Curve: a.curve,
 		GPUs: a.gpus.result(a.gpus.untilLastEnd, a.last), Heterogeneous: len(a.hetWaits), HeterogeneousWait: spreadOf(a.hetWaits),

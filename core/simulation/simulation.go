@@ -46,6 +46,8 @@ type Config struct {
 
 	// Gates run in this order in front of the policy and the fallback.
 	Gates []*plugin.Plugin
+
+	Name string // for the result; empty: the policy's
 }
 
 // epoch is when every simulation begins: 2000 began on a Saturday, as good as any.

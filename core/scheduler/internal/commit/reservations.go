@@ -3,9 +3,9 @@ package commit
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -15,7 +15,7 @@ type Reservations struct {
 }
 
 // Load returns the stored reservations in the order of the queue, as a plan has them. A new leader calls it first.
-func (r *Reservations) Load(view *state.View, now time.Time) (starts []core.ExpectedStart) {
+func (r *Reservations) Load(view *state.View, priorities *cluster.Priorities) (starts []core.ExpectedStart) {
 	r.sent = nil
 	for stored := range view.Promises() {
 		if nodes, err := core.ExpandHosts(stored.Nodes); err == nil {
@@ -24,7 +24,6 @@ func (r *Reservations) Load(view *state.View, now time.Time) (starts []core.Expe
 			})
 		}
 	}
-	priorities := view.Priorities(now)
 	slices.SortStableFunc(starts, func(a, b core.ExpectedStart) int {
 		first, second := view.Job(a.Job), view.Job(b.Job)
 		if first == nil || second == nil {

@@ -68,7 +68,7 @@ func (a *Assessor) assessRequest(submitted, variant *core.JobSpec) (Request, clu
 	}
 	shape := a.allowedShape(variant, region)
 	if !shape.Possible() {
-		return Request{}, a.Match.WhyImpossible(shape)
+		return Request{}, a.Match.WhyImpossible(variant, shape, a.Splits)
 	}
 	return a.applyLimits(submitted, variant, shape)
 }

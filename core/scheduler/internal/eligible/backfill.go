@@ -19,11 +19,11 @@ const retryInterval = 5 * time.Second
 // the reserved nodes.
 type Backfill struct {
 	Starts []core.ExpectedStart // in the plan's order
+	Firm   bool                 // no job is offered other nodes, until the next Load
 
 	byJob   map[core.JobID]*core.ExpectedStart
 	byPlace map[place]*core.ExpectedStart
 	failed  map[core.JobID]time.Time // when other nodes last did not help
-	firm    bool                     // no job is offered other nodes
 }
 
 // place is a job in one of its partitions, which is empty for its own.
@@ -34,7 +34,7 @@ type place struct {
 
 // Load sets the reservations for the next cycle.
 func (b *Backfill) Load(starts []core.ExpectedStart) {
-	b.Starts, b.firm, b.byJob = starts, false, make(map[core.JobID]*core.ExpectedStart, len(starts))
+	b.Starts, b.Firm, b.byJob = starts, false, make(map[core.JobID]*core.ExpectedStart, len(starts))
 	b.byPlace = make(map[place]*core.ExpectedStart, len(starts))
 	for i := range starts {
 		first := &starts[i] // of an array only the first
@@ -61,7 +61,7 @@ func (b *Backfill) Revert(id core.JobID, now time.Time) {
 	if b.failed == nil {
 		b.failed = map[core.JobID]time.Time{}
 	}
-	b.failed[id], b.firm = now, true
+	b.failed[id], b.Firm = now, true
 }
 
 // honour moves a candidate to its reserved nodes, or notes that it forgoes them.
@@ -75,7 +75,7 @@ func (b *Backfill) honour(a *Assessor, c *Candidate, variants []*core.JobSpec) {
 		return
 	}
 	failed, tried := b.failed[c.ID]
-	if !b.firm && (!tried || a.Now.Sub(failed) >= retryInterval) && a.availableAt(&c.Request) < reserved.At.UnixMilli() {
+	if !b.Firm && (!tried || a.Now.Sub(failed) >= retryInterval) && a.availableAt(&c.Request) < reserved.At.UnixMilli() {
 		c.Forgoes = reserved
 		return
 	}

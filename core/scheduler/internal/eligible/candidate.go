@@ -57,7 +57,9 @@ type Candidate struct {
 	ID        core.JobID
 	Submitted int64 // Unix milliseconds
 	Priority  uint32
-	Record    uint32 // as in Entry
+	Record    uint32    // as in Entry
+	Override  int8      // see cluster.Override
+	Ranks     *[]uint32 // a gate's rank of each node, lowest first; nil: none
 
 	// Alternative numbers the candidates of a job that has several, from 1. It is 0 for the only one.
 	Alternative uint32

@@ -40,6 +40,9 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 		if r.Count == 0 {
 			r.Shape = a.shape(spec, region)
 		}
+		if r.Count == 0 && !r.Possible() {
+			r.Shape = a.Match.Requested(spec, region, a.Splits)
+		}
 		e.Nodes, e.Need = r.Nodes, r.Need
 		a.Match.CountNodes(&e, region)
 	}
@@ -47,7 +50,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 		e.Expected = a.forecast(job.ID, r)
 		e.Expected.Partition = (&Candidate{Request: *r, Job: job}).OtherPartition()
 	}
-	if r.Count == 0 && waitsForReservation(e.Reason, e.Coded) {
+	if forecast && r.Count == 0 && waitsForReservation(e.Reason, e.Coded) {
 		e.Expected = a.afterReservations(job)
 	}
 	return e

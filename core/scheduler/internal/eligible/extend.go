@@ -1,6 +1,7 @@
 package eligible
 
 import (
+	"sort"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -28,6 +29,7 @@ func (a *Assessor) ExtendTime(r *Request, start *core.Start, wanted time.Duratio
 	if longest > 0 && (wanted == core.Unlimited || wanted > longest) {
 		wanted = longest
 	}
+	wanted = a.affordableTime(r, size, wanted)
 	size.Time = wanted
 	for _, take := range class.Takes(nil, &size) {
 		if before := taken[take.Number]; take.Measure == cluster.Minutes && before > 0 {
@@ -35,4 +37,24 @@ func (a *Assessor) ExtendTime(r *Request, start *core.Start, wanted time.Duratio
 		}
 	}
 	return wanted
+}
+
+// affordableTime shortens a time limit to the whole minutes that the allowances leave room for.
+func (a *Assessor) affordableTime(r *Request, size cluster.Demand, wanted time.Duration) time.Duration {
+	const longest = 100 * 365 * 24 * time.Hour
+	view, known := a.Source.(allowances)
+	if !known {
+		return wanted
+	}
+	spec, available := *r.Spec, view.AllowancesFor(r.Spec)
+	affords := func(limit time.Duration) bool {
+		spec.TimeLimit = limit
+		starts, _ := a.Limits.Rules.Affords(&spec, &size, available)
+		return starts > 0
+	}
+	if affords(wanted) {
+		return wanted
+	}
+	minutes := sort.Search(int(longest/time.Minute), func(i int) bool { return !affords(time.Duration(i+1) * time.Minute) })
+	return max(time.Duration(minutes)*time.Minute, r.Spec.LimitAt(a.Now))
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/scheduler/internal/order"
 )
 
@@ -150,6 +151,24 @@ func sameOrder(a, b Line) bool {
 		}
 	}
 	return true
+}
+
+// reweigh applies the priorities of another Site.
+func (t *Table) reweigh() {
+	t.Unchanged = false
+	for i := range t.records.list {
+		if r := &t.records.list[i]; r.starts > 0 && r.cohort != nil {
+			r.weight = t.weightOf(r)
+		}
+	}
+	for i := range t.records.blocks {
+		t.records.blocks[i].aging = 0
+	}
+}
+
+// weightOf returns the weight of a ready job in the partition of its entry.
+func (t *Table) weightOf(r *record) cluster.Weight {
+	return t.Priorities.WeighIn(r.job, cmp.Or(r.cohort.request.Spec, r.job.Spec).Partition)
 }
 
 // reprice applies the current age and fair-share factors to the entries that Update has not visited.

@@ -40,12 +40,16 @@ type Queue struct {
 
 // Update assesses the pending jobs of a scope.
 func (q *Queue) Update(scope Scope) {
+	rescored := scope.Site != q.Site
 	sameRules, rebuilt := q.begin(scope)
 	q.Unchanged = !q.Nodes.Changed && len(q.claims.list)+len(q.freed.list)+len(q.parts.first) == 0
 	q.parts = partClaims{takers: q.parts.takers[:0]}
-	q.Priorities, q.now = scope.Source.Priorities(scope.Now), scope.Now
+	q.Priorities, q.now = scope.Source.Priorities(scope.Now).With(scope.Site), scope.Now
 	q.Updates++
 	all := q.markChanges(sameRules, rebuilt)
+	if rescored {
+		q.reweigh()
+	}
 	q.assessDirty()
 	if all {
 		q.cohorts.prune(q.Updates)
@@ -159,6 +163,9 @@ func (q *Queue) entryOf(record uint32) Entry {
 	if !c.eligible && !c.licensed && !c.awaits {
 		return Entry{}
 	}
+	if q.Site != nil && c.submitted.On().Partitions != "" {
+		r.weight = q.weightOf(r)
+	}
 	e := c.entry
 	e.Record, e.Priority = record, q.Priorities.At(r.weight, q.associations.all[c.association].priority)
 	component := c.licensed && r.job.HetLeader() != 0
@@ -206,7 +213,7 @@ func (q *Queue) renew(r *record, arrays *arrayCounts) {
 		r.cohort = q.cohorts.of(job.Spec)
 	}
 	q.HasComponents = q.HasComponents || job.HetLeader() != 0
-	r.weight = q.Priorities.Weigh(job)
+	r.weight, r.override = q.Priorities.Weigh(job), int8(cluster.Override(job))
 	r.recovering = job.Paused().Recovery.Nodes != ""
 	r.queued, r.unexplained = HasQueueReason(job), job.Reason == core.ReasonNone
 }
@@ -232,6 +239,7 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 	r := q.current(e)
 	c.Request, c.Job, c.ID, c.Submitted = r.cohort.request, r.job, r.id, r.submitted
 	c.Priority, c.Record, c.Alternative, c.Forgoes = e.Priority, e.Record, 0, nil
+	c.Override, c.Ranks = r.override, nil
 	if r.cohort.hasVariants() && q.Backfill.Of(r.id) != nil {
 		q.Backfill.honour(&q.Assessor, c, q.variantsOfCohort(r.cohort))
 		c.Association = q.associations.of(c.Spec, q.Priorities)

@@ -14,7 +14,7 @@ const maxBacklogReasons = 16_384
 
 // SetReason adds a job's pending reason to Waits, unless the job has it already or belongs to another policy.
 func (q *Queue) SetReason(job *core.Job, reason cluster.Verdict) (added bool) {
-	if !q.hasPartition(job.Spec.Partition) || job.Reason == reason.Reason && job.Message == reason.Message {
+	if job.Reason == reason.Reason && job.Message == reason.Message || !q.hasPartition(job.Spec.Partition) {
 		return false
 	}
 	q.Waits = append(q.Waits, core.Wait{Job: job.ID, Reason: reason.Reason, Message: reason.Message, Coded: reason.Coded})

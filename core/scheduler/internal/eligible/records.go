@@ -19,6 +19,7 @@ type record struct {
 	starts    uint32 // how often the job may start if its cohort can; 0: not ready
 	reported  uint32 // the version of the cohort whose reason the job has
 
+	override    int8 // see cluster.Override
 	valid       bool
 	queued      bool // see HasQueueReason
 	unexplained bool // the job has no reason

@@ -227,7 +227,7 @@ const (
 	maxForecastJobs     = 10_000
 )
 
-// AfterReservations returns when and where the first jobs that reservations keep waiting could start, as Explain does.
+// AfterReservations returns when each of the first jobs that reservations keep waiting could start, if it were alone.
 func AfterReservations(scope Scope) (starts []core.ExpectedStart) {
 	if !scope.Source.Rules().Reserves() {
 		return nil

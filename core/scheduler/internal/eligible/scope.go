@@ -27,6 +27,7 @@ type Scope struct {
 	Source       Source
 	Now          time.Time
 	Partitions   []string        // those that the policy schedules; nil: all
+	Site         cluster.Site    // nil: the factors alone give the priorities
 	Hidden       map[string]bool // nodes to treat as down
 	Claims       []Claim         // of the other policies
 	LicenseWaits []LicenseWait   // likewise

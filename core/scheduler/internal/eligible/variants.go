@@ -60,14 +60,24 @@ func (q *Queue) variantsOfCohort(c *cohort) []*core.JobSpec {
 	return specs
 }
 
+// InPartition returns a request as it is in one of its partitions, with its full time limit.
+func (a *Assessor) InPartition(spec *core.JobSpec, partition string) *core.JobSpec {
+	if partition == spec.Partition {
+		return spec
+	}
+	there := *spec
+	there.Partition = partition
+	if !a.RoundUp {
+		a.Limits.Rules.Complete(&there)
+	}
+	return &there
+}
+
 func (a *Assessor) variant(key variantKey) *core.JobSpec {
 	if key == (variantKey{of: key.of, partition: key.of.Partition}) && key.of.On().MinTime == 0 {
 		return key.of
 	}
-	spec := *key.of
-	if spec.Partition = key.partition; key.partition != key.of.Partition && !a.RoundUp {
-		a.Limits.Rules.Complete(&spec)
-	}
+	spec := *a.InPartition(key.of, key.partition)
 	on := spec.On()
 	if on.MinTime > 0 && (spec.TimeLimit == core.Unlimited || on.MinTime < spec.TimeLimit) {
 		spec.TimeLimit = on.MinTime

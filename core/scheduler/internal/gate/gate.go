@@ -3,11 +3,14 @@
 //
 // A job reaches the policy only with a current verdict of every gate. Verdicts are reused until an input changes, and
 // for verdictLife at most.
+//
+// A gate may also score jobs. The Scorer asks for those scores before the first stage, because they order the queue.
 package gate
 
 import (
 	"context"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -31,6 +34,9 @@ type Gate struct {
 	Shadow  func(core.ShadowFinding)
 }
 
+// Has reports whether the gate declares an input.
+func (g *Gate) Has(input string) bool { return slices.Contains(g.Inputs, input) }
+
 // verdict is one gate's answer about one job.
 type verdict struct {
 	spec       *core.JobSpec // the verdict is for this request,
@@ -41,6 +47,7 @@ type verdict struct {
 	deferred   string // the reason; empty: not deferred
 	allow      uint32 // starts despite that
 	exclusions []*exclusion
+	ranks      *[]uint32 // see eligible.Candidate
 }
 
 // exclusion is a set of node rows. It is valid in its generation.
@@ -81,7 +88,7 @@ func (m *memory) stale(g *Gate, jobs []*eligible.Candidate) (stale []*eligible.C
 
 // counts reports whether a gate's verdict on one job may depend on the other jobs.
 func counts(g *Gate) bool {
-	return slices.Contains(g.Inputs, abi.InputRunning) || slices.Contains(g.Inputs, abi.InputState)
+	return g.Has(abi.InputRunning) || g.Has(abi.InputState)
 }
 
 // verdictsOf turns the result of a call into a verdict for each job.
@@ -112,7 +119,24 @@ func (m *memory) verdictsOf(g *Gate, jobs []*eligible.Candidate, nodes *inventor
 			}
 		}
 	}
+	for _, p := range answer.Preferred {
+		ranks := ranksOf(p.Scores)
+		for _, id := range p.Jobs {
+			if v := verdicts[core.JobID(id)]; v != nil && len(ranks) == len(nodes.List) {
+				v.ranks = &ranks
+			}
+		}
+	}
 	return verdicts
+}
+
+// ranksOf returns for each score the number of higher ones.
+func ranksOf(scores []float64) []uint32 {
+	sorted, ranks := slices.Sorted(slices.Values(scores)), make([]uint32, len(scores))
+	for i, score := range scores {
+		ranks[i] = uint32(len(sorted) - sort.Search(len(sorted), func(at int) bool { return sorted[at] > score }))
+	}
+	return ranks
 }
 
 func exclusionOf(reason string, names []string, nodes *inventory.Table, last map[string]*exclusion) *exclusion {
@@ -165,6 +189,8 @@ func (v *verdict) finding() core.ShadowFinding {
 		return core.ShadowFinding{Outcome: "defer", Reason: v.deferred}
 	case len(v.exclusions) > 0:
 		return core.ShadowFinding{Outcome: "exclude", Reason: v.exclusions[0].reason}
+	case v.ranks != nil:
+		return core.ShadowFinding{Outcome: "prefer"}
 	}
 	return core.ShadowFinding{Outcome: "pass"}
 }

@@ -196,7 +196,7 @@ func ask(ctx context.Context, c Cycle, g *Gate, m *memory, q *eligible.Queue, jo
 	if len(stale) == 0 {
 		return nil, nil
 	}
-	answer, fault := g.Call(ctx, newRequest(c, g, q, stale, data))
+	answer, fault := g.Call(ctx, newRequest(c, g, &q.Assessor, q.Priorities, stale, data))
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -216,6 +216,7 @@ func ask(ctx context.Context, c Cycle, g *Gate, m *memory, q *eligible.Queue, jo
 func (s *Stage) apply(m *memory, q *eligible.Queue, jobs []*eligible.Candidate, deferred map[*eligible.Candidate]string) {
 	for _, c := range jobs {
 		v := m.verdicts[c.ID]
+		c.Ranks = cmp.Or(v.ranks, c.Ranks)
 		if v.deferred == "" && len(v.exclusions) == 0 {
 			continue
 		}

@@ -52,6 +52,7 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 	b.addNodes(&q.Nodes)
 	b.addCPULimits(&q.Nodes)
 	b.addJobs(w)
+	b.addPreferences(w)
 	b.addRunning(q)
 	b.levels.write(&p.Levels, q.Limits.Rules)
 	b.addReservations(w)
@@ -142,6 +143,33 @@ func (b *Builder) addJobs(w *window.Window) {
 		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
 		if job.Missing != nil {
 			p.Reclaims.Job = append(p.Reclaims.Job, uint32(i))
+		}
+	}
+}
+
+// addPreferences adds the priorities that operators have set, and the nodes that gates prefer.
+func (b *Builder) addPreferences(w *window.Window) {
+	c, ranks, lists := &b.Picture.Jobs, &b.Picture.Preferences.Rank, map[*[]uint32]uint32{}
+	c.Override, c.Preference, *ranks = nil, nil, nil
+	for i, job := range w.Jobs {
+		if job.Override != 0 {
+			if c.Override == nil {
+				c.Override = make([]uint8, len(w.Jobs))
+			}
+			c.Override[i] = abi.OverrideUp
+			if job.Override < 0 {
+				c.Override[i] = abi.OverrideDown
+			}
+		}
+		if job.Ranks != nil {
+			if c.Preference == nil {
+				c.Preference = make([]uint32, len(w.Jobs))
+			}
+			list, isNew := buffer.Number(lists, job.Ranks)
+			if isNew {
+				*ranks = append(*ranks, *job.Ranks...)
+			}
+			c.Preference[i] = list + 1
 		}
 	}
 }

@@ -85,16 +85,58 @@ func (m *Matcher) Narrowest(spec *core.JobSpec, region uint32) Shape {
 	if coupled && shape.Nodes < most {
 		most = max(shape.Nodes, min(most, m.regions.all[region].nodes.Len()))
 	}
+	return widen(shape, most, coupled, func(nodes uint32) Shape { return m.OnCount(spec, region, nodes) })
+}
+
+// widen raises the node count of a shape until it is possible, or reaches most.
+func widen(shape Shape, most uint32, coupled bool, on func(nodes uint32) Shape) Shape {
 	// More nodes need less each, so the set only grows. Until it does, a higher count is no more possible.
 	for !shape.Possible() && shape.Nodes < most {
 		next := shape.Nodes + 1
 		more := sort.Search(int(most-next), func(i int) bool {
-			wider := m.OnCount(spec, region, next+uint32(i))
+			wider := on(next + uint32(i))
 			return wider.Possible() || !coupled && wider.Size > shape.Size
 		})
-		shape = m.OnCount(spec, region, next+uint32(more))
+		shape = on(next + uint32(more))
 	}
 	return shape
+}
+
+// Requested is Narrowest as if all nodes were in service and no other user had reserved any. It describes a job that
+// cannot run now, and has no Set. With splits, the job may take unequal shares.
+func (m *Matcher) Requested(spec *core.JobSpec, region uint32, splits bool) Shape {
+	threads := m.ChargedThreads(spec.On().Layout, region)
+	of := func(size core.Resources, nodes uint32) Shape {
+		need := spec.Counted(spec.Rounded(size, threads))
+		return Shape{Need: need, Nodes: nodes, Region: region, Size: uint32(len(m.reasons.census(request{need, region}).large))}
+	}
+	even := func(nodes uint32) Shape { return of(spec.PerNode(nodes), nodes) }
+	shape := even(spec.Nodes)
+	if !shape.Possible() {
+		shape = widen(shape, min(m.MaxNodes(spec), m.reasons.census(request{shape.Need, region}).all), false, even)
+	}
+	split, flexible := cluster.SplitOf(spec)
+	if shape.Possible() || !splits || !flexible {
+		return shape
+	}
+	least := of(split.Least(), 0)
+	least.Nodes = split.FewestNodes(func(yield func(cluster.Room) bool) {
+		for _, node := range m.reasons.census(request{least.Need, region}).large {
+			if !yield(cluster.Room{Free: node.Capacity, Threads: threads}) {
+				return
+			}
+		}
+	})
+	if least.Nodes == 0 {
+		return shape
+	}
+	least.Uneven = true
+	return least
+}
+
+// SmallestNode returns the CPUs of the smallest node that holds a shape from Requested, or 0.
+func (m *Matcher) SmallestNode(s Shape) uint32 {
+	return m.reasons.census(request{s.Need, s.Region}).smallest
 }
 
 // OnCount returns the shape of a request on a given number of nodes.

@@ -88,7 +88,7 @@ func TestImpossibleShapeHasItsCause(t *testing.T) {
 	} {
 		s := newSite(drained)
 		shape := s.narrowest(test.spec)
-		if got := s.WhyImpossible(shape); shape.Possible() || got.Reason != test.reason || !strings.Contains(got.Message, says) {
+		if got := s.WhyImpossible(test.spec, shape, false); shape.Possible() || got.Reason != test.reason || !strings.Contains(got.Message, says) {
 			t.Errorf("%s: %+v gives %+v", says, shape, got)
 		}
 	}

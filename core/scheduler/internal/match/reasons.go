@@ -1,6 +1,7 @@
 package match
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,11 +37,12 @@ func newReasons(nodes *inventory.Table, regions *regions) reasons {
 	return reasons{nodes: nodes, regions: regions, known: map[query]cluster.Verdict{}, censuses: map[request]*census{}}
 }
 
-// WhyImpossible returns the pending reason for a shape that is not Possible.
-func (m *Matcher) WhyImpossible(s Shape) cluster.Verdict {
+// WhyImpossible returns the pending reason for a shape that is not Possible. See Requested for splits.
+func (m *Matcher) WhyImpossible(spec *core.JobSpec, s Shape, splits bool) cluster.Verdict {
 	if p := m.regions.all[s.Region].partition; s.overCPULimit {
 		return cluster.Why(core.ReasonPartitionConfig, "partition_cpus_per_node", p.Name, p.MaxCPUsPerNode)
 	}
+	s = m.Requested(spec, s.Region, splits)
 	q := query{request: request{s.Need, s.Region}, nodes: s.Nodes}
 	reason, known := m.reasons.known[q]
 	if !known {
@@ -55,25 +57,36 @@ func (r *reasons) explain(q query) cluster.Verdict {
 	if len(r.nodes.List) == 0 {
 		return cluster.Why(core.ReasonResources, "no_nodes")
 	}
+	var listed []string
 	in := &r.regions.all[q.region]
 	if in.constraint != nil {
-		for _, name := range in.constraint.Listed() {
-			if _, known := r.nodes.Rows[name]; !known {
-				return cluster.Why(bad, "requested_node_not_found", name)
-			}
+		listed = in.constraint.Listed()
+	}
+	for _, name := range listed {
+		if _, known := r.nodes.Rows[name]; !known {
+			return cluster.Why(bad, "requested_node_not_found", name)
 		}
 	}
 	c, nodes := r.census(q.request), Plural(q.nodes, "node")
+	large, reserved, outOfService := uint32(len(c.large)), c.reserved, c.outOfService
+	unlisted := func(node *core.Node) bool { return !slices.Contains(listed, node.Name) }
+	if named := slices.DeleteFunc(slices.Clone(outOfService), unlisted); len(named) > 0 {
+		reserved, outOfService = nil, named
+	} else if large < q.nodes+uint32(len(outOfService)) { // the end of the reservations would not help
+		reserved = nil
+	} else if named := slices.DeleteFunc(slices.Clone(reserved), unlisted); len(named) > 0 {
+		reserved = named
+	}
 	switch {
-	case c.large < q.nodes && c.outgrown:
+	case large < q.nodes && c.outgrown:
 		return cluster.Why(bad, "reservation_parts_too_small", nodes, q.need)
 	case c.all == 0 && in.constraint != nil:
 		return cluster.Why(bad, "no_matching_node", in)
 	case c.all == 0:
 		return cluster.Why(core.ReasonResources, "partition_has_no_nodes", in)
-	case c.large >= q.nodes && len(c.reserved) > 0:
-		by := r.regions.rules.Shuts(in.ground, c.reserved[0].Name)
-		for _, node := range c.reserved {
+	case large >= q.nodes && len(reserved) > 0:
+		by := r.regions.rules.Shuts(in.ground, reserved[0].Name)
+		for _, node := range reserved {
 			if other := r.regions.rules.Shuts(in.ground, node.Name); other.Maintenance && !by.Maintenance {
 				by = other
 			}
@@ -86,21 +99,23 @@ func (r *reasons) explain(q query) cluster.Verdict {
 			return cluster.Why(unavailable, "nodes_in_maintenance", by.Name, by.Start.Format(time.RFC3339), until)
 		}
 		return cluster.Why(unavailable, "nodes_reserved", by.Name, by.Start.Format(time.RFC3339), until)
-	case c.large >= q.nodes && len(c.outOfService) == 0:
+	case large >= q.nodes && len(outOfService) == 0:
 		return cluster.Why(bad, "no_node_set", nodes, in)
-	case c.large >= q.nodes:
-		return cluster.Why(unavailable, "nodes_out_of_service", listStates(c.outOfService))
-	case c.large == 0:
+	case large >= q.nodes:
+		return cluster.Why(unavailable, "nodes_out_of_service", listStates(outOfService))
+	case large == 0:
 		return cluster.VerdictOf(bad, tooLarge(q.need, c.most))
-	case c.large == c.all:
-		return cluster.Why(bad, "nodes_too_few", nodes, in, c.large)
+	case large == c.all:
+		return cluster.Why(bad, "nodes_too_few", nodes, in, large)
 	}
-	return cluster.Why(bad, "large_nodes_too_few", nodes, q.need, in, c.large)
+	return cluster.Why(bad, "large_nodes_too_few", nodes, q.need, in, large)
 }
 
 // census counts the nodes of a region for one request, including those that other users have reserved.
 type census struct {
-	all, large             uint32
+	all                    uint32
+	large                  []*core.Node
+	smallest               uint32       // the CPUs of the smallest of those
 	outOfService, reserved []*core.Node // among the large enough
 	most                   core.Resources
 	outgrown               bool // its own reservation holds too small a part of a node
@@ -136,7 +151,7 @@ func (r *reasons) census(of request) *census {
 		if !of.need.FitsIn(node.Capacity) {
 			continue
 		}
-		c.large++
+		c.large, c.smallest = append(c.large, node), min(cmp.Or(c.smallest, node.Capacity.CPUs), node.Capacity.CPUs)
 		if !node.Schedulable() {
 			c.outOfService = append(c.outOfService, node)
 		} else if rule == byReservation {

@@ -20,7 +20,8 @@ import (
 
 // Ranking holds the jobs that wait only for resources or their turn. Any goroutine may call its methods.
 type Ranking struct {
-	View func() *state.View // returns the newest
+	View func() *state.View  // returns the newest
+	Site func() cluster.Site // returns the newest, which may be nil
 
 	mu    sync.Mutex
 	index index // guarded by mu
@@ -30,6 +31,7 @@ type Ranking struct {
 type index struct {
 	changes    changes.Tracker
 	view       *state.View
+	site       cluster.Site
 	priorities *cluster.Priorities
 	rows       order.Line[row] // by ID
 	classes    []class
@@ -154,10 +156,10 @@ func (r *Ranking) Expire() {
 
 // current brings the index up to date. The caller holds mu.
 func (r *Ranking) current(now time.Time) *index {
-	x, view := &r.index, r.View()
-	priorities := view.Priorities(now)
+	x, view, site := &r.index, r.View(), r.Site()
+	priorities := view.Priorities(now).With(site)
 	changed, ok := x.changes.Next(view)
-	if ok && priorities.ClusterSize() == x.priorities.ClusterSize() && len(x.classes) <= 2*x.baseSize+1024 {
+	if ok && site == x.site && priorities.ClusterSize() == x.priorities.ClusterSize() && len(x.classes) <= 2*x.baseSize+1024 {
 		for _, job := range changed {
 			x.rows.Delete(row{id: job.ID}, byID)
 			if competes(job) {
@@ -165,7 +167,7 @@ func (r *Ranking) current(now time.Time) *index {
 			}
 		}
 	} else {
-		*x = index{changes: x.changes, priorities: priorities, rows: x.rows[:0], numbers: map[classKey]uint32{}}
+		*x = index{changes: x.changes, site: site, priorities: priorities, rows: x.rows[:0], numbers: map[classKey]uint32{}}
 		for job := range view.Pending() {
 			if competes(job) {
 				x.rows.Append(x.rowOf(job))
@@ -190,7 +192,7 @@ func (x *index) rowOf(job *core.Job) row {
 	key := classKey{
 		Key: cluster.KeyOf(job.Spec), list: job.Spec.On().Partitions,
 		placeable: job.Reason == core.ReasonNone || eligible.HasQueueReason(job),
-		aging:     known && job.Held == core.NotHeld && job.StartedAt.IsZero(),
+		aging:     known && job.Held == core.NotHeld && job.StartedAt.IsZero() && (x.site == nil || job.Spec.On().Partitions == ""),
 	}
 	number, isNew := buffer.Number(x.numbers, key)
 	if isNew {

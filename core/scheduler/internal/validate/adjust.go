@@ -6,10 +6,16 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 )
 
-// Adjust makes the scheduler's own changes to a valid plan, for facts that the policy could not see.
-func (v *Validator) Adjust() {
+// Consent reports whether the policy lets a job run on the nodes in these rows, with a time limit in seconds.
+type Consent func(c *eligible.Candidate, rows []uint32, timeLimit uint32) bool
+
+// Adjust makes the scheduler's own changes to a valid plan, for facts that the policy could not see. It gives a job other
+// nodes or a longer time limit only with the policy's consent.
+func (v *Validator) Adjust(consent Consent) {
+	v.consent = consent
 	v.dropNeedlessReservations()
 	v.deferOvertakers()
 	v.packOwnedNodes()
@@ -49,11 +55,7 @@ func (v *Validator) extendTimeLimit(start *core.Start) {
 	if c == nil {
 		return
 	}
-	there := *c.Job.Spec
-	if start.Partition != "" {
-		there.Partition = start.Partition
-		v.window.Queue.Limits.Rules.Complete(&there)
-	}
+	there := v.window.Queue.InPartition(c.Job.Spec, c.Spec.Partition)
 	limit, shortest := there.LimitAt(now), c.Spec.LimitAt(now)
 	for _, expected := range v.Expected {
 		left := expected.At.Sub(now).Truncate(time.Second)
@@ -70,6 +72,13 @@ func (v *Validator) extendTimeLimit(start *core.Start) {
 	closed := func(node string) bool { return !rules.Open(ground, node) || others && rules.Divides(ground, node) }
 	if limit != core.Unlimited && limit < shortest || refusal != (cluster.Verdict{}) ||
 		slices.ContainsFunc(start.Nodes, closed) || others && ground.Partial() && c.Spec.On().Licenses != "" {
+		limit = shortest
+	}
+	var rows []uint32
+	for _, name := range start.Nodes {
+		rows = append(rows, v.window.Queue.Nodes.Rows[name])
+	}
+	if limit != shortest && !v.consent(c, rows, eligible.Seconds(limit)) {
 		limit = shortest
 	}
 	if limit != there.TimeLimit {

@@ -17,15 +17,16 @@ func (v *Validator) packOwnedNodes() {
 	if q.Nodes.Owners == nil && !slices.ContainsFunc(jobs, func(c *eligible.Candidate) bool { return c.Spec.On().ExclusiveUser }) {
 		return
 	}
-	owned := newOwnedNodes(q)
+	owned := newOwnedNodes(q, v.consent)
 	planned := map[core.JobID][]int{} // indexes in v.Starts
 	for i, start := range v.Starts {
 		planned[start.Job] = append(planned[start.Job], i)
 	}
 	for row, c := range jobs {
-		for _, i := range planned[c.ID] {
-			owned.move(c, &v.Starts[i])
+		for n, i := range planned[c.ID] {
+			owned.move(v.planned[c.ID][n], &v.Starts[i])
 		}
+		delete(planned, c.ID) // it may have further alternatives
 		if v.jobs.reasons[row] == core.ReasonPolicy {
 			continue
 		}
@@ -53,6 +54,7 @@ func (v *Validator) fill(owned *ownedNodes, row uint32, c *eligible.Candidate) {
 // ownedNodes follows the owners of nodes through a plan.
 type ownedNodes struct {
 	queue   *eligible.Queue
+	consent Consent
 	owners  map[uint32]*inventory.Owner // by node row
 	rows    map[uint32][]uint32         // by UID
 	awaited inventory.Set               // by a job earlier in the queue
@@ -60,8 +62,8 @@ type ownedNodes struct {
 	cpusLeft map[string][]uint32 // as in nodeAccounts
 }
 
-func newOwnedNodes(q *eligible.Queue) *ownedNodes {
-	o := &ownedNodes{q, map[uint32]*inventory.Owner{}, map[uint32][]uint32{}, q.Nodes.NewSet(), cpusLeftIn(q)}
+func newOwnedNodes(q *eligible.Queue, consent Consent) *ownedNodes {
+	o := &ownedNodes{q, consent, map[uint32]*inventory.Owner{}, map[uint32][]uint32{}, q.Nodes.NewSet(), cpusLeftIn(q)}
 	for _, name := range slices.Sorted(maps.Keys(q.Nodes.Owners)) {
 		if row, known := q.Nodes.Rows[name]; known && q.Nodes.List[row].Schedulable() {
 			o.add(row, *q.Nodes.Owners[name])
@@ -106,9 +108,13 @@ func (o *ownedNodes) find(c *eligible.Candidate) (rows []uint32) {
 		owner := o.owners[row]
 		prolongs := end == inventory.Never || end > owner.Until
 		if set.Has(int(row)) && c.Allocation().FitsIn(owner.Free) && !(prolongs && o.awaited.Has(int(row))) {
-			if rows = append(rows, row); len(rows) == int(c.Nodes) {
+			rows = append(rows, row)
+		}
+		if len(rows) == int(c.Nodes) {
+			if o.consent(c, rows, c.TimeLimit) {
 				return rows
 			}
+			rows = rows[1:]
 		}
 	}
 	return nil

@@ -16,7 +16,8 @@ import (
 // the rows of jobs that fit on idle nodes and got no reason from the policy.
 func (v *Validator) SetReasons(policy string, stranded []uint32) {
 	v.correctHeads()
-	q := v.window.Queue
+	q, before := v.window.Queue, v.unexplained
+	v.unexplained = map[core.JobID]bool{}
 	for i, c := range v.window.Jobs {
 		row := uint32(i)
 		if rows := v.window.AlternativesOf(c); rows != nil && row != v.explaining(rows) {
@@ -28,14 +29,18 @@ func (v *Validator) SetReasons(policy string, stranded []uint32) {
 		case v.jobs.deferred[c.ID]:
 			q.SetReason(c.Job, cluster.Verdict{Reason: core.ReasonPriority})
 		case v.jobs.started[row] == c.Count:
+			v.unexplained[c.ID] = c.Job.Reason == core.ReasonNone
+			if before[c.ID] && v.unexplained[c.ID] { // a later stage has dropped its start
+				q.SetReason(c.Job, cluster.Why(core.ReasonResources, "waiting_for_resources", describeNeed(c)))
+			}
 		case reason == core.ReasonPolicy:
-			q.SetReason(c.Job, deferredBy(policy, v.jobs.texts[row]))
+			q.SetReason(c.Job, DeferredBy(policy, v.jobs.texts[row]))
 		case isLimited:
 			q.SetReason(c.Job, limit)
 		case c.Narrowed != nil && (reason == core.ReasonResources || !v.nodes.enoughFit(c)):
 			q.SetReason(c.Job, *c.Narrowed)
 		case isStranded:
-			q.SetReason(c.Job, deferredBy(policy, "no reason given, although the job fits on idle nodes"))
+			q.SetReason(c.Job, DeferredBy(policy, "no reason given, although the job fits on idle nodes"))
 		case reason == core.ReasonResources:
 			q.SetReason(c.Job, cluster.Why(reason, "waiting_for_resources", describeNeed(c)))
 		case reason != core.ReasonNone:
@@ -56,8 +61,8 @@ func (v *Validator) explaining(rows []uint32) uint32 {
 	return rows[max(at, 0)]
 }
 
-// deferredBy turns a policy's text into one printable line behind its name.
-func deferredBy(policy, text string) cluster.Verdict {
+// DeferredBy turns a policy's text into one printable line behind its name.
+func DeferredBy(policy, text string) cluster.Verdict {
 	words := strings.FieldsFunc(strings.ToValidUTF8(text, "?"), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) })
 	name, _, _ := strings.Cut(policy, "@")
 	return cluster.Why(core.ReasonPolicy, "policy_deferred", name, cmp.Or(strings.Join(words, " "), "no reason given"))

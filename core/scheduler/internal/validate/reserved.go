@@ -6,27 +6,15 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 )
-
-// notePlanned keeps what dropOverReserved needs of a start.
-func (v *Validator) notePlanned(a *allocation) {
-	if !v.window.Queue.Limits.Rules.ReservesParts() {
-		return
-	}
-	if v.planned == nil {
-		v.planned = map[core.JobID][]*eligible.Candidate{}
-	}
-	v.planned[a.ID] = append(v.planned[a.ID], a.Candidate)
-}
 
 // dropOverReserved ends the plan at the first start that the earlier ones leave no room beside reserved parts and
 // licenses. The next cycle offers that job other nodes, before later jobs have taken them.
 func (v *Validator) dropOverReserved() {
-	if v.planned == nil {
+	q := v.window.Queue
+	if len(v.Starts) == 0 || !q.Limits.Rules.ReservesParts() {
 		return
 	}
-	q := v.window.Queue
 	held := q.Holdings().Clone()
 	progress, ended := false, false // a start is kept, so another cycle follows; and a later one was dropped
 	v.Starts = slices.DeleteFunc(v.Starts, func(start core.Start) bool {

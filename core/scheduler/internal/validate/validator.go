@@ -28,16 +28,18 @@ type Validator struct {
 	Expected []core.ExpectedStart // the backfill reservations
 	Usage    eligible.Usage       // of limits, with the starts; reused by the next Check
 
-	window *window.Window
-	built  *input.Builder
-	input  *abi.Picture
-	plan   *abi.Plan
-	nodes  nodeAccounts
-	jobs   jobAccounts
+	window  *window.Window
+	built   *input.Builder
+	input   *abi.Picture
+	plan    *abi.Plan
+	consent Consent
+	nodes   nodeAccounts
+	jobs    jobAccounts
 
-	planned   map[core.JobID][]*eligible.Candidate // of each start; nil unless parts are reserved
-	reclaimed eligible.Reclaimed
-	opened    map[uint32]core.SharedGPU // by device row: the idle GPUs that the plan has given shards
+	planned     map[core.JobID][]*eligible.Candidate // of each start
+	unexplained map[core.JobID]bool                  // the last plan has started the job, which had no reason
+	reclaimed   eligible.Reclaimed
+	opened      map[uint32]core.SharedGPU // by device row: the idle GPUs that the plan has given shards
 }
 
 // jobAccounts is the effect of a plan on the window's jobs. Slices and uint32 keys are by job row.
@@ -65,15 +67,16 @@ func (j *jobAccounts) note(row uint32, reason core.Reason) {
 func (v *Validator) Check(w *window.Window, built *input.Builder, plan *abi.Plan) error {
 	*v = Validator{
 		Usage: append(v.Usage[:0], w.Queue.Limits.Usage...), window: w, built: built, input: &built.Picture, plan: plan,
-		nodes: v.nodes, opened: map[uint32]core.SharedGPU{},
+		nodes: v.nodes, unexplained: v.unexplained, opened: map[uint32]core.SharedGPU{},
+		planned: map[core.JobID][]*eligible.Candidate{},
 		jobs: jobAccounts{
 			started: buffer.Zeroed(v.jobs.started, len(w.Jobs)), reasons: buffer.Zeroed(v.jobs.reasons, len(w.Jobs)),
 			texts: map[uint32]string{}, limited: map[uint32]cluster.Verdict{}, flexible: map[choice]*eligible.Candidate{},
 		},
 	}
 	v.nodes.reset(w.Queue)
-	if plan == nil || plan.Cycle != v.input.Cycle {
-		return violationf(malformed, "the plan is not for cycle %d", v.input.Cycle)
+	if err := WellFormed(v.input, plan); err != nil {
+		return err
 	}
 	for i, proposal := range plan.Proposals {
 		if err := v.checkProposal(i, proposal); err != nil {
@@ -86,13 +89,27 @@ func (v *Validator) Check(w *window.Window, built *input.Builder, plan *abi.Plan
 	return nil
 }
 
+// WellFormed checks that a plan answers an input, and that its jobs and lists of nodes exist.
+func WellFormed(input *abi.Picture, plan *abi.Plan) error {
+	if plan == nil || plan.Cycle != input.Cycle {
+		return violationf(malformed, "the plan is not for cycle %d", input.Cycle)
+	}
+	jobs := uint32(input.Jobs.Len())
+	for i, proposal := range plan.Proposals {
+		if proposal.Job >= jobs {
+			return violationf(unknownJob, "proposal %d names job %d of %d", i, proposal.Job, jobs)
+		}
+		if end := uint64(proposal.FirstNode) + uint64(proposal.NodeCount); end > uint64(len(plan.Nodes)) {
+			return violationf(malformed, "proposal %d names nodes outside its plan", i)
+		}
+	}
+	if len(plan.Order) > 0 && slices.Max(plan.Order) >= jobs {
+		return violationf(unknownJob, "the order names job %d of %d", slices.Max(plan.Order), jobs)
+	}
+	return nil
+}
+
 func (v *Validator) checkProposal(i int, proposal abi.Proposal) error {
-	if uint64(proposal.Job) >= uint64(len(v.window.Jobs)) {
-		return violationf(unknownJob, "proposal %d names job %d of %d", i, proposal.Job, len(v.window.Jobs))
-	}
-	if end := uint64(proposal.FirstNode) + uint64(proposal.NodeCount); end > uint64(len(v.plan.Nodes)) {
-		return violationf(malformed, "proposal %d names nodes outside its plan", i)
-	}
 	switch proposal.Kind {
 	case abi.Start:
 		return v.start(proposal)
@@ -163,7 +180,7 @@ func (v *Validator) addStart(row uint32, a *allocation, takes []cluster.Take) {
 		}
 	}
 	v.Starts = append(v.Starts, v.startOf(a))
-	v.notePlanned(a)
+	v.planned[a.ID] = append(v.planned[a.ID], a.Candidate)
 	if a.Spec.On().MinTime > 0 {
 		v.jobs.flexible[choice{a.ID, a.OtherPartition()}] = a.Candidate
 	}

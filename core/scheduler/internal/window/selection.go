@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/order"
 )
 
 // dropped marks a job in selection.rows that Drop has removed.
@@ -21,6 +22,7 @@ type selection struct {
 	counts, totals, groups []uint32
 	rounds                 []int
 	turns                  []turn
+	sorter                 order.Sorter
 }
 
 // filter has 1 for the kinds that take part in a share, and 0 for the others. Passes add these values instead of
@@ -50,6 +52,21 @@ func (s *selection) add(record uint32) int {
 	}
 	s.rows[record], s.chosen = 1, append(s.chosen, s.queue.Entries[record])
 	return 1
+}
+
+// sort puts the selected jobs in the order of eligible.Table.ByPriority.
+func (s *selection) sort() {
+	entries, kinds := s.queue.Entries, s.queue.Groups.Kinds
+	s.sorter.Items = s.sorter.Items[:0]
+	for _, e := range s.chosen {
+		s.sorter.Items = append(s.sorter.Items, order.Item{Number: e.Record})
+	}
+	s.sorter.By(func(record uint32) uint32 { return record })
+	s.sorter.By(func(record uint32) uint32 { return ^entries[record].Priority })
+	s.sorter.By(func(record uint32) uint32 { return ^uint32(kinds[entries[record].Kind].Tier) })
+	for i, item := range s.sorter.Items {
+		s.chosen[i] = entries[item.Number]
+	}
 }
 
 // first adds the first n jobs of a line that are still outside.

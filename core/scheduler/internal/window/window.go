@@ -123,7 +123,7 @@ func (w *Window) addReserved(n int) {
 func (w *Window) list(size int) {
 	q := w.Queue
 	if w.partial {
-		slices.SortFunc(w.selected.chosen, q.ByPriority)
+		w.selected.sort()
 	}
 	if reordered := w.expand(size); q.HasComponents && w.separateComponents() || reordered {
 		slices.SortFunc(w.Jobs, eligible.InQueueOrder)

@@ -1,0 +1,180 @@
+package gate
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/changes"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// maxNewJobs bounds the jobs that a cycle waits for. Further ones have their own priority until the next refresh.
+const maxNewJobs = 10_000
+
+// longInterval is the most time between two refreshes, unless one takes more than half of it. Until then, they take a
+// tenth of the time.
+const longInterval = 45 * time.Second
+
+// Scorer keeps the Scores current. It scores new and changed jobs at once, and all jobs again after verdictLife. One
+// goroutine at a time may use it. The zero value is ready for Update.
+type Scorer struct {
+	Scores *Scores // nil: no gate scores
+	Active bool    // a gate scores, perhaps only as a shadow
+
+	// Background lets a long queue be scored beside the cycles. Stop must follow.
+	Background bool
+
+	edition  uint64 // of the gates
+	changes  changes.Tracker
+	batches  batches
+	began    time.Time // of the last refresh
+	interval time.Duration
+	running  *refresh // nil: none
+	shadowed shadowReport
+}
+
+// refresh scores all jobs in a goroutine.
+type refresh struct {
+	cancel context.CancelFunc
+	done   chan struct{}
+	table  *table        // valid after done; nil: the gates have changed
+	took   time.Duration // likewise
+	since  []*core.Job   // scored by Update in the meantime
+}
+
+// Update scores the jobs of a scope that need it. take returns the active gates, and what to call after using them. An
+// error means that ctx is done.
+func (s *Scorer) Update(ctx context.Context, take func() (Cycle, func()), scope eligible.Scope) error {
+	c, done := take()
+	defer done()
+	active, shadows, edition := scoring(c.Gates)
+	if edition != s.edition {
+		s.Stop()
+		s.edition = edition
+		if len(active) > 0 {
+			s.Scores = &Scores{table: newTable()}
+		}
+	}
+	s.Active = len(active)+len(shadows) > 0
+	due := s.running == nil && scope.Now.Sub(s.began).Abs() >= s.interval
+	if due {
+		s.began, s.interval = scope.Now, verdictLife
+	}
+	if s.Scores != nil {
+		s.adopt()
+		switch {
+		case due && !s.Background:
+			s.publish(s.batches.scoreAll(ctx, c, active, scope))
+		case !s.scoreNew(ctx, c, active, scope) && !due:
+		case len(s.Scores.jobs) <= abi.ScoringBatch:
+			s.publish(s.batches.scoreAll(ctx, c, active, scope))
+		case s.running == nil && s.Background:
+			s.start(ctx, take, scope)
+		}
+	}
+	if due && len(shadows) > 0 {
+		s.shadowed.update(ctx, c, &s.batches, active, &shadows[0], scope)
+	}
+	return ctx.Err()
+}
+
+// Stop ends a refresh and forgets all scores.
+func (s *Scorer) Stop() {
+	if s.running != nil {
+		s.running.cancel()
+		<-s.running.done
+	}
+	*s = Scorer{Background: s.Background}
+}
+
+// scoring selects the gates that score. edition is that of the active ones, and 0 without any.
+func scoring(gates []Gate) (active, shadows []Gate, edition uint64) {
+	for _, g := range gates {
+		switch {
+		case !g.Has(abi.InputScoring):
+		case g.Shadow != nil:
+			shadows = append(shadows, g)
+		default:
+			active, edition = append(active, g), mix(mix(edition, g.Edition[0]), g.Edition[1])|1
+		}
+	}
+	return active, shadows, edition
+}
+
+// scoreNew scores the jobs whose request has no score, and reports whether it has left some out.
+func (s *Scorer) scoreNew(ctx context.Context, c Cycle, gates []Gate, scope eligible.Scope) (more bool) {
+	candidates := c.View.Pending()
+	if changed, ok := s.changes.Next(c.View); ok {
+		candidates = slices.Values(changed)
+	}
+	var jobs []*core.Job
+	for job := range candidates {
+		if known, _ := s.Scores.get(place{job.ID, job.Spec.Partition}); job.State != core.JobPending || known.spec == job.Spec {
+			continue
+		}
+		more = s.Background && len(jobs) == maxNewJobs
+		if more {
+			break
+		}
+		jobs = append(jobs, job)
+	}
+	if len(jobs) > 0 {
+		s.batches.score(ctx, c, gates, scope, slices.Values(jobs), s.Scores.table)
+		s.publish(s.Scores.table)
+	}
+	if s.running != nil {
+		s.running.since = append(s.running.since, jobs...)
+	}
+	return more
+}
+
+// publish makes a table current. Scores that have once needed the logarithm keep it, so that priorities do not jump.
+func (s *Scorer) publish(t *table) {
+	if next := (Scores{t, s.Scores.logarithmic || t.uneven}); next != *s.Scores {
+		s.Scores = &next
+	}
+}
+
+func (s *Scorer) start(ctx context.Context, take func() (Cycle, func()), scope eligible.Scope) {
+	ctx, cancel := context.WithCancel(ctx)
+	r, edition := &refresh{cancel: cancel, done: make(chan struct{})}, s.edition
+	s.running, s.began = r, scope.Now
+	go func() {
+		defer close(r.done)
+		c, done := take()
+		defer done()
+		if active, _, current := scoring(c.Gates); current == edition {
+			began := time.Now()
+			r.table = (&batches{size: abi.ScoringBatch / 4}).scoreAll(ctx, c, active, scope) // a cycle may wait for one batch
+			r.took = time.Since(began)
+		}
+	}()
+}
+
+// adopt publishes the result of a refresh that has ended.
+func (s *Scorer) adopt() {
+	r := s.running
+	if r == nil {
+		return
+	}
+	select {
+	case <-r.done:
+	default:
+		return
+	}
+	r.cancel()
+	s.running, s.interval = nil, max(verdictLife, 2*r.took, min(10*r.took, longInterval))
+	if r.table == nil {
+		return
+	}
+	for _, job := range r.since {
+		for _, partition := range job.Spec.Partitions() {
+			known, _ := s.Scores.get(place{job.ID, partition})
+			r.table.set(place{job.ID, partition}, known)
+		}
+	}
+	s.publish(r.table)
+}
