@@ -5,7 +5,6 @@ import (
 	"context"
 	"iter"
 	"slices"
-	"time"
 
 	"connectrpc.com/connect"
 
@@ -17,7 +16,7 @@ import (
 
 // List lists jobs.
 func (s jobService) List(ctx context.Context, request *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.List, s.list)
+	return readOrdered(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.List, s.list)
 }
 
 func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.ListJobsResponse, error) {
@@ -58,14 +57,15 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 	if q.GetOmitHidden() {
 		found = withoutHidden(found, s.server.hiddenPartitions(view, sight.identity))
 	}
+	order, unknown := s.server.order(view)
 	if q.GetSummary() {
-		answer := summarize(sight, view.Priorities(time.Now()), found)
-		answer.Index = view.Index()
+		answer := summarize(sight, order, found)
+		answer.Index, answer.UnknownOrder = view.Index(), unknown
 		return answer, nil
 	}
-	found = weighed(view.Priorities(time.Now()), found)
+	found = weighed(order, found)
 	slices.SortFunc(found, queueOrder)
-	return &wire.ListJobsResponse{Jobs: sight.show(found), Index: view.Index()}, nil
+	return &wire.ListJobsResponse{Jobs: sight.show(found), Index: view.Index(), UnknownOrder: unknown}, nil
 }
 
 // pendingOf yields the pending jobs of some users, or of all if none is named.

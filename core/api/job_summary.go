@@ -14,6 +14,7 @@ type summaryKey struct {
 	spec        core.JobSpec // without the name and all that a summary omits
 	partitions  string
 	reason      core.Reason
+	code        core.Code // of the message, where squeue words the reason by it
 	attempt     uint32
 	held        core.Hold
 	interactive bool
@@ -28,6 +29,9 @@ func (k *summaryKey) set(job *core.Job) bool {
 	}
 	k.spec, k.partitions, k.reason = *job.Spec, job.Spec.On().Partitions, job.Reason
 	k.attempt, k.held, k.interactive = job.Attempt, job.Held, job.Interactive
+	if job.Reason == core.ReasonNodesNotAvailable {
+		k.code = job.Coded.Code()
+	}
 	spec := &k.spec
 	spec.Name, spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Terms, spec.Origin = "", "", "", "", "", nil, nil
 	return true
@@ -37,9 +41,13 @@ func (k summaryKey) job() *core.Job {
 	if k.partitions != "" {
 		k.spec.Terms = &core.Terms{Partitions: k.partitions}
 	}
-	return &core.Job{
+	job := &core.Job{
 		Spec: &k.spec, State: core.JobPending, Reason: k.reason, Attempt: k.attempt, Held: k.held, Interactive: k.interactive,
 	}
+	if k.code != "" {
+		job.Coded = core.NewMessage(k.code)
+	}
+	return job
 }
 
 // template is a record in a response.

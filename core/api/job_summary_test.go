@@ -73,3 +73,21 @@ func TestJobSummariesKeepJobsPrivate(t *testing.T) {
 		}
 	}
 }
+
+func TestJobSummariesTellAMaintenanceFromOtherUnavailableNodes(t *testing.T) {
+	r := alone(t, false)
+	var jobs []*core.Job
+	for id, code := range []core.Code{"nodes_in_maintenance", "nodes_out_of_service"} {
+		spec := sleepJob(ownerUID).Spec
+		jobs = append(jobs, &core.Job{
+			ID: core.JobID(id + 1), Spec: &spec, State: core.JobPending, Reason: core.ReasonNodesNotAvailable, Coded: core.NewMessage(code),
+		})
+	}
+	view := r.store.View()
+	answer := summarize(sight{identity{Role: core.RoleAdmin}, view.Rules()}, view.Priorities(time.Now()), jobs)
+	for i, template := range answer.Rows.Templates {
+		if got := wire.ToMessage(answer.Jobs[template].Coded).Code(); got != jobs[i].Coded.Code() {
+			t.Errorf("job %d has the code %q", i+1, got)
+		}
+	}
+}

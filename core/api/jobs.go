@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"time"
 
 	"connectrpc.com/connect"
 
@@ -128,7 +127,7 @@ func accept(response *wire.SubmitResponse, submitted core.Submitted) {
 
 // Get returns one job or array.
 func (s jobService) Get(ctx context.Context, request *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Get, s.get)
+	return readOrdered(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Get, s.get)
 }
 
 func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJobResponse, error) {
@@ -141,7 +140,8 @@ func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJo
 	if err := sight.look(jobs); err != nil {
 		return nil, err
 	}
-	answer := &wire.GetJobResponse{Jobs: sight.show(weighed(view.Priorities(time.Now()), jobs))}
+	order, _ := s.server.order(view)
+	answer := &wire.GetJobResponse{Jobs: sight.show(weighed(order, jobs))}
 	holder := cmp.Or(view.Job(jobs[0].PayloadID()), jobs[0]) // an array's own record may be forgotten before the others
 	if payload := view.Payload(holder.ID); payload != nil && sight.owns(jobs[0]) && jobs[0].Imported() == "" {
 		answer.Payload = wire.FromPayload(payload)

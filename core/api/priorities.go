@@ -36,7 +36,7 @@ func weighed(order *cluster.Priorities, jobs []*core.Job) []*core.Job {
 
 // Priorities says what the priority of jobs that wait is made of.
 func (s jobService) Priorities(ctx context.Context, request *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Priorities, s.priorities)
+	return readOrdered(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Priorities, s.priorities)
 }
 
 func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (*wire.PrioritiesResponse, error) {
@@ -59,10 +59,10 @@ func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (
 	jobs = slices.DeleteFunc(perPartition(jobs), func(j *core.Job) bool {
 		return j.State != core.JobPending || len(q.GetUsers()) > 0 && !sight.whole(j) || !in(q.GetUsers(), j.Spec.User) || !in(q.GetPartitions(), j.Spec.Partition)
 	})
-	order := view.Priorities(time.Now())
+	order, unknown := s.server.order(view, q.GetPartitions()...)
 	jobs = weighed(order, jobs)
 	slices.SortStableFunc(jobs, queueOrder)
-	answer := &wire.PrioritiesResponse{Weights: fromFactors(order.Weights())}
+	answer := &wire.PrioritiesResponse{Weights: fromFactors(order.Weights()), Reordered: order.HasSite(), UnknownOrder: unknown}
 	answer.AsInSlurm = view.Rules().SlurmSprio()
 	for i, job := range jobs {
 		stored := *job
@@ -93,6 +93,7 @@ func perPartition(jobs []*core.Job) (rows []*core.Job) {
 func fromFactors(f cluster.Factors) *wire.Factors {
 	return &wire.Factors{
 		Base: f.Base, Age: f.Age, FairShare: f.FairShare, JobSize: f.JobSize, Partition: f.Partition, Qos: f.QOS, Nice: f.Nice,
+		Site: f.Site, Score: f.Score,
 	}
 }
 

@@ -457,9 +457,10 @@ func (x *ListJobsRequest) GetOmitHidden() bool {
 
 type ListJobsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`    // running first, then pending by priority, then the rest
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // log index of the state that was read
-	Rows          *JobRows               `protobuf:"bytes,3,opt,name=rows,proto3" json:"rows,omitempty"`    // if set, these are the jobs, in the same order, and `jobs` holds their templates
+	Jobs          []*Job                 `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`                                     // running first, then pending by priority, then the rest
+	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`                                  // log index of the state that was read
+	Rows          *JobRows               `protobuf:"bytes,3,opt,name=rows,proto3" json:"rows,omitempty"`                                     // if set, these are the jobs, in the same order, and `jobs` holds their templates
+	UnknownOrder  string                 `protobuf:"bytes,4,opt,name=unknown_order,json=unknownOrder,proto3" json:"unknown_order,omitempty"` // a policy that takes pending jobs in an order that it does not report; empty: none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -515,8 +516,15 @@ func (x *ListJobsResponse) GetRows() *JobRows {
 	return nil
 }
 
+func (x *ListJobsResponse) GetUnknownOrder() string {
+	if x != nil {
+		return x.UnknownOrder
+	}
+	return ""
+}
+
 // JobRows has one entry for each job in each list. A job is its template with the other values filled in. Templates of
-// pending jobs may omit paths, the comment, the message, dependencies, log indexes and terms other than partitions.
+// pending jobs may omit paths, the comment, the message except for its code, dependencies, log indexes and terms other than partitions.
 type JobRows struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Templates       []uint32               `protobuf:"varint,1,rep,packed,name=templates,proto3" json:"templates,omitempty"`                                      // position in ListJobsResponse.jobs
@@ -2514,6 +2522,10 @@ type ExplainResponse struct {
 	Ahead         uint32                 `protobuf:"varint,9,opt,name=ahead,proto3" json:"ahead,omitempty"`       // number of jobs ahead of it
 	Expected      *ExpectedStart         `protobuf:"bytes,10,opt,name=expected,proto3" json:"expected,omitempty"` // not set: not known
 	Coded         *CodedMessage          `protobuf:"bytes,11,opt,name=coded,proto3" json:"coded,omitempty"`       // the message
+	Priority      uint32                 `protobuf:"varint,12,opt,name=priority,proto3" json:"priority,omitempty"`
+	Site          int64                  `protobuf:"zigzag64,13,opt,name=site,proto3" json:"site,omitempty"`                                  // the share of the site's rule or policy in the priority
+	Score         float64                `protobuf:"fixed64,14,opt,name=score,proto3" json:"score,omitempty"`                                 // from the site's rule
+	UnknownOrder  string                 `protobuf:"bytes,15,opt,name=unknown_order,json=unknownOrder,proto3" json:"unknown_order,omitempty"` // its policy, if that does not report its order; `ahead` is then 0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2623,6 +2635,34 @@ func (x *ExplainResponse) GetCoded() *CodedMessage {
 		return x.Coded
 	}
 	return nil
+}
+
+func (x *ExplainResponse) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *ExplainResponse) GetSite() int64 {
+	if x != nil {
+		return x.Site
+	}
+	return 0
+}
+
+func (x *ExplainResponse) GetScore() float64 {
+	if x != nil {
+		return x.Score
+	}
+	return 0
+}
+
+func (x *ExplainResponse) GetUnknownOrder() string {
+	if x != nil {
+		return x.UnknownOrder
+	}
+	return ""
 }
 
 type RuleCount struct {
@@ -3007,9 +3047,11 @@ func (x *PrioritiesRequest) GetStale() bool {
 
 type PrioritiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Jobs          []*JobPriority         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`                               // in queue order
-	Weights       *Factors               `protobuf:"bytes,2,opt,name=weights,proto3" json:"weights,omitempty"`                         // maximum contribution of each factor
-	AsInSlurm     bool                   `protobuf:"varint,3,opt,name=as_in_slurm,json=asInSlurm,proto3" json:"as_in_slurm,omitempty"` // sprio omits the base and ineligible jobs: the cluster entered strict mode at feature level 6 or later
+	Jobs          []*JobPriority         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`                                     // in queue order
+	Weights       *Factors               `protobuf:"bytes,2,opt,name=weights,proto3" json:"weights,omitempty"`                               // maximum contribution of each factor
+	AsInSlurm     bool                   `protobuf:"varint,3,opt,name=as_in_slurm,json=asInSlurm,proto3" json:"as_in_slurm,omitempty"`       // sprio omits the base and ineligible jobs: the cluster entered strict mode at feature level 6 or later
+	Reordered     bool                   `protobuf:"varint,4,opt,name=reordered,proto3" json:"reordered,omitempty"`                          // a rule or a policy gives other priorities than the factors do
+	UnknownOrder  string                 `protobuf:"bytes,5,opt,name=unknown_order,json=unknownOrder,proto3" json:"unknown_order,omitempty"` // as in ListJobsResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3063,6 +3105,20 @@ func (x *PrioritiesResponse) GetAsInSlurm() bool {
 		return x.AsInSlurm
 	}
 	return false
+}
+
+func (x *PrioritiesResponse) GetReordered() bool {
+	if x != nil {
+		return x.Reordered
+	}
+	return false
+}
+
+func (x *PrioritiesResponse) GetUnknownOrder() string {
+	if x != nil {
+		return x.UnknownOrder
+	}
+	return ""
 }
 
 type JobPriority struct {
@@ -3127,6 +3183,8 @@ type Factors struct {
 	Partition     uint32                 `protobuf:"varint,5,opt,name=partition,proto3" json:"partition,omitempty"`
 	Qos           uint32                 `protobuf:"varint,6,opt,name=qos,proto3" json:"qos,omitempty"`
 	Nice          uint32                 `protobuf:"varint,7,opt,name=nice,proto3" json:"nice,omitempty"`
+	Site          int64                  `protobuf:"zigzag64,8,opt,name=site,proto3" json:"site,omitempty"`
+	Score         float64                `protobuf:"fixed64,9,opt,name=score,proto3" json:"score,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3206,6 +3264,20 @@ func (x *Factors) GetQos() uint32 {
 func (x *Factors) GetNice() uint32 {
 	if x != nil {
 		return x.Nice
+	}
+	return 0
+}
+
+func (x *Factors) GetSite() int64 {
+	if x != nil {
+		return x.Site
+	}
+	return 0
+}
+
+func (x *Factors) GetScore() float64 {
+	if x != nil {
+		return x.Score
 	}
 	return 0
 }
@@ -5356,11 +5428,12 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x03all\x18\x05 \x01(\bR\x03all\x12\x18\n" +
 	"\asummary\x18\x06 \x01(\bR\asummary\x12\x1f\n" +
 	"\vomit_hidden\x18\a \x01(\bR\n" +
-	"omitHidden\"r\n" +
+	"omitHidden\"\x97\x01\n" +
 	"\x10ListJobsResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12%\n" +
-	"\x04rows\x18\x03 \x01(\v2\x11.rowel.v1.JobRowsR\x04rows\"\xc4\x01\n" +
+	"\x04rows\x18\x03 \x01(\v2\x11.rowel.v1.JobRowsR\x04rows\x12#\n" +
+	"\runknown_order\x18\x04 \x01(\tR\funknownOrder\"\xc4\x01\n" +
 	"\aJobRows\x12\x1c\n" +
 	"\ttemplates\x18\x01 \x03(\rR\ttemplates\x12\x1b\n" +
 	"\tid_deltas\x18\x02 \x03(\x12R\bidDeltas\x12)\n" +
@@ -5517,7 +5590,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\fwait_seconds\x18\a \x01(\x01R\vwaitSeconds\x120\n" +
 	"\x14longest_wait_seconds\x18\b \x01(\x01R\x12longestWaitSeconds\"4\n" +
 	"\x0eExplainRequest\x12\"\n" +
-	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\"\xf1\x02\n" +
+	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\"\xdc\x03\n" +
 	"\x0fExplainResponse\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
@@ -5530,7 +5603,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05ahead\x18\t \x01(\rR\x05ahead\x123\n" +
 	"\bexpected\x18\n" +
 	" \x01(\v2\x17.rowel.v1.ExpectedStartR\bexpected\x12,\n" +
-	"\x05coded\x18\v \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"Q\n" +
+	"\x05coded\x18\v \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\x12\x1a\n" +
+	"\bpriority\x18\f \x01(\rR\bpriority\x12\x12\n" +
+	"\x04site\x18\r \x01(\x12R\x04site\x12\x14\n" +
+	"\x05score\x18\x0e \x01(\x01R\x05score\x12#\n" +
+	"\runknown_order\x18\x0f \x01(\tR\funknownOrder\"Q\n" +
 	"\tRuleCount\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x14\n" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12\x1a\n" +
@@ -5555,14 +5632,16 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x03(\tR\n" +
 	"partitions\x12\x14\n" +
-	"\x05stale\x18\x04 \x01(\bR\x05stale\"\x8c\x01\n" +
+	"\x05stale\x18\x04 \x01(\bR\x05stale\"\xcf\x01\n" +
 	"\x12PrioritiesResponse\x12)\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x15.rowel.v1.JobPriorityR\x04jobs\x12+\n" +
 	"\aweights\x18\x02 \x01(\v2\x11.rowel.v1.FactorsR\aweights\x12\x1e\n" +
-	"\vas_in_slurm\x18\x03 \x01(\bR\tasInSlurm\"[\n" +
+	"\vas_in_slurm\x18\x03 \x01(\bR\tasInSlurm\x12\x1c\n" +
+	"\treordered\x18\x04 \x01(\bR\treordered\x12#\n" +
+	"\runknown_order\x18\x05 \x01(\tR\funknownOrder\"[\n" +
 	"\vJobPriority\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
-	"\afactors\x18\x02 \x01(\v2\x11.rowel.v1.FactorsR\afactors\"\xad\x01\n" +
+	"\afactors\x18\x02 \x01(\v2\x11.rowel.v1.FactorsR\afactors\"\xd7\x01\n" +
 	"\aFactors\x12\x12\n" +
 	"\x04base\x18\x01 \x01(\rR\x04base\x12\x10\n" +
 	"\x03age\x18\x02 \x01(\rR\x03age\x12\x1d\n" +
@@ -5571,7 +5650,9 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bjob_size\x18\x04 \x01(\rR\ajobSize\x12\x1c\n" +
 	"\tpartition\x18\x05 \x01(\rR\tpartition\x12\x10\n" +
 	"\x03qos\x18\x06 \x01(\rR\x03qos\x12\x12\n" +
-	"\x04nice\x18\a \x01(\rR\x04nice\"\xbe\x01\n" +
+	"\x04nice\x18\a \x01(\rR\x04nice\x12\x12\n" +
+	"\x04site\x18\b \x01(\x12R\x04site\x12\x14\n" +
+	"\x05score\x18\t \x01(\x01R\x05score\"\xbe\x01\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x14\n" +
 	"\x05loads\x18\x02 \x01(\bR\x05loads\x12\x14\n" +

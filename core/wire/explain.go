@@ -7,6 +7,7 @@ func FromExplanation(e *core.Explanation) *ExplainResponse {
 	m := &ExplainResponse{
 		Job: FromJob(e.Job), Reason: string(e.Reason), Message: e.Message, Nodes: e.Nodes, Need: FromResources(e.Need),
 		Total: e.Total, Free: e.Free, Ahead: e.Ahead, Coded: FromMessage(e.Coded),
+		Priority: e.Priority, Site: e.Site, Score: e.Score, UnknownOrder: e.UnknownOrder,
 	}
 	for _, r := range e.Rules {
 		m.Rules = append(m.Rules, &RuleCount{Rule: r.Rule, Nodes: r.Nodes, Examples: r.Examples})
@@ -26,6 +27,7 @@ func ToExplanation(m *ExplainResponse) (core.Explanation, error) {
 	e := core.Explanation{
 		Job: job, Reason: core.Reason(m.GetReason()), Message: m.GetMessage(), Nodes: m.GetNodes(), Need: ToResources(m.GetNeed()),
 		Total: m.GetTotal(), Free: m.GetFree(), Ahead: m.GetAhead(), Coded: ToMessage(m.GetCoded()),
+		Priority: m.GetPriority(), Site: m.GetSite(), Score: m.GetScore(), UnknownOrder: m.GetUnknownOrder(),
 	}
 	for _, r := range m.GetRules() {
 		e.Rules = append(e.Rules, core.RuleCount{Rule: r.GetRule(), Nodes: r.GetNodes(), Examples: r.GetExamples()})

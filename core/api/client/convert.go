@@ -38,7 +38,7 @@ func toNodes(messages []*wire.Node) ([]*core.Node, error) {
 func toFactors(m *wire.Factors) cluster.Factors {
 	return cluster.Factors{
 		Base: m.GetBase(), Age: m.GetAge(), FairShare: m.GetFairShare(), JobSize: m.GetJobSize(),
-		Partition: m.GetPartition(), QOS: m.GetQos(), Nice: m.GetNice(),
+		Partition: m.GetPartition(), QOS: m.GetQos(), Nice: m.GetNice(), Site: m.GetSite(), Score: m.GetScore(),
 	}
 }
 

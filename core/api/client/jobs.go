@@ -76,34 +76,45 @@ type JobFilter struct {
 
 // Jobs lists jobs: running first, then pending by priority, then the rest.
 func (c *Client) Jobs(ctx context.Context, f JobFilter) ([]*core.Job, error) {
-	return c.listJobs(ctx, f, false)
+	list, err := c.ListJobs(ctx, f, false)
+	return list.Jobs, err
 }
 
 // JobSummaries is [Client.Jobs], but much faster for a long queue. Pending jobs may lack Message, Coded, Awaits, ModifyIndex,
 // RequeuedBy and, in their Spec, Comment, WorkDir, Output, Error, Origin and all Terms but Partitions. Jobs may share a
 // Spec, so do not modify it.
 func (c *Client) JobSummaries(ctx context.Context, f JobFilter) ([]*core.Job, error) {
-	return c.listJobs(ctx, f, true)
+	list, err := c.ListJobs(ctx, f, true)
+	return list.Jobs, err
 }
 
-func (c *Client) listJobs(ctx context.Context, f JobFilter, summary bool) ([]*core.Job, error) {
+// JobList is the result of [Client.ListJobs].
+type JobList struct {
+	Jobs []*core.Job
+
+	// UnknownOrder names a policy that takes pending jobs in an order that it does not report, if there is one.
+	UnknownOrder string
+}
+
+// ListJobs is [Client.Jobs], or with summary [Client.JobSummaries].
+func (c *Client) ListJobs(ctx context.Context, f JobFilter, summary bool) (list JobList, _ error) {
 	request := &wire.ListJobsRequest{
 		Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: states(f.States), Summary: summary,
 		OmitHidden: f.OmitHidden,
 	}
-	var jobs []*core.Job
 	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		response, err := e.Jobs().List(ctx, connect.NewRequest(request))
 		if err != nil {
 			return err
 		}
-		jobs, err = toJobs(response.Msg.GetJobs())
+		list.UnknownOrder = response.Msg.GetUnknownOrder()
+		list.Jobs, err = toJobs(response.Msg.GetJobs())
 		if rows := response.Msg.GetRows(); err == nil && rows != nil { // an older controller sends none
-			jobs, err = expandRows(jobs, rows)
+			list.Jobs, err = expandRows(list.Jobs, rows)
 		}
 		return err
 	})
-	return jobs, err
+	return list, err
 }
 
 // Job returns the records that ref names (several for an array). While any of them is unfinished, it also returns

@@ -89,6 +89,9 @@ type PriorityReport struct {
 	// AsInSlurm says to omit the base priority and ineligible jobs. It is set in strict mode, unless the cluster entered
 	// that below feature level 6: its scripts may rely on the earlier output.
 	AsInSlurm bool
+
+	Reordered    bool   // a rule or a policy gives other priorities than the factors do
+	UnknownOrder string // as in JobList
 }
 
 // PriorityReport returns the priority factors of pending jobs.
@@ -102,7 +105,10 @@ func (c *Client) PriorityReport(ctx context.Context, filter PriorityFilter) (rep
 		if err != nil {
 			return err
 		}
-		report = PriorityReport{Weights: toFactors(response.GetWeights()), AsInSlurm: response.GetAsInSlurm()}
+		report = PriorityReport{
+			Weights: toFactors(response.GetWeights()), AsInSlurm: response.GetAsInSlurm(),
+			Reordered: response.GetReordered(), UnknownOrder: response.GetUnknownOrder(),
+		}
 		for _, m := range response.GetJobs() {
 			job, err := wire.ToJob(m.GetJob())
 			if err != nil {

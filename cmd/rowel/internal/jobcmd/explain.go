@@ -26,7 +26,7 @@ func Explain(now command.Clock) *cli.Command {
 		Usage:     "explain why a job is pending",
 		ArgsUsage: "JOB",
 		Description: command.Manual(`Shows a pending job's request, how many nodes each scheduling rule excludes, the
-jobs ahead of it, and its expected start if the policy has estimated one.`,
+jobs ahead of it, the share of the site's rule or policy in its priority, and its expected start.`,
 			`rowel explain 7`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),
@@ -82,6 +82,16 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 		ahead = fmt.Sprintf("\nAt least %d jobs are ahead of it in each of its partitions", e.Ahead)
 	} else if j.Spec.On().Partitions != "" {
 		ahead += " in one of its partitions"
+	}
+	if e.UnknownOrder != "" {
+		ahead = "\nThe jobs ahead of it are not known, because policy " + e.UnknownOrder + " does not report its order"
+	}
+	if e.Site != 0 || e.Score != 0 {
+		fmt.Fprintf(w, "\nIts priority is %d, of which the site's share is %+d", e.Priority, e.Site)
+		ahead = "." + ahead
+	}
+	if e.Score != 0 {
+		fmt.Fprintf(w, " for the score %s", view.Score(e.Score))
 	}
 	expected := "its start time is not known yet"
 	if from, known := j.Earliest(); known && j.Held == core.NotHeld && from.After(now) {

@@ -67,11 +67,12 @@ func queue(c *cli.Context, now time.Time) error {
 		filter.Users = append(filter.Users, jobflag.UserName())
 	}
 	return remote.Do(c, func(client *api.Client) error {
-		jobs, err := client.Jobs(c.Context, filter)
+		list, err := client.ListJobs(c.Context, filter, false)
 		if err != nil {
 			return err
 		}
-		jobs = ids.Select(jobs)
+		jobflag.WarnOfOrder(c, list.UnknownOrder)
+		jobs := ids.Select(list.Jobs)
 		if c.Bool("start") {
 			starts, err := client.Expected(c.Context)
 			if err != nil {

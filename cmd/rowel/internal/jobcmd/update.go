@@ -3,6 +3,7 @@ package jobcmd
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -109,7 +110,7 @@ JOB is a job ID (7) or array elements (7_3, 7_[1-3]). Omitted options keep their
 // firstPriority returns the lowest priority that puts the jobs ahead of the other pending jobs with the same user,
 // partition, account and QOS.
 func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) (uint32, error) {
-	waiting, _, err := client.Priorities(ctx, api.PriorityFilter{})
+	report, err := client.PriorityReport(ctx, api.PriorityFilter{})
 	if err != nil {
 		return 0, err
 	}
@@ -120,7 +121,7 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 		})
 	}
 	var of *cluster.Key
-	for _, j := range waiting {
+	for _, j := range report.Jobs {
 		key := cluster.KeyOf(j.Job.Spec)
 		if named(j) && of != nil && *of != key {
 			return 0,
@@ -130,11 +131,14 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 		}
 	}
 	priority := uint32(core.BasePriority)
-	for _, j := range waiting { // in queue order
+	for _, j := range report.Jobs { // in queue order
 		if of != nil && cluster.KeyOf(j.Job.Spec) == *of && !named(j) {
-			priority = j.Job.Priority + 1
+			priority = min(j.Job.Priority, math.MaxUint32-1) + 1
 			break
 		}
+	}
+	if report.Reordered || report.UnknownOrder != "" { // the others would soon pass a priority that is just above theirs
+		priority = max(priority, cluster.TopPriority)
 	}
 	return priority, nil
 }

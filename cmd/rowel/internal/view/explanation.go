@@ -1,6 +1,7 @@
 package view
 
 import (
+	"strconv"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -22,6 +23,11 @@ type Explanation struct {
 	JobsAhead       uint32       `json:"jobs_ahead"`        // number of jobs of its partition ahead of it; for a list, the lowest
 	ExpectedStartAt *time.Time   `json:"expected_start_at"` // estimated start; null: unknown
 	ExpectedNodes   []string     `json:"expected_nodes"`    // nodes of the estimate
+
+	Priority     uint32  `json:"priority"`      // the job's priority
+	Site         int64   `json:"site"`          // the share of the site's rule or policy in it
+	Score        float64 `json:"score"`         // the score from the site's rule
+	UnknownOrder string  `json:"unknown_order"` // its policy, if that does not report its order; jobs_ahead is then 0
 }
 
 type ruleOutput struct {
@@ -37,9 +43,13 @@ func ToExplanation(e *core.Explanation) Explanation {
 		CPUs: e.Need.CPUs, MemoryMiB: e.Need.MemoryMiB, Gres: string(e.Need.Gres), TotalNodes: e.Total, FreeNodes: e.Free,
 		Rules: []ruleOutput{}, JobsAhead: e.Ahead, ExpectedStartAt: TimeOrNull(e.Expected.At),
 		ExpectedNodes: append([]string{}, e.Expected.Nodes...),
+		Priority:      e.Priority, Site: e.Site, Score: e.Score, UnknownOrder: e.UnknownOrder,
 	}
 	for _, r := range e.Rules {
 		out.Rules = append(out.Rules, ruleOutput{r.Rule, r.Nodes, append([]string{}, r.Examples...)})
 	}
 	return out
 }
+
+// Score formats the score from a site's rule.
+func Score(score float64) string { return strconv.FormatFloat(score, 'g', 10, 64) }

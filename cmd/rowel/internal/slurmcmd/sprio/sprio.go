@@ -33,7 +33,8 @@ func Command() *cli.Command {
 		Category: command.CategorySlurm,
 		Usage:    "list the priority factors of pending jobs, as Slurm does",
 		Description: command.Manual(`Lists pending jobs by ID, with each weighted factor's part of their priority.
-SITE is the base priority, or the one that an operator set. In strict mode, priorities are shown without the base,
+SITE is the base priority, or the one that an operator set, plus the share of the site's rule or policy.
+In strict mode, priorities are shown without the base,
 and jobs that are held or wait for a dependency or a begin time are omitted, unless the cluster was strict in release 0.3.0.`,
 			`rowel sprio -l -u alice
 			rowel sprio -h -j 7 -o "%i %Y %F"`,
@@ -82,6 +83,7 @@ func run(c *cli.Context, from *client.Client, ids jobflag.IDs) error {
 	if err != nil {
 		return err
 	}
+	jobflag.WarnOfOrder(c, report.UnknownOrder)
 	jobs, weights := ids.SelectPriorities(report.Jobs), report.Weights
 	if report.AsInSlurm {
 		jobs, weights.Base = asInSlurm(jobs, time.Now()), 1
@@ -106,9 +108,15 @@ func run(c *cli.Context, from *client.Client, ids jobflag.IDs) error {
 type row = client.JobPriority
 
 // asInSlurm keeps the eligible jobs, and takes the base off their priorities. It leaves at least 1, because 0 means held.
+// If a site's share leaves any below the base, all keep it, because they would otherwise look equal.
 func asInSlurm(jobs []row, now time.Time) (eligible []row) {
+	keepsBase := slices.ContainsFunc(jobs, func(r row) bool { return r.Factors.Site < 0 && r.Job.Priority <= core.BasePriority })
 	for _, r := range jobs {
 		if from, known := r.Job.Earliest(); r.Job.Held != core.NotHeld || !known || from.After(now) {
+			continue
+		}
+		if keepsBase {
+			eligible = append(eligible, r)
 			continue
 		}
 		job := *r.Job
@@ -188,7 +196,7 @@ func Fields(weights cluster.Factors, clusterName string) []columns.Field[row] {
 		{Letter: "y", Title: "PRIORITY", Value: ofJob("", func(j job) string {
 			return strconv.FormatFloat(float64(j.Priority)/math.MaxUint32, 'f', 14, 64)
 		})},
-		{Letter: "S", Title: "SITE", Value: func(r row) string { return view.Decimal(r.Factors.Base) }},
+		{Letter: "S", Title: "SITE", Value: func(r row) string { return strconv.FormatInt(int64(r.Factors.Base)+r.Factors.Site, 10) }},
 		{Letter: "N", Title: "NICE", Value: func(r row) string { return view.Decimal(r.Factors.Nice) }},
 		{Letter: "T", Title: "TRES", Value: func(row) string { return "" }},
 		{Letter: "t", Title: "TRES", Value: func(row) string { return "" }},

@@ -1,6 +1,7 @@
 package squeue
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -219,9 +220,10 @@ func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*co
 	if err := checkNodesExist(c, from); err != nil {
 		return nil, err
 	}
-	list := from.Jobs
-	if summary && !c.IsSet("reservation") && !c.IsSet("licenses") {
-		list = from.JobSummaries
+	list := func(ctx context.Context, request client.JobFilter) ([]*core.Job, error) {
+		found, err := from.ListJobs(ctx, request, summary && !c.IsSet("reservation") && !c.IsSet("licenses"))
+		jobflag.WarnOfOrder(c, found.UnknownOrder)
+		return found.Jobs, err
 	}
 	request := client.JobFilter{IDs: slices.Sorted(maps.Keys(f.refs)), Users: f.owners.Names(), States: f.states}
 	request.OmitHidden = f.refs == nil && !slurmcli.ShowsHidden(c, "SQUEUE_ALL")

@@ -26,6 +26,8 @@ type jobsPage struct {
 	Ended      bool   // it can have finished jobs
 	Truncated  bool
 	ID         string // the search is a job ID
+
+	UnknownOrder string // as in client.JobList
 }
 
 // queue is a list of jobs, prepared for searching. Users share it, so a list must show no command line.
@@ -33,11 +35,13 @@ type queue struct {
 	jobs      []*core.Job
 	texts     func() []string
 	truncated bool
+
+	unknownOrder string
 }
 
 func newQueue(jobs []*core.Job, truncated bool) queue {
 	jobs = slices.Clone(slices.DeleteFunc(jobs, func(j *core.Job) bool { return j.Spec.User == "" })) // redacted
-	return queue{jobs, sync.OnceValue(func() []string {
+	return queue{jobs: jobs, truncated: truncated, texts: sync.OnceValue(func() []string {
 		texts := make([]string, len(jobs))
 		var text []byte
 		for i, j := range jobs {
@@ -52,7 +56,7 @@ func newQueue(jobs []*core.Job, truncated bool) queue {
 			texts[i] = string(text)
 		}
 		return texts
-	}), truncated}
+	})}
 }
 
 func appendLower(text []byte, word string) []byte {
@@ -130,6 +134,7 @@ func jobList(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	page.UnknownOrder = unfinished.unknownOrder
 	found, ended := r.filterJobs(unfinished, wanted), r.filterJobs(finished, wanted)
 	if len(found) > 0 && len(ended) > 0 { // the two reads differ in age
 		hasEnded := map[core.JobID]bool{}
@@ -162,8 +167,10 @@ func (r *request) filterJobs(all queue, wanted func(core.JobState) bool) (found 
 func (r *request) queue(wanted func(core.JobState) bool) (queue, error) {
 	if !wanted(core.JobFailed) {
 		return read(r, r.replicated(r.private("queue")), func(c *client.Client) (queue, error) {
-			jobs, err := c.JobSummaries(r.ctx, client.JobFilter{Users: r.visibleUsers(), Stale: true})
-			return newQueue(jobs, false), err
+			list, err := c.ListJobs(r.ctx, client.JobFilter{Users: r.visibleUsers(), Stale: true}, true)
+			q := newQueue(list.Jobs, false)
+			q.unknownOrder = list.UnknownOrder
+			return q, err
 		})
 	}
 	f := client.HistoryFilter{
