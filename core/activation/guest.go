@@ -125,7 +125,7 @@ func (r *Room) open(ctx context.Context, view *state.View, a *core.Activation) (
 	if p := view.Plugin(a.PluginRef); p != nil {
 		signature = p.Signature
 	}
-	if err := plugin.Trust(r.config.Trusted).Check(module, signature); err != nil {
+	if err := r.config.Host.Verify(ctx, r.config.Trusted, module, signature); err != nil {
 		return nil, core.Errorf(core.KindOf(err), "plugin %s: %w", a.PluginRef, err)
 	}
 	loaded, err := r.config.Host.Load(ctx, a.PluginRef.String(), module, r.config.Limits)

@@ -5,14 +5,13 @@ import (
 	"errors"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/plugin"
 )
 
 // Inspect checks a module's signature if keys are trusted, compiles it, lets it describe itself within the limits, and returns what
 // the state is to keep of it; whoever installs it adds by whom. The error is Invalid and
 // says in a sentence what is wrong with the module.
 func (r *Room) Inspect(ctx context.Context, module []byte, signature string) (core.Plugin, error) {
-	if err := plugin.Trust(r.config.Trusted).Check(module, signature); err != nil {
+	if err := r.config.Host.Verify(ctx, r.config.Trusted, module, signature); err != nil {
 		return core.Plugin{}, err
 	}
 	loaded, err := r.config.Host.Load(ctx, "upload", module, r.config.Limits)

@@ -108,7 +108,7 @@ func TestCacheThatCannotBeWrittenCostsOnlyTime(t *testing.T) {
 	must(t, os.RemoveAll(dir))
 	must(t, os.WriteFile(filepath.Join(cfg.CacheDir, "taken"), nil, 0o600))
 	// The cache's own place is inside what is now a file.
-	host := &Host{cacheDir: filepath.Join(cfg.CacheDir, "taken"), log: loaded.log}
+	host := &Host{cacheDir: filepath.Join(cfg.CacheDir, "taken"), log: loaded.log, shared: &sharedCode{}}
 	p, err := host.Load(t.Context(), "least.wasm", minimal().bytes(), Limits{})
 	must(t, err)
 	must(t, p.Close(t.Context()))

@@ -2,6 +2,7 @@ package plugin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/tetratelabs/wazero"
@@ -9,12 +10,17 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 )
 
-// engine is one wazero runtime with one compiled module in it: one each, because wazero
-// sets limits by runtime. How a guest is bounded in time is decided here and nowhere else.
+// engine is one wazero runtime with one compiled module in it. Plugins with the same code have copies of one engine,
+// each with its own imports and stamp. How a guest is bounded in time is decided here and nowhere else.
 type engine struct {
 	runtime wazero.Runtime
 	module  wazero.CompiledModule
 	cache   wazero.CompilationCache // nil: none
+
+	imports         map[string]api.Module // the host modules of one plugin
+	compiledImports []wazero.CompiledModule
+	stamp           stamp
+	release         func(context.Context) // of a copy
 }
 
 // features leaves out reference types, with which a guest could grow tables: they lie
@@ -68,12 +74,21 @@ func (e *engine) instantiate(ctx context.Context, m *memory, files wazero.FSConf
 	}()
 	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithStdout(printer{out}).WithStderr(printer{out}).
 		WithRandSource(newRandom(out.tank)).WithFSConfig(files)
-	return e.runtime.InstantiateModule(experimental.WithMemoryAllocator(ctx, m), e.module, config)
+	ctx = experimental.WithImportResolver(ctx, func(name string) api.Module { return e.imports[name] })
+	instance, err := e.runtime.InstantiateModule(experimental.WithMemoryAllocator(ctx, m), e.module, config)
+	if err == nil && e.stamp.data != nil && !instance.Memory().Write(e.stamp.address, e.stamp.data) {
+		err = errors.New("instantiate: a data segment is outside the memory")
+	}
+	return instance, err
 }
 
 // close frees the code and every instance. Errors have nobody to act on them: what
 // wazero closes here is memory.
 func (e *engine) close(ctx context.Context) {
+	if e.release != nil {
+		e.release(ctx)
+		return
+	}
 	_ = e.runtime.Close(ctx)
 	if e.cache != nil {
 		_ = e.cache.Close(ctx)

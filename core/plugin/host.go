@@ -86,6 +86,7 @@ type Host struct {
 	compile  sync.Mutex  // one compilation at a time: each takes a core for a second
 	pacer    *pace.Pacer // nil without ShareCPU
 	compiler *[]string   // see CompileInChild; a pointer keeps Host comparable
+	shared   *sharedCode
 }
 
 // Open returns a host and makes its cache directory.
@@ -99,7 +100,7 @@ func Open(_ context.Context, cfg Config) (*Host, error) {
 	if log == nil {
 		log = hclog.NewNullLogger()
 	}
-	h := &Host{cacheDir: cfg.CacheDir, log: log}
+	h := &Host{cacheDir: cfg.CacheDir, log: log, shared: &sharedCode{}}
 	if cfg.ShareCPU {
 		h.pacer = pace.New()
 	}
@@ -131,10 +132,9 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 	sum := sha256.Sum256(module)
 	p := newPlugin(hex.EncodeToString(sum[:]), limits, h.log)
 	p.tank.pacer = h.pacer
-	if p.engine, err = h.awaitBuild(ctx, code, p.sha256); err != nil {
+	if p.engine, p.symbols, err = h.engineFor(ctx, module, code, p.sha256); err != nil {
 		return nil, err
 	}
-	p.symbols = readSymbols(module)
 	if err := p.introduce(ctx); err != nil {
 		p.discard(ctx)
 		p.engine.close(ctx)

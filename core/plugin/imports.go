@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 
+	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
 	"github.com/rowelhq/rowel/core/plugin/meter"
@@ -13,9 +14,6 @@ import (
 
 // offer puts the host's functions into the engine.
 func (e *engine) offer(ctx context.Context, out *output, data *dataImports) error {
-	if err := linkWASI(ctx, e.runtime); err != nil {
-		return fmt.Errorf("instantiate WASI: %w", err)
-	}
 	log := api.GoModuleFunc(func(_ context.Context, guest api.Module, stack []uint64) {
 		level, pointer, size := api.DecodeI32(stack[0]), uint32(stack[1]), uint32(stack[2])
 		line, ok := guest.Memory().Read(pointer, min(size, maxLogLine))
@@ -26,19 +24,33 @@ func (e *engine) offer(ctx context.Context, out *output, data *dataImports) erro
 	})
 	builder := e.runtime.NewHostModuleBuilder(abi.ImportModule)
 	data.export(builder)
-	_, err := builder.NewFunctionBuilder().
-		WithGoModuleFunction(log, []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}, nil).
-		Export(abi.ImportLog).Instantiate(ctx)
-	if err != nil {
-		return fmt.Errorf("export host function %s.%s: %w", abi.ImportModule, abi.ImportLog, err)
-	}
-	i64 := []api.ValueType{api.ValueTypeI64}
-	_, err = e.runtime.NewHostModuleBuilder(meter.ImportModule).NewFunctionBuilder().
-		WithGoFunction(api.GoFunc(out.tank.tick), i64, i64).Export(meter.ImportTick).Instantiate(ctx)
-	if err != nil {
-		return fmt.Errorf("export host function %s.%s: %w", meter.ImportModule, meter.ImportTick, err)
+	builder.NewFunctionBuilder().
+		WithGoModuleFunction(log, []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}, nil).Export(abi.ImportLog)
+	ticks := e.runtime.NewHostModuleBuilder(meter.ImportModule).NewFunctionBuilder().
+		WithGoFunction(api.GoFunc(out.tank.tick), i64, i64).Export(meter.ImportTick)
+	e.imports = map[string]api.Module{}
+	for name, builder := range map[string]wazero.HostModuleBuilder{abi.ImportModule: builder, meter.ImportModule: ticks} {
+		compiled, err := builder.Compile(ctx)
+		if err == nil {
+			e.compiledImports = append(e.compiledImports, compiled)
+			e.imports[name], err = e.runtime.InstantiateModule(ctx, compiled, wazero.NewModuleConfig().WithName(""))
+		}
+		if err != nil {
+			return fmt.Errorf("export the host functions of %s: %w", name, err)
+		}
 	}
 	return nil
+}
+
+func (e *engine) closeImports(ctx context.Context) {
+	for _, module := range e.imports {
+		if module != nil {
+			_ = module.Close(ctx)
+		}
+	}
+	for _, compiled := range e.compiledImports {
+		_ = compiled.Close(ctx)
+	}
 }
 
 // random is where guests get their random numbers: the same in every instance.

@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -72,7 +73,7 @@ func (e *engine) inspectImports() error {
 	var unknown []string
 	for _, f := range e.module.ImportedFunctions() {
 		from, name, _ := f.Import()
-		if host := e.runtime.Module(from); host == nil || host.ExportedFunctionDefinitions()[name] == nil {
+		if host := cmp.Or(e.imports[from], e.runtime.Module(from)); host == nil || host.ExportedFunctionDefinitions()[name] == nil {
 			unknown = append(unknown, fmt.Sprintf("%q from %q", name, from))
 		}
 	}

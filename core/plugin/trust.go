@@ -1,6 +1,15 @@
 package plugin
 
 import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
 	"aead.dev/minisign"
 
 	"github.com/rowelhq/rowel/core"
@@ -36,4 +45,27 @@ func (t Trust) Check(module []byte, signature string) error {
 		return nil
 	}
 	return core.Errorf(core.Denied, "the plugin is signed by key %X, which is not in plugins.trusted_keys", parsed.KeyID)
+}
+
+// Verify is Trust.Check, except that a shipped module needs no signature. The host notes such a module in its cache, so
+// that it is still accepted after an upgrade has replaced it.
+func (h *Host) Verify(ctx context.Context, trust Trust, module []byte, signature string) error {
+	refusal := trust.Check(module, signature)
+	if refusal == nil || signature != "" {
+		return refusal
+	}
+	sum := fmt.Sprintf("%x", sha256.Sum256(module))
+	note := filepath.Join(h.cacheDir, sum+".shipped")
+	if _, err := os.Stat(note); err == nil && h.cacheDir != "" {
+		return nil
+	}
+	built, _ := fs.ReadFile(embedded, "embedded/SHA256SUMS") // absent without make
+	isCached := func(name string) bool { return len(module) > 0 && bytes.Equal(Shipped{}.Cached(ctx, name), module) }
+	if !bytes.Contains(built, []byte(sum+"  bin/plugins/")) && !slices.ContainsFunc(ShippedNames(), isCached) {
+		return refusal
+	}
+	if h.cacheDir != "" {
+		_ = os.WriteFile(note, nil, 0o600) // without it, the module needs "rowel plugin upgrade" after an upgrade
+	}
+	return nil
 }

@@ -125,7 +125,7 @@ func (e *examiner) load(ctx context.Context, order *Order) (_ *plugin.Plugin, on
 	if err != nil {
 		return nil, "", err
 	}
-	if err := e.config.Trusted.Check(module, order.Signature); err != nil {
+	if err := e.store.host.Verify(ctx, e.config.Trusted, module, order.Signature); err != nil {
 		return nil, "", err
 	}
 	if err := e.take(ctx); err != nil {

@@ -1,11 +1,14 @@
 package checkup
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -29,5 +32,19 @@ func TestStateOutlastsItsAgentAndActivation(t *testing.T) {
 	}
 	if _, err := second.loadData(m.Name, m.Inputs, nil); err == nil || !strings.Contains(err.Error(), "remove it") {
 		t.Errorf("a corrupt file gives %v", err)
+	}
+}
+
+func TestPruneKeepsTheNewestSharedCode(t *testing.T) {
+	dir := t.TempDir()
+	for age, name := range []string{"new", "old"} {
+		path := filepath.Join(dir, codeDir, plugin.SharedCodePrefix+name)
+		if err := errors.Join(os.MkdirAll(path, 0o700), os.Chtimes(path, time.Time{}, time.Now().Add(-time.Duration(age)*time.Hour))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	(&store{dir: dir}).prune(nil)
+	if left, _ := os.ReadDir(filepath.Join(dir, codeDir)); len(left) != 1 || left[0].Name() != plugin.SharedCodePrefix+"new" {
+		t.Errorf("%v is left", left)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -84,9 +85,21 @@ func (s *store) prune(orders []Order) {
 		for _, entry := range entries {
 			// A module that is being written is named by a dot, its digest and a random number.
 			name := strings.TrimPrefix(entry.Name(), ".")
-			if !needed[name[:min(len(name), hex.EncodedLen(sha256.Size))]] {
+			if !needed[name[:min(len(name), hex.EncodedLen(sha256.Size))]] && !isNewestShared(entry, entries) {
 				_ = os.RemoveAll(filepath.Join(dir, entry.Name()))
 			}
 		}
 	}
+}
+
+// isNewestShared reports whether an entry is the code that scripts have shared last.
+func isNewestShared(entry os.DirEntry, entries []os.DirEntry) bool {
+	written := func(e os.DirEntry) time.Time {
+		if info, err := e.Info(); err == nil && strings.HasPrefix(e.Name(), plugin.SharedCodePrefix) {
+			return info.ModTime()
+		}
+		return time.Time{}
+	}
+	at := written(entry)
+	return !at.IsZero() && !slices.ContainsFunc(entries, func(other os.DirEntry) bool { return written(other).After(at) })
 }

@@ -1,0 +1,128 @@
+package plugin
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"slices"
+	"sync"
+)
+
+// SharedCodePrefix begins the name in Config.CacheDir of code that several modules share. The other names begin with a
+// module's SHA-256.
+const SharedCodePrefix = "shared-"
+
+// stamp is a last data segment that begins with its own size. Modules that differ only in it, as those of Lua scripts do,
+// are compiled and kept in memory once. The host writes it into each instance.
+type stamp struct {
+	address uint32
+	data    []byte // nil: the module has none
+}
+
+// withoutStamp splits the result of preflight.
+func withoutStamp(code []byte) ([]byte, stamp) {
+	const headerSize, i32Const = 8, 0x41
+	for rest := (reader{src: code[headerSize:]}); len(rest.src) > 0; {
+		before := code[:len(code)-len(rest.src)]
+		id, body := rest.byte(), reader{src: rest.take(rest.u32())}
+		if id == sectionStart || id == sectionDataSize { // either could observe the difference
+			break
+		}
+		count := body.u32()
+		if id != sectionData || count == 0 || len(rest.src) > 0 {
+			continue
+		}
+		segments := body.src
+		for range count - 1 {
+			_ = body.data() // preflight has read them
+		}
+		segments = segments[:len(segments)-len(body.src)]
+		form, opcode, address := body.u32(), body.byte(), body.leb()
+		body.byte() // end
+		data := body.take(body.u32())
+		if form != 0 || opcode != i32Const || address >= 1<<31 || len(body.src) > 0 || len(data) < 4 ||
+			int(binary.LittleEndian.Uint32(data)) != len(data)-4 {
+			break
+		}
+		// Go's linker pads a section's size to five bytes, so this restores the module that was stamped.
+		kept := binary.AppendUvarint(nil, uint64(count-1))
+		n := len(kept) + len(segments)
+		header := []byte{sectionData, byte(n) | 0x80, byte(n>>7) | 0x80, byte(n>>14) | 0x80, byte(n>>21) | 0x80, byte(n >> 28)}
+		return slices.Concat(before, header, kept, segments), stamp{uint32(address), bytes.Clone(data)}
+	}
+	return code, stamp{}
+}
+
+// sharedCode holds the engines that plugins use, by the SHA-256 of their code.
+type sharedCode struct {
+	mu      sync.Mutex
+	engines map[[sha256.Size]byte]*sharedEngine // guarded by mu
+}
+
+type sharedEngine struct {
+	*engine
+	symbols symbols
+	users   int
+}
+
+// engineFor returns a plugin's copy of the engine for the result of preflight, and builds that if no plugin has it.
+func (h *Host) engineFor(ctx context.Context, module, code []byte, sha string) (*engine, symbols, error) {
+	code, stamp := withoutStamp(code)
+	key := sha256.Sum256(code)
+	if stamp.data != nil {
+		sha = SharedCodePrefix + hex.EncodeToString(key[:])
+	}
+	shared := h.shared.use(ctx, key, nil)
+	if shared == nil {
+		built, err := h.awaitBuild(ctx, code, sha)
+		if err == nil {
+			err = linkWASI(ctx, built.runtime)
+			if err != nil {
+				built.close(ctx)
+			}
+		}
+		if err != nil {
+			return nil, symbols{}, err
+		}
+		shared = h.shared.use(ctx, key, &sharedEngine{engine: built, symbols: readSymbols(module)})
+	}
+	own := &engine{runtime: shared.runtime, module: shared.module, stamp: stamp}
+	own.release = func(ctx context.Context) {
+		own.closeImports(ctx)
+		h.shared.leave(ctx, key)
+	}
+	return own, shared.symbols, nil
+}
+
+// use adds a user to the engine of a key. If there is none, that is built, which may be nil.
+func (c *sharedCode) use(ctx context.Context, key [sha256.Size]byte, built *sharedEngine) *sharedEngine {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.engines == nil {
+		c.engines = map[[sha256.Size]byte]*sharedEngine{}
+	}
+	e := c.engines[key]
+	switch {
+	case e == nil && built == nil:
+		return nil
+	case e == nil:
+		e, c.engines[key] = built, built
+	case built != nil: // another load was faster
+		built.close(ctx)
+	}
+	e.users++
+	return e
+}
+
+func (c *sharedCode) leave(ctx context.Context, key [sha256.Size]byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.engines[key]
+	e.users--
+	if e.users == 0 {
+		delete(c.engines, key)
+		e.close(ctx)
+	}
+}
