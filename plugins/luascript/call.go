@@ -10,6 +10,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/plugins/internal/interp"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
@@ -30,33 +31,42 @@ type surroundings struct {
 	vet    func(abi.Action) error // nil: the cluster judges the actions
 }
 
-// call is one run of a script. Each has its own interpreter, so no globals survive it.
+// call is one run of a script. Except for a rule, each has its own interpreter, so no globals survive it.
 type call struct {
 	*interp.State
 	surroundings
-	*records
+	*bridge.Records
 	declared declaration
 
 	request, answer any             // pointers to the ABI's structs; nil at the top level
 	pending         map[uint64]bool // the jobs of a gate's request, on first use
 }
 
-// start runs the script's top level. The caller must close the call.
-func (s *Script) start(around surroundings) (*call, error) {
-	c := &call{surroundings: around}
-	c.State = interp.New(s.files, interp.Host{
-		Now: time.UnixMilli(around.now).UTC(), Steps: maxSteps, Print: c.log, Warn: c.log, Read: c.readFile,
-	})
-	c.records = newRecords(c.LState, c.checkInput)
+// newCall returns an interpreter in which the script has not run yet.
+func (s *Script) newCall() *call {
+	c := &call{}
+	c.State = interp.New(s.files, interp.Host{Steps: maxSteps, Print: c.log, Warn: c.log, Read: c.readFile})
+	c.Records = bridge.NewRecords(c.LState, c.checkInput)
 	c.SetGlobal("rowel", c.library())
 	c.SetField(c.GetGlobal("package"), "searchpath", c.NewFunction(s.findModule))
 	c.SetField(c.GetGlobal("io"), "popen", c.NewFunction(func(l *lua.LState) int {
 		l.RaiseError("unsupported call io.popen: define a command in config.hcl, and grant it")
 		return 0
 	}))
+	return c
+}
+
+// start runs the script's top level. The caller must close the call, or make it idle.
+func (s *Script) start(around surroundings) (*call, error) {
+	c := s.idle
+	if c == nil {
+		c = s.newCall()
+	}
+	s.idle, *c = nil, call{State: c.State, Records: c.Records, surroundings: around}
+	c.Refill(time.UnixMilli(around.now).UTC())
 	_, err := c.Run("dofile", lua.LString(s.main))
 	if err == nil && c.declared.kind == "" {
-		err = fmt.Errorf("%s declares no plugin: call rowel.gate, rowel.check or rowel.automation; "+
+		err = fmt.Errorf("%s declares no plugin: call rowel.rule, rowel.gate, rowel.check or rowel.automation; "+
 			"pass a job_submit.lua to the plugin lua with --file", s.main)
 	}
 	if err != nil {
@@ -73,29 +83,33 @@ func (s *Script) run(request, answer any, around surroundings) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	c.request, c.answer = request, answer
+	if c.declared.rule != nil {
+		s.idle = c
+		return c.judgeByRule(request.(*abi.GateRequest), answer.(*abi.GateAnswer))
+	}
+	defer c.Close()
 	verdict, isCheck := answer.(*abi.CheckAnswer)
 	if isCheck {
 		*verdict = abi.CheckAnswer{Verdict: abi.VerdictFit, Values: &abi.CheckValues{}}
 	}
-	result, err := c.Invoke(c.declared.Run, c.toLua(reflect.ValueOf(request)), c.configuration())
+	result, err := c.Invoke(c.declared.Run, c.ToLua(reflect.ValueOf(request)), c.configuration())
 	switch {
 	case err != nil || result == lua.LNil:
 		return err
 	case !isCheck:
-		return c.resultError(result, "nothing")
+		return resultError("run", c.declared.Run, result, "nothing")
 	case result.Type() != lua.LTString:
-		return c.resultError(result, "nil if the node is healthy, and else the reason")
+		return resultError("run", c.declared.Run, result, "nil if the node is healthy, and else the reason")
 	case result.String() != "":
 		verdict.Verdict, verdict.Reason = abi.VerdictUnfit, result.String()
 	}
 	return nil
 }
 
-func (c *call) resultError(result lua.LValue, expected string) error {
-	f := cmp.Or(c.declared.Run.Proto, &lua.FunctionProto{SourceName: "[builtin]"})
-	return fmt.Errorf("%s:%d: run returned a %s: return %s", f.SourceName, f.LineDefined, result.Type(), expected)
+func resultError(name string, function *lua.LFunction, result lua.LValue, expected string) error {
+	f := cmp.Or(function.Proto, &lua.FunctionProto{SourceName: "[builtin]"})
+	return fmt.Errorf("%s:%d: %s returned a %s: return %s", f.SourceName, f.LineDefined, name, result.Type(), expected)
 }
 
 // log drops what the top level prints, because each call runs that again.
@@ -115,7 +129,7 @@ func (c *call) readFile(path string) (string, error) {
 // checkInput raises an error for a field of the request that is empty only because its input is not declared.
 func (c *call) checkInput(l *lua.LState, of reflect.Type, field string) {
 	switch {
-	case of == reflect.TypeFor[abi.JobInfo]() && field == "request":
+	case field == "request" && (of == reflect.TypeFor[abi.JobInfo]() || of == reflect.TypeFor[abi.GateJob]()):
 		c.require(l, abi.InputRequests)
 	case of != reflect.TypeOf(c.request).Elem():
 	case field == "running" && c.declared.kind == abi.KindAutomation:
@@ -129,7 +143,7 @@ func (c *call) checkInput(l *lua.LState, of reflect.Type, field string) {
 func inputsOf(kind string) []string {
 	switch kind {
 	case abi.KindGate:
-		return abi.GateInputs()
+		return []string{abi.InputNodes, abi.InputRunning, abi.InputRequests}
 	case abi.KindCheck:
 		return []string{abi.InputCommands}
 	}
@@ -139,12 +153,6 @@ func inputsOf(kind string) []string {
 func (c *call) require(l *lua.LState, input string) {
 	if !slices.Contains(c.declared.Inputs, input) {
 		l.RaiseError("undeclared input %q: add it to inputs", input)
-	}
-}
-
-func must(l *lua.LState, err error) {
-	if err != nil {
-		l.RaiseError("%s", err)
 	}
 }
 

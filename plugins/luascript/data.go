@@ -5,6 +5,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/plugins/internal/interp"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
@@ -38,7 +39,7 @@ func stateValue(l *lua.LState, stored []byte) lua.LValue {
 	if err != nil {
 		return lua.LString(stored)
 	}
-	return fromJSON(l, value)
+	return bridge.FromJSON(l, value)
 }
 
 func (c *call) stateGet(l *lua.LState) int {
@@ -48,7 +49,7 @@ func (c *call) stateGet(l *lua.LState) int {
 func (c *call) stateSet(l *lua.LState) int {
 	data, entry := c.dataFor(l, abi.InputState), abi.Entry{Key: stateKey(l)}
 	if value := l.CheckAny(2); value != lua.LNil {
-		entry.Value = c.appendJSON(l, nil, value, 0)
+		entry.Value = c.AppendJSON(l, nil, value, 0)
 	}
 	old := abi.Entry{Key: entry.Key, Value: data.Get(entry.Key)}
 	if entry.Size()-old.Size() > data.Free() {
@@ -60,7 +61,7 @@ func (c *call) stateSet(l *lua.LState) int {
 
 func (c *call) stateKeys(l *lua.LState) int {
 	data, prefix := c.dataFor(l, abi.InputState), l.OptString(1, "")
-	return interp.Return(l, c.toLua(reflect.ValueOf(data.Keys(prefix))))
+	return interp.Return(l, c.ToLua(reflect.ValueOf(data.Keys(prefix))))
 }
 
 func (c *call) stateFree(l *lua.LState) int {

@@ -9,6 +9,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
 )
@@ -16,7 +17,7 @@ import (
 // filesKey is the key of the configuration that holds the script, as for the admission rule.
 const filesKey = "files"
 
-// declaration is the argument of rowel.gate, rowel.check or rowel.automation.
+// declaration is the argument of rowel.rule, rowel.gate, rowel.check or rowel.automation.
 type declaration struct {
 	Version     string            `json:"version"`
 	Description string            `json:"description"`
@@ -28,41 +29,52 @@ type declaration struct {
 	Run         *lua.LFunction    `json:"run"`
 
 	kind       string
-	properties []byte // the schemas of Config's keys: a JSON object without its closing brace
+	rule       *ruleFunctions // of rowel.rule, which has no Run
+	properties []byte         // the schemas of Config's keys: a JSON object without its closing brace
 }
 
 // declare returns the function that declares a plugin of a kind. The first value of on_failure is its default.
 func (c *call) declare(kind string, failureModes ...string) lua.LGFunction {
 	return func(l *lua.LState) int {
-		if c.declared.kind != "" {
-			l.RaiseError("a script declares one plugin")
-		}
-		d := declaration{kind: kind, Version: "0.1.0", Config: l.NewTable()}
-		must(l, fill(reflect.ValueOf(&d).Elem(), l.CheckTable(1), "rowel."+kind))
-		inputs := inputsOf(kind)
-		for _, input := range d.Inputs {
-			isData := input == abi.InputState || strings.HasPrefix(input, abi.InputFeed) || strings.HasPrefix(input, abi.InputStateOf)
-			if !isData && !slices.Contains(inputs, input) {
-				l.RaiseError("unknown input %q: use %s, state, state:NAME or feed:NAME", input, strings.Join(inputs, ", "))
-			}
-		}
-		switch {
-		case d.Run == nil:
+		d := c.newDeclaration(l, kind)
+		bridge.Must(l, bridge.Fill(reflect.ValueOf(d).Elem(), l.CheckTable(1), "rowel."+kind))
+		if d.Run == nil {
 			l.RaiseError("rowel.%s requires the function run", kind)
-		case kind == abi.KindGate && len(d.Grants) > 0:
-			l.RaiseError("a gate declares no grants")
-		case len(failureModes) > 0:
-			d.OnFailure = cmp.Or(d.OnFailure, failureModes[0])
-			if !slices.Contains(failureModes, d.OnFailure) {
-				l.RaiseError("invalid on_failure %q: use %s", d.OnFailure, strings.Join(failureModes, " or "))
-			}
-		case d.OnFailure != "":
-			l.RaiseError("an automation has no on_failure: a failed call has no effect")
 		}
-		d.properties = properties(l, d.Config, d.Names)
-		c.declared = d
+		c.accept(l, d, failureModes...)
 		return 0
 	}
+}
+
+func (c *call) newDeclaration(l *lua.LState, kind string) *declaration {
+	if c.declared.kind != "" {
+		l.RaiseError("a script declares one plugin")
+	}
+	return &declaration{kind: kind, Version: "0.1.0", Config: l.NewTable()}
+}
+
+// accept checks a declaration, and makes it the script's.
+func (c *call) accept(l *lua.LState, d *declaration, failureModes ...string) {
+	inputs := inputsOf(d.kind)
+	for _, input := range d.Inputs {
+		isData := input == abi.InputState || strings.HasPrefix(input, abi.InputFeed) || strings.HasPrefix(input, abi.InputStateOf)
+		if !isData && !slices.Contains(inputs, input) {
+			l.RaiseError("unknown input %q: use %s, state, state:NAME or feed:NAME", input, strings.Join(inputs, ", "))
+		}
+	}
+	switch {
+	case d.kind == abi.KindGate && len(d.Grants) > 0:
+		l.RaiseError("a gate declares no grants")
+	case len(failureModes) > 0:
+		d.OnFailure = cmp.Or(d.OnFailure, failureModes[0])
+		if !slices.Contains(failureModes, d.OnFailure) {
+			l.RaiseError("invalid on_failure %q: use %s", d.OnFailure, strings.Join(failureModes, " or "))
+		}
+	case d.OnFailure != "":
+		l.RaiseError("an automation has no on_failure: a failed call has no effect")
+	}
+	d.properties = properties(l, d.Config, d.Names)
+	c.declared = *d
 }
 
 // properties returns the schema of each key of a configuration, which has the type of its default.
@@ -73,7 +85,7 @@ func properties(l *lua.LState, defaults *lua.LTable, names map[string]string) []
 		}
 	}
 	schemas := []byte{'{'}
-	for key, value := range pairs(defaults) {
+	for key, value := range bridge.Pairs(defaults) {
 		types := `"` + value.Type().String() + `"`
 		switch {
 		case key.Type() != lua.LTString || key.String() == filesKey:
@@ -98,8 +110,8 @@ func (c *call) configuration() *lua.LTable {
 	config := c.declared.Config
 	for key, value := range c.config.Fields() {
 		if key != filesKey {
-			config.RawSetString(key, fromJSON(c.LState, value))
+			config.RawSetString(key, bridge.FromJSON(c.LState, value))
 		}
 	}
-	return strict(c.LState, "config", config)
+	return bridge.Strict(c.LState, "config", config)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
+
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 )
 
 func (t *tester) expect(l *lua.LState) int {
@@ -23,9 +25,9 @@ func (t *tester) compare(l *lua.LState, got, want lua.LValue, path string, depth
 		return
 	case strings.HasSuffix(path, ".reason") && want.Type() == lua.LTString && want.String() != "" && strings.Contains(got.String(), want.String()):
 		return
-	case !wantsTable || depth > maxNesting:
-	case isTable && size(table) == size(wanted), recordOf(got) != nil && size(wanted) > 0:
-		for key, value := range pairs(wanted) {
+	case !wantsTable || depth > bridge.MaxNesting:
+	case isTable && size(table) == size(wanted), bridge.RecordOf(got) != nil && size(wanted) > 0:
+		for key, value := range bridge.Pairs(wanted) {
 			step := "." + key.String()
 			if key.Type() == lua.LTNumber {
 				step = fmt.Sprintf("[%s]", key)
@@ -33,7 +35,7 @@ func (t *tester) compare(l *lua.LState, got, want lua.LValue, path string, depth
 			t.compare(l, l.GetTable(got, key), value, path+step, depth+1)
 		}
 		return
-	case recordOf(got) != nil && recordOf(got).IsZero():
+	case bridge.RecordOf(got) != nil && bridge.RecordOf(got).IsZero():
 		return
 	}
 	if path != "" {
@@ -43,7 +45,7 @@ func (t *tester) compare(l *lua.LState, got, want lua.LValue, path string, depth
 }
 
 func size(table *lua.LTable) (n int) {
-	for range pairs(table) {
+	for range bridge.Pairs(table) {
 		n++
 	}
 	return n
@@ -51,8 +53,8 @@ func size(table *lua.LTable) (n int) {
 
 // show returns a value as JSON, or else its type.
 func (t *tester) show(l *lua.LState, value lua.LValue) string {
-	if value == lua.LNil || l.CallByParam(lua.P{Fn: l.NewFunction(t.encodeJSON), NRet: 1, Protect: true}, value) != nil {
-		return describe(value)
+	if value == lua.LNil || l.CallByParam(lua.P{Fn: l.NewFunction(t.EncodeJSON), NRet: 1, Protect: true}, value) != nil {
+		return bridge.Describe(value)
 	}
 	defer l.Pop(1)
 	return l.Get(-1).String()

@@ -8,6 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/plugins/internal/interp"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/plancheck"
@@ -18,9 +19,10 @@ type functions = map[string]lua.LGFunction
 // library returns the table rowel. Its functions check what the host would refuse, so that the error has a line.
 func (c *call) library() *lua.LTable {
 	table := func(name string, members functions) *lua.LTable {
-		return strict(c.LState, name, c.SetFuncs(c.NewTable(), members))
+		return bridge.Strict(c.LState, name, c.SetFuncs(c.NewTable(), members))
 	}
 	rowel := table("rowel", functions{
+		"rule":       c.declareRule,
 		"gate":       c.declare(abi.KindGate, abi.OnFailureAllow, abi.OnFailureDeny),
 		"check":      c.declare(abi.KindCheck, abi.OnFailureKeep, abi.OnFailureDrain),
 		"automation": c.declare(abi.KindAutomation),
@@ -28,7 +30,7 @@ func (c *call) library() *lua.LTable {
 		"defer": c.deferJob, "exclude": c.exclude, "publish": c.publish, "list": c.listDir, "act": c.act, "wake": c.wake,
 		"feed": c.feed, "hint": hint,
 	})
-	rowel.RawSetString("json", table("rowel.json", functions{"encode": c.encodeJSON, "decode": decodeJSON}))
+	rowel.RawSetString("json", table("rowel.json", functions{"encode": c.EncodeJSON, "decode": bridge.DecodeJSON}))
 	rowel.RawSetString("state", table("rowel.state", functions{
 		"get": c.stateGet, "set": c.stateSet, "keys": c.stateKeys, "free": c.stateFree, "of": c.stateOf,
 	}))
@@ -38,7 +40,7 @@ func (c *call) library() *lua.LTable {
 // answerOf returns the call's answer if it is of the kind that a function is for, which takes at most so many arguments.
 func answerOf[Answer any](c *call, l *lua.LState, function, kind string, arguments int) *Answer {
 	answer, ok := c.answer.(*Answer)
-	if !ok {
+	if !ok || c.declared.rule != nil {
 		l.RaiseError("rowel.%s is only for the function run of rowel.%s", function, kind)
 	}
 	if l.GetTop() > arguments {
@@ -49,7 +51,7 @@ func answerOf[Answer any](c *call, l *lua.LState, function, kind string, argumen
 
 // argument converts argument n, which is called name.
 func argument[T any](l *lua.LState, n int, name string) (value T) {
-	must(l, fill(reflect.ValueOf(&value).Elem(), l.Get(n), name))
+	bridge.Must(l, bridge.Fill(reflect.ValueOf(&value).Elem(), l.Get(n), name))
 	return value
 }
 
@@ -64,7 +66,7 @@ func (c *call) act(l *lua.LState) int {
 		l.RaiseError("too many actions: the limit is %d in a call; leave the others to the next, with rowel.wake", abi.MaxActions)
 	}
 	if c.vet != nil {
-		must(l, c.vet(action))
+		bridge.Must(l, c.vet(action))
 	}
 	answer.Do(action)
 	return 0
@@ -154,13 +156,13 @@ func (c *call) listDir(l *lua.LState) int {
 	if err != nil {
 		return interp.Return(l, lua.LNil, lua.LString(err.Error()))
 	}
-	return interp.Return(l, c.toLua(reflect.ValueOf(names)))
+	return interp.Return(l, c.ToLua(reflect.ValueOf(names)))
 }
 
 func hint(l *lua.LState) int {
 	prefix := l.CheckString(2) + "="
 	if hints, ok := l.GetField(l.CheckAny(1), "hints").(*lua.LTable); ok {
-		for _, item := range pairs(hints) {
+		for _, item := range bridge.Pairs(hints) {
 			if value, found := strings.CutPrefix(item.String(), prefix); found {
 				return interp.Return(l, lua.LString(value))
 			}

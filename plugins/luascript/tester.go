@@ -16,6 +16,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/plugins/internal/interp"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
@@ -58,7 +59,7 @@ func (s *Script) Test(main string, files map[string]string) (results []TestResul
 // tester runs one test, and stands in for the cluster.
 type tester struct {
 	*interp.State
-	*records
+	*bridge.Records
 	script  *Script
 	tests   []testCase
 	printed []string
@@ -83,7 +84,7 @@ func newTester(script, suite *Script) *tester {
 		Now: time.UnixMilli(t.now).UTC(), Steps: maxSteps, Print: t.print, Warn: t.print,
 		Command: func(string) (string, bool) { return "", false },
 	})
-	t.records = newRecords(t.LState, func(*lua.LState, reflect.Type, string) {})
+	t.Records = bridge.NewRecords(t.LState, func(*lua.LState, reflect.Type, string) {})
 	t.SetField(t.GetGlobal("package"), "searchpath", t.NewFunction(suite.findModule))
 	t.SetGlobal("NOW", lua.LNumber(t.now))
 	t.SetFuncs(t.G.Global, functions{
@@ -127,23 +128,23 @@ func (t *tester) given(l *lua.LState) int {
 
 // configure refuses what the plugin's schema does.
 func (t *tester) configure(l *lua.LState, config *lua.LTable) {
-	defaults := strict(l, "config", l.NewTable())
-	for key, value := range pairs(t.script.Config) {
+	defaults := bridge.Strict(l, "config", l.NewTable())
+	for key, value := range bridge.Pairs(t.script.Config) {
 		defaults.RawSet(key, value)
 	}
-	for key, value := range pairs(config) {
+	for key, value := range bridge.Pairs(config) {
 		if wanted := l.GetTable(defaults, key).Type(); wanted != value.Type() {
-			l.RaiseError("config.%s: expected a %s, got %s", key, wanted, describe(value))
+			l.RaiseError("config.%s: expected a %s, got %s", key, wanted, bridge.Describe(value))
 		}
 	}
-	t.config, _ = json.Parse(t.appendJSON(l, nil, config, 0)) // it was just encoded
+	t.config, _ = json.Parse(t.AppendJSON(l, nil, config, 0)) // it was just encoded
 }
 
 func (t *tester) encodeState(l *lua.LState, state abi.State, values *lua.LTable) abi.State {
-	for key, value := range pairs(values) {
+	for key, value := range bridge.Pairs(values) {
 		var err error
-		state, err = state.With([]abi.Entry{{Key: key.String(), Value: t.appendJSON(l, nil, value, 0)}})
-		must(l, err)
+		state, err = state.With([]abi.Entry{{Key: key.String(), Value: t.AppendJSON(l, nil, value, 0)}})
+		bridge.Must(l, err)
 	}
 	return state
 }
@@ -169,9 +170,13 @@ func (t *tester) call(l *lua.LState) int {
 		}
 		request, answer, around.vet = r, new(abi.AutomationAnswer), t.vet(described)
 	}
-	must(l, t.script.run(request, answer, around))
+	bridge.Must(l, t.script.run(request, answer, around))
 	t.data.Commit(data.Changes())
-	return interp.Return(l, t.toLua(reflect.ValueOf(answer)))
+	if r, isGate := request.(*abi.GateRequest); isGate && slices.Contains(t.script.Inputs, abi.InputScoring) {
+		r.Scoring = true
+		bridge.Must(l, t.script.run(request, answer, around))
+	}
+	return interp.Return(l, t.ToLua(reflect.ValueOf(answer)))
 }
 
 // setClock makes a request's time that of the later ones, or gives it the present time if it has none.
@@ -183,8 +188,10 @@ func (t *tester) setClock(now *int64) {
 func (t *tester) gateRequest(l *lua.LState) *abi.GateRequest {
 	r := argument[abi.GateRequest](l, 1, "request")
 	t.setClock(&r.Now)
+	r.Scoring = false
 	for i := range r.Jobs {
 		r.Jobs[i].Elements = max(r.Jobs[i].Elements, 1)
+		r.Jobs[i].Request = cmp.Or(r.Jobs[i].Request, &abi.Submission{})
 	}
 	return &r
 }

@@ -9,6 +9,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/plugins/internal/interp"
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -123,32 +124,24 @@ func (c *call) command(line string) (output string, ok bool) {
 func (c *call) record(name string, get func(field string) lua.LValue, set func(l *lua.LState, field string) bool) *lua.LTable {
 	ignored := func(field string) bool { return slices.Contains(site.Get("ignore_fields").Texts(), field) }
 	table := c.CreateTable(0, 0)
-	table.Metatable = c.SetFuncs(c.CreateTable(0, 2), map[string]lua.LGFunction{
-		"__index": func(l *lua.LState) int {
-			field := l.Get(2).String()
-			if value := get(field); value != nil {
-				return interp.Return(l, value)
-			}
-			switch {
-			case ignored(field):
-			case site.Get("strict").Bool(false):
-				l.RaiseError("unsupported field %s.%s", name, field)
-			default: // Slurm returns nil for unknown names, and published scripts rely on it
-				c.log(abi.LogWarn, fmt.Sprintf("%sunsupported field %s.%s reads as unset", interp.Where(l), name, field))
-			}
-			return interp.Return(l, unsetValue(field))
-		},
-		"__newindex": func(l *lua.LState) int {
-			switch field := l.Get(2).String(); {
-			case ignored(field):
-				table.RawSetString(field, l.Get(3))
-			case set == nil || !set(l, field):
-				l.RaiseError("unsupported field: cannot set %s.%s; remove the assignment or list the field in ignore_fields", name, field)
-			}
-			return 0
-		},
+	return bridge.Computed(c.LState, table, func(l *lua.LState, field string) lua.LValue {
+		switch value := get(field); {
+		case value != nil:
+			return value
+		case ignored(field):
+		case site.Get("strict").Bool(false):
+			l.RaiseError("unsupported field %s.%s", name, field)
+		default: // Slurm returns nil for unknown names, and published scripts rely on it
+			c.log(abi.LogWarn, fmt.Sprintf("%sunsupported field %s.%s reads as unset", interp.Where(l), name, field))
+		}
+		return unsetValue(field)
+	}, func(l *lua.LState, field string, value lua.LValue) {
+		if ignored(field) {
+			table.RawSetString(field, value)
+		} else if set == nil || !set(l, field) {
+			l.RaiseError("unsupported field: cannot set %s.%s; remove the assignment or list the field in ignore_fields", name, field)
+		}
 	})
-	return table
 }
 
 // unsetValue returns what Slurm shows for an option that Rowel does not have, when it is not given.

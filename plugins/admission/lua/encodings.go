@@ -13,9 +13,9 @@ import (
 // This file converts the fields that Slurm packs into bits, offsets or special values.
 
 var (
-	timeLimit = number("time_seconds", noVal, 60, func(j *job) *uint64 { return &j.TimeSeconds })
-	taskGres  = tres("gres_per_task", func(j *job) *string { return &j.GresPerTask })
-	nodeCPUs  = number("mincpus", noVal16, 1, func(j *job) *uint32 { return &j.MinCPUs })
+	timeLimit = number[uint64]("time_seconds", noVal, 60)
+	taskGres  = tres("gres_per_task")
+	nodeCPUs  = number[uint32]("mincpus", noVal16, 1)
 )
 
 func getTimeLimit(d *descriptor) lua.LValue {
@@ -105,7 +105,7 @@ func getNice(d *descriptor) lua.LValue {
 }
 
 func setNice(d *descriptor, n lua.LNumber) bool {
-	assign(d, "nice", func(j *job) *uint32 { return &j.Nice }, uint32(max(n-niceOffset, 0)), n != noVal)
+	assign(d, "nice", uint32(max(n-niceOffset, 0)), n != noVal)
 	return n >= niceOffset && n <= noVal // Rowel has no negative nice values
 }
 
@@ -120,8 +120,8 @@ func getPriority(d *descriptor) lua.LValue {
 }
 
 func setPriority(d *descriptor, n lua.LNumber) bool {
-	assign(d, "hold", func(j *job) *bool { return &j.Hold }, true, n == 0)
-	assign(d, "priority", func(j *job) *uint32 { return &j.Priority }, uint32(n), n > 0 && n < noVal)
+	assign(d, "hold", true, n == 0)
+	assign(d, "priority", uint32(n), n > 0 && n < noVal)
 	return n <= infinite
 }
 
@@ -133,8 +133,8 @@ func getRequeue(d *descriptor) lua.LValue {
 }
 
 func setRequeue(d *descriptor, n lua.LNumber) bool {
-	assign(d, "requeue", func(j *job) *bool { return &j.Requeue }, n == 1, n != noVal16)
-	assign(d, "no_requeue", func(j *job) *bool { return &j.NoRequeue }, n == 0, n != noVal16)
+	assign(d, "requeue", n == 1, n != noVal16)
+	assign(d, "no_requeue", n == 0, n != noVal16)
 	return n <= 1 || n == noVal16
 }
 
@@ -166,13 +166,13 @@ func setBitflags(d *descriptor, n lua.LNumber) bool {
 	bits := uint64(n)
 	changed := bits ^ d.flags
 	if d.flags = bits; changed&kill != 0 {
-		assign(d, "kill_on_invalid_dep", func(j *job) *bool { return &j.KillOnInvalidDep }, bits&killInvalidDep != 0, bits&kill != 0)
+		assign(d, "kill_on_invalid_dep", bits&killInvalidDep != 0, bits&kill != 0)
 	}
 	if changed&(spreadJob|useMinNodes) != 0 {
-		assign(d, "spread_job", func(j *job) *bool { return &j.Spread }, true, bits&spreadJob != 0)
+		assign(d, "spread_job", true, bits&spreadJob != 0)
 	}
 	if changed&binding != 0 {
-		assign(d, "disable_binding", func(j *job) *bool { return &j.DisableBinding }, true, bits&binding == disableBinding)
+		assign(d, "disable_binding", true, bits&binding == disableBinding)
 	}
 	return changed&^(kill|binding|spreadJob|useMinNodes|descriptive) == 0
 }
@@ -200,7 +200,7 @@ func setTaskTRES(d *descriptor, list string) bool {
 	for item := range strings.SplitSeq(plainGres(list), ",") {
 		count, isCPU := strings.CutPrefix(item, "cpu:")
 		if n, err := strconv.ParseUint(count, 10, 16); isCPU && err == nil {
-			assign(d, "cpus_per_task", func(j *job) *uint32 { return &j.CPUsPerTask }, uint32(n), true)
+			assign(d, "cpus_per_task", uint32(n), true)
 		} else {
 			others = append(others, item)
 		}
@@ -231,6 +231,6 @@ func setMailType(d *descriptor, n lua.LNumber) bool {
 			events = append(events, event)
 		}
 	}
-	assign(d, "mail_type", func(j *job) *string { return &j.MailType }, strings.Join(events, ","), n != noVal16)
+	assign(d, "mail_type", strings.Join(events, ","), n != noVal16)
 	return n <= noVal16
 }

@@ -8,10 +8,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 )
-
-type job = abi.Submission
 
 // field converts one field of job_desc. It has one setter, which reports whether the value is supported.
 type field struct {
@@ -22,55 +20,55 @@ type field struct {
 
 // fields are the writable fields of job_desc.
 var fields = map[string]field{
-	"account":     text("account", func(j *job) *string { return &j.Account }),
-	"array_inx":   text("array", func(j *job) *string { return &j.Array }),
-	"comment":     text("comment", func(j *job) *string { return &j.Comment }),
-	"dependency":  text("dependency", func(j *job) *string { return &j.Dependency }),
-	"exc_nodes":   text("exclude", func(j *job) *string { return &j.Exclude }),
-	"features":    text("constraint", func(j *job) *string { return &j.Constraint }),
-	"licenses":    text("licenses", func(j *job) *string { return &j.Licenses }),
-	"mail_user":   text("mail_user", func(j *job) *string { return &j.MailUser }),
-	"name":        text("job_name", func(j *job) *string { return &j.JobName }),
-	"partition":   text("partition", func(j *job) *string { return &j.Partition }),
-	"prefer":      text("prefer", func(j *job) *string { return &j.Prefer }),
-	"qos":         text("qos", func(j *job) *string { return &j.QOS }),
-	"req_nodes":   text("nodelist", func(j *job) *string { return &j.NodeList }),
-	"reservation": text("reservation", func(j *job) *string { return &j.Reservation }),
-	"script":      text("script", func(j *job) *string { return &j.Script }),
-	"std_err":     text("error", func(j *job) *string { return &j.Error }),
-	"std_in":      text("input", func(j *job) *string { return &j.Input }),
-	"std_out":     text("output", func(j *job) *string { return &j.Output }),
-	"wckey":       text("wckey", func(j *job) *string { return &j.WCKey }),
-	"work_dir":    text("chdir", func(j *job) *string { return &j.WorkDir }),
+	"account":     text("account"),
+	"array_inx":   text("array"),
+	"comment":     text("comment"),
+	"dependency":  text("dependency"),
+	"exc_nodes":   text("exclude"),
+	"features":    text("constraint"),
+	"licenses":    text("licenses"),
+	"mail_user":   text("mail_user"),
+	"name":        text("job_name"),
+	"partition":   text("partition"),
+	"prefer":      text("prefer"),
+	"qos":         text("qos"),
+	"req_nodes":   text("nodelist"),
+	"reservation": text("reservation"),
+	"script":      text("script"),
+	"std_err":     text("error"),
+	"std_in":      text("input"),
+	"std_out":     text("output"),
+	"wckey":       text("wckey"),
+	"work_dir":    text("chdir"),
 
-	"cpus_per_task":   number("cpus_per_task", noVal16, 1, func(j *job) *uint32 { return &j.CPUsPerTask }),
-	"max_nodes":       number("max_nodes", noVal, 1, func(j *job) *uint32 { return &j.MaxNodes }),
-	"min_nodes":       number("nodes", noVal, 1, func(j *job) *uint32 { return &j.Nodes }),
-	"ntasks_per_node": number("ntasks_per_node", noVal16, 1, func(j *job) *uint32 { return &j.TasksPerNode }),
-	"num_tasks":       number("ntasks", noVal, 1, func(j *job) *uint32 { return &j.Tasks }),
-	"pn_min_tmp_disk": number("tmp_mib", noVal, 1, func(j *job) *uint64 { return &j.TmpMiB }),
-	"time_min":        number("time_min_seconds", noVal, 60, func(j *job) *uint64 { return &j.TimeMinSeconds }),
-	"begin_time":      number("begin", 0, 1000, func(j *job) *int64 { return &j.Begin }),
-	"deadline":        number("deadline", 0, 1000, func(j *job) *int64 { return &j.Deadline }),
+	"cpus_per_task":   number[uint32]("cpus_per_task", noVal16, 1),
+	"max_nodes":       number[uint32]("max_nodes", noVal, 1),
+	"min_nodes":       number[uint32]("nodes", noVal, 1),
+	"ntasks_per_node": number[uint32]("ntasks_per_node", noVal16, 1),
+	"num_tasks":       number[uint32]("ntasks", noVal, 1),
+	"pn_min_tmp_disk": number[uint64]("tmp_mib", noVal, 1),
+	"time_min":        number[uint64]("time_min_seconds", noVal, 60),
+	"begin_time":      number[int64]("begin", 0, 1000),
+	"deadline":        number[int64]("deadline", 0, 1000),
 
-	"threads_per_core":  number("threads_per_core", noVal16, 1, func(j *job) *uint32 { return &j.ThreadsPerCore }),
-	"sockets_per_node":  number("sockets_per_node", noVal16, 1, func(j *job) *uint32 { return &j.SocketsPerNode }),
-	"cores_per_socket":  number("cores_per_socket", noVal16, 1, func(j *job) *uint32 { return &j.CoresPerSocket }),
-	"ntasks_per_socket": number("ntasks_per_socket", noVal16, 1, func(j *job) *uint32 { return &j.TasksPerSocket }),
+	"threads_per_core":  number[uint32]("threads_per_core", noVal16, 1),
+	"sockets_per_node":  number[uint32]("sockets_per_node", noVal16, 1),
+	"cores_per_socket":  number[uint32]("cores_per_socket", noVal16, 1),
+	"ntasks_per_socket": number[uint32]("ntasks_per_socket", noVal16, 1),
 
-	"gres":          tres("gres", func(j *job) *string { return &j.Gres }),
-	"tres_per_node": tres("gres", func(j *job) *string { return &j.Gres }),
-	"tres_per_job":  tres("gres_per_job", func(j *job) *string { return &j.GresPerJob }),
+	"gres":          tres("gres"),
+	"tres_per_node": tres("gres"),
+	"tres_per_job":  tres("gres_per_job"),
 	"tres_per_task": {get: getTaskTRES, setText: setTaskTRES},
-	"cpus_per_tres": perGPU("cpus_per_gpu", func(j *job) *uint32 { return &j.CPUsPerGPU }),
-	"mem_per_tres":  perGPU("mem_per_gpu_mib", func(j *job) *uint64 { return &j.MemPerGPU }),
+	"cpus_per_tres": perGPU[uint32]("cpus_per_gpu"),
+	"mem_per_tres":  perGPU[uint64]("mem_per_gpu_mib"),
 
-	"contiguous":    flag("contiguous", noVal16, 1, func(j *job) *bool { return &j.Contiguous }),
-	"overcommit":    flag("overcommit", 0xfe, 1, func(j *job) *bool { return &j.Overcommit }),
+	"contiguous":    flag("contiguous", noVal16, 1),
+	"overcommit":    flag("overcommit", 0xfe, 1),
 	"oversubscribe": sharing(),
 	"shared":        sharing(),
 
-	"admin_comment": text("admin_comment", func(j *job) *string { return &j.AdminComment }),
+	"admin_comment": text("admin_comment"),
 
 	"req_switch":   hint("switches", noVal),
 	"wait4switch":  hint("switches-wait", noVal),
@@ -89,19 +87,21 @@ var fields = map[string]field{
 	"time_limit":       {get: getTimeLimit, setNumber: timeLimit.setNumber},
 }
 
+func valueOf[T any](d *descriptor, name string) T { return *bridge.Field[T](&d.Submission, name) }
+
 // assign sets a field, or restores its fallback if it is no longer given.
-func assign[T any](d *descriptor, name string, of func(*job) *T, value T, given bool) {
+func assign[T any](d *descriptor, name string, value T, given bool) {
 	if !given {
-		value = *of(d.fallback())
+		value = *bridge.Field[T](d.fallback(), name)
 	}
-	*of(&d.Submission) = value
+	*bridge.Field[T](&d.Submission, name) = value
 	d.mark(name, given)
 }
 
-func text(name string, of func(*job) *string) field {
+func text(name string) field {
 	return field{
 		get: func(d *descriptor) lua.LValue {
-			switch value := *of(&d.Submission); {
+			switch value := valueOf[string](d, name); {
 			case !d.has(name) || value == "" && (d.stored || d.request.Update == nil):
 				return lua.LNil
 			default:
@@ -109,43 +109,43 @@ func text(name string, of func(*job) *string) field {
 			}
 		},
 		setText: func(d *descriptor, value string) bool {
-			assign(d, name, of, value, value != "")
+			assign(d, name, value, value != "")
 			return true
 		},
 	}
 }
 
 // number converts a field whose Slurm unit is scale ABI units.
-func number[T uint32 | uint64 | int64](name string, unset lua.LNumber, scale T, of func(*job) *T) field {
+func number[T uint32 | uint64 | int64](name string, unset lua.LNumber, scale T) field {
 	return field{
 		get: func(d *descriptor) lua.LValue {
 			if !d.has(name) {
 				return unset
 			}
-			return lua.LNumber((*of(&d.Submission) + scale - 1) / scale)
+			return lua.LNumber((valueOf[T](d, name) + scale - 1) / scale)
 		},
 		setNumber: func(d *descriptor, n lua.LNumber) bool {
 			given := n != unset && n != noVal
 			if n == infinite {
 				n = 0
 			}
-			assign(d, name, of, T(n)*scale, given)
+			assign(d, name, T(n)*scale, given)
 			return n <= infinite
 		},
 	}
 }
 
 // flag converts a boolean that Slurm shows as 0 or 1.
-func flag(name string, unset, ifTrue lua.LNumber, of func(*job) *bool) field {
+func flag(name string, unset, ifTrue lua.LNumber) field {
 	return field{
 		get: func(d *descriptor) lua.LValue {
 			if !d.has(name) {
 				return unset
 			}
-			return oneIf(*of(&d.Submission) == (ifTrue == 1))
+			return oneIf(valueOf[bool](d, name) == (ifTrue == 1))
 		},
 		setNumber: func(d *descriptor, n lua.LNumber) bool {
-			assign(d, name, of, n == ifTrue, n != unset)
+			assign(d, name, n == ifTrue, n != unset)
 			return n <= 1 || n == unset
 		},
 	}
@@ -154,7 +154,7 @@ func flag(name string, unset, ifTrue lua.LNumber, of func(*job) *bool) field {
 // sharing converts Slurm's job_desc.shared: 0 for --exclusive, 1 for --oversubscribe, 2 for --exclusive=user.
 func sharing() field {
 	const oversubscribe, byUser = 1, 2
-	whole := flag("exclusive", noVal16, 0, func(j *job) *bool { return &j.Exclusive })
+	whole := flag("exclusive", noVal16, 0)
 	return field{
 		get: func(d *descriptor) lua.LValue {
 			if d.ExclusiveUser && !d.Exclusive {
@@ -185,32 +185,32 @@ func prefixed(prefix, list string) string {
 	return prefix + strings.ReplaceAll(list, ",", ","+prefix)
 }
 
-func tres(name string, of func(*job) *string) field {
+func tres(name string) field {
 	return field{
 		get: func(d *descriptor) lua.LValue {
-			if list := *of(&d.Submission); d.has(name) && list != "" {
+			if list := valueOf[string](d, name); d.has(name) && list != "" {
 				return lua.LString(prefixed(site.gresPrefix, list))
 			}
 			return lua.LNil
 		},
 		setText: func(d *descriptor, list string) bool {
-			assign(d, name, of, plainGres(list), list != "")
+			assign(d, name, plainGres(list), list != "")
 			return !strings.Contains(","+plainGres(list), ",cpu:")
 		},
 	}
 }
 
-func perGPU[T uint32 | uint64](name string, of func(*job) *T) field {
+func perGPU[T uint32 | uint64](name string) field {
 	return field{
 		get: func(d *descriptor) lua.LValue {
-			if n := *of(&d.Submission); d.has(name) && n > 0 {
+			if n := valueOf[T](d, name); d.has(name) && n > 0 {
 				return lua.LString(site.gresPrefix + "gpu:" + strconv.FormatUint(uint64(n), 10))
 			}
 			return lua.LNil
 		},
 		setText: func(d *descriptor, value string) bool {
 			n, err := strconv.ParseUint(strings.TrimPrefix(plainGres(value), "gpu:"), 10, 32)
-			assign(d, name, of, T(n), value != "")
+			assign(d, name, T(n), value != "")
 			return err == nil || value == ""
 		},
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/sdktest"
 )
 
+type job = abi.Submission
+
 // configFor returns a configuration whose two hooks run body, which is on line 2.
 func configFor(body string, options map[string]any) string {
 	config := map[string]any{"files": map[string]string{
@@ -179,4 +181,18 @@ func FuzzOptionsAloneAmendNothing(f *testing.F) {
 			t.Errorf("%q amend %+v", options, set)
 		}
 	})
+}
+
+func TestEveryFieldOfJobDescExistsInTheABI(t *testing.T) {
+	for name, f := range fields {
+		d := &descriptor{request: &abi.AdmissionRequest{}, stored: true}
+		if f.setText != nil {
+			f.setText(d, "1")
+		} else {
+			f.setNumber(d, 1)
+		}
+		if f.get(d) == nil {
+			t.Errorf("%s has no value", name)
+		}
+	}
 }

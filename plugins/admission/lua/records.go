@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"github.com/rowelhq/rowel/plugins/internal/interp"
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -36,10 +36,10 @@ func (c *call) partList() *lua.LTable {
 		}
 	}
 	if c.request.Trial { // "rowel apply" tries the script before it creates the partitions
-		list.Metatable = c.SetFuncs(c.NewTable(), map[string]lua.LGFunction{"__index": func(l *lua.LState) int {
-			p := abi.Partition{Name: l.Get(2).String(), Allow: &abi.Access{}, Deny: &abi.Access{}}
-			return interp.Return(l, c.lazyRecord("part_list."+p.Name, func() map[string]lua.LValue { return partitionFields(&p) }))
-		}})
+		bridge.Computed(c.LState, list, func(_ *lua.LState, name string) lua.LValue {
+			p := abi.Partition{Name: name, Allow: &abi.Access{}, Deny: &abi.Access{}}
+			return c.lazyRecord("part_list."+name, func() map[string]lua.LValue { return partitionFields(&p) })
+		}, nil)
 	}
 	return list
 }

@@ -7,6 +7,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/plugins/internal/interp"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -95,22 +96,20 @@ func (c *call) slurmTable() *lua.LTable {
 	}
 	slurm.RawSetString("CLUSTER_NAME", lua.LString(site.Get("cluster_name").Text("rowel")))
 	slurm.RawSetString("reservations", c.reservations())
-	slurm.Metatable = c.SetFuncs(c.CreateTable(0, 1), map[string]lua.LGFunction{"__index": slurmConstant})
-	return slurm
+	return bridge.Computed(c.LState, slurm, slurmConstant, nil)
 }
 
-func slurmConstant(l *lua.LState) int {
-	name := l.Get(2).String()
+func slurmConstant(l *lua.LState, name string) lua.LValue {
 	if value, known := constants[name]; known {
-		return interp.Return(l, value)
+		return value
 	}
 	if code, isError := strings.CutPrefix(name, "ESLURM_"); isError {
-		return interp.Return(l, lua.LNumber(cmp.Or(errorCodes[code], -1)))
+		return lua.LNumber(cmp.Or(errorCodes[code], -1))
 	}
 	if name == "jobs" || name == "get_qos_priority" || site.Get("strict").Bool(false) {
 		l.RaiseError("unsupported field slurm.%s", name)
 	}
-	return interp.Return(l, lua.LNil)
+	return lua.LNil
 }
 
 // parseMinutes reads a time limit as sbatch does, and returns NO_VAL if it is invalid.

@@ -45,7 +45,7 @@ type State struct {
 // New returns an interpreter with the standard libraries.
 func New(files *Files, host Host) *State {
 	steps := cmp.Or(host.Steps, maxSteps)
-	s := &State{files: files, host: host, budget: budget{context.Background(), steps, steps}}
+	s := &State{files: files, host: host, budget: budget{Context: context.Background(), steps: steps, limit: steps}}
 	s.LState = lua.NewState(lua.Options{
 		SkipOpenLibs: true, CallStackSize: maxDepth, MinimizeStackMemory: true,
 		RegistrySize: 256, RegistryGrowStep: 4096, RegistryMaxSize: 1 << 18,
@@ -64,6 +64,7 @@ func New(files *Files, host Host) *State {
 		"find": s.find, "match": s.match, "gmatch": s.gmatch, "gsub": s.gsub,
 		"format": func(l *lua.LState) int { return Return(l, lua.LString(Format(l, 1))) },
 	})
+	limitResults(s.LState)
 	s.RegisterModule("os", map[string]lua.LGFunction{"time": s.time, "date": s.date})
 	s.Push(s.NewFunctionFromProto(files.prelude))
 	s.Push(s.SetFuncs(s.NewTable(), map[string]lua.LGFunction{
@@ -74,6 +75,9 @@ func New(files *Files, host Host) *State {
 	s.SetContext(&s.budget)
 	return s
 }
+
+// Refill starts counting instructions again, and sets the clock.
+func (s *State) Refill(now time.Time) { s.budget.steps, s.host.Now = s.budget.limit, now }
 
 // Run calls a global function and returns its first result. An error starts with the file and line.
 func (s *State) Run(function string, args ...lua.LValue) (lua.LValue, error) {
@@ -159,11 +163,13 @@ func (s *State) command(l *lua.LState) int {
 type budget struct {
 	context.Context
 	steps, limit int
+	heap         heapMeter
 }
 
 // Done implements context.Context.
 func (b *budget) Done() <-chan struct{} {
-	if b.steps--; b.steps >= 0 {
+	b.steps--
+	if b.steps >= 0 && !b.heap.exceeded() {
 		return nil
 	}
 	done := make(chan struct{})
@@ -173,6 +179,9 @@ func (b *budget) Done() <-chan struct{} {
 
 // Err implements context.Context.
 func (b *budget) Err() error {
+	if b.heap.exceeded() {
+		return errMemory
+	}
 	if b.steps >= 0 {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package luascript
+package bridge
 
 import (
 	"math"
@@ -12,21 +12,23 @@ import (
 	"github.com/rowelhq/rowel/sdk/json"
 )
 
-// maxNesting is less than the limit of package json, so that what is encoded can be decoded.
-const maxNesting = 64
+// MaxNesting is less than the limit of package json, so that what is encoded can be decoded.
+const MaxNesting = 64
 
-func decodeJSON(l *lua.LState) int {
+// DecodeJSON is a Lua function that parses its argument.
+func DecodeJSON(l *lua.LState) int {
 	value, err := json.Parse([]byte(l.CheckString(1)))
-	must(l, err)
-	return interp.Return(l, fromJSON(l, value))
+	Must(l, err)
+	return interp.Return(l, FromJSON(l, value))
 }
 
-func (r *records) encodeJSON(l *lua.LState) int {
-	return interp.Return(l, lua.LString(r.appendJSON(l, nil, l.CheckAny(1), 0)))
+// EncodeJSON is a Lua function that returns its argument as JSON.
+func (r *Records) EncodeJSON(l *lua.LState) int {
+	return interp.Return(l, lua.LString(r.AppendJSON(l, nil, l.CheckAny(1), 0)))
 }
 
-// fromJSON converts a value. One of another type than asked for reads as the default, which tells the types apart.
-func fromJSON(l *lua.LState, v json.Value) lua.LValue {
+// FromJSON converts a value. One of another type than asked for reads as the default, which tells the types apart.
+func FromJSON(l *lua.LState, v json.Value) lua.LValue {
 	switch number := v.Float(math.NaN()); {
 	case !v.Exists():
 		return lua.LNil
@@ -39,18 +41,18 @@ func fromJSON(l *lua.LState, v json.Value) lua.LValue {
 	}
 	table := l.CreateTable(len(v.Items()), len(v.Keys()))
 	for i, item := range v.Items() {
-		table.RawSetInt(i+1, fromJSON(l, item))
+		table.RawSetInt(i+1, FromJSON(l, item))
 	}
 	for key, member := range v.Fields() {
-		table.RawSetString(key, fromJSON(l, member))
+		table.RawSetString(key, FromJSON(l, member))
 	}
 	return table
 }
 
-// appendJSON encodes a value. The keys of a table are sorted, so equal values have equal texts.
-func (r *records) appendJSON(l *lua.LState, out []byte, value lua.LValue, depth int) []byte {
-	if depth > maxNesting {
-		l.RaiseError("cannot encode as JSON: a table contains itself, or is nested more than %d deep", maxNesting)
+// AppendJSON encodes a value. The keys of a table are sorted, so equal values have equal texts.
+func (r *Records) AppendJSON(l *lua.LState, out []byte, value lua.LValue, depth int) []byte {
+	if depth > MaxNesting {
+		l.RaiseError("cannot encode as JSON: a table contains itself, or is nested more than %d deep", MaxNesting)
 	}
 	switch v := value.(type) {
 	case *lua.LNilType:
@@ -67,7 +69,7 @@ func (r *records) appendJSON(l *lua.LState, out []byte, value lua.LValue, depth 
 	case *lua.LTable:
 		return r.appendTable(l, out, v, depth+1)
 	}
-	rec := recordOf(value)
+	rec := RecordOf(value)
 	if rec == nil {
 		l.RaiseError("cannot encode a %s as JSON", value.Type())
 	}
@@ -75,25 +77,25 @@ func (r *records) appendJSON(l *lua.LState, out []byte, value lua.LValue, depth 
 	for _, f := range fieldsOf(rec.Type()).list {
 		member := rec.FieldByIndex(f.index)
 		if !f.optional || !member.IsZero() && (member.Kind() != reflect.Slice || member.Len() > 0) {
-			out = r.appendJSON(l, json.AppendField(out, f.name), r.toLua(member), depth+1)
+			out = r.AppendJSON(l, json.AppendField(out, f.name), r.ToLua(member), depth+1)
 		}
 	}
 	return append(out, '}')
 }
 
-func (r *records) appendTable(l *lua.LState, out []byte, table *lua.LTable, depth int) []byte {
-	if isList(table) {
+func (r *Records) appendTable(l *lua.LState, out []byte, table *lua.LTable, depth int) []byte {
+	if IsList(table) {
 		out = append(out, '[')
 		for i := range table.Len() {
 			if i > 0 {
 				out = append(out, ',')
 			}
-			out = r.appendJSON(l, out, table.RawGetInt(i+1), depth)
+			out = r.AppendJSON(l, out, table.RawGetInt(i+1), depth)
 		}
 		return append(out, ']')
 	}
 	var keys []string
-	for key := range pairs(table) {
+	for key := range Pairs(table) {
 		if key.Type() != lua.LTString { // it would come back as a string
 			l.RaiseError("cannot encode the key %s as JSON: use a list without gaps, or tostring(key)", key)
 		}
@@ -102,7 +104,7 @@ func (r *records) appendTable(l *lua.LState, out []byte, table *lua.LTable, dept
 	slices.Sort(keys)
 	out = append(out, '{')
 	for _, key := range keys {
-		out = r.appendJSON(l, json.AppendField(out, key), table.RawGetString(key), depth)
+		out = r.AppendJSON(l, json.AppendField(out, key), table.RawGetString(key), depth)
 	}
 	return append(out, '}')
 }

@@ -1,4 +1,4 @@
-package luascript
+package bridge
 
 import (
 	"fmt"
@@ -8,13 +8,13 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// fill sets a value of the ABI from a Lua value, which an error calls path. It ignores nothing.
-func fill(to reflect.Value, from lua.LValue, path string) error {
+// Fill sets a value of the ABI from a Lua value, which an error calls path. It ignores nothing.
+func Fill(to reflect.Value, from lua.LValue, path string) error {
 	if same := reflect.ValueOf(from); same.Type() == to.Type() {
 		to.Set(same)
 		return nil
 	}
-	if rec := recordOf(from); rec != nil && rec.Type() == to.Type() {
+	if rec := RecordOf(from); rec != nil && rec.Type() == to.Type() {
 		to.Set(rec.Value)
 		return nil
 	}
@@ -26,7 +26,7 @@ func fill(to reflect.Value, from lua.LValue, path string) error {
 			expected = "a function"
 		} else if to.Type() != reflect.TypeFor[*lua.LTable]() {
 			to.Set(reflect.New(to.Type().Elem()))
-			return fill(to.Elem(), from, path)
+			return Fill(to.Elem(), from, path)
 		}
 	case reflect.Struct:
 		if isTable {
@@ -37,7 +37,7 @@ func fill(to reflect.Value, from lua.LValue, path string) error {
 			return fillMap(to, table, path)
 		}
 	case reflect.Slice:
-		if isTable && isList(table) {
+		if isTable && IsList(table) {
 			return fillList(to, table, path)
 		}
 		expected = "a list"
@@ -46,7 +46,7 @@ func fill(to reflect.Value, from lua.LValue, path string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s: expected %s, got %s", path, expected, describe(from))
+	return fmt.Errorf("%s: expected %s, got %s", path, expected, Describe(from))
 }
 
 // fillScalar returns "", or the kind of value that it needs.
@@ -85,12 +85,12 @@ func fillScalar(to reflect.Value, from lua.LValue) (expected string) {
 
 func fillStruct(to reflect.Value, from *lua.LTable, path string) error {
 	all := fieldsOf(to.Type())
-	for key, value := range pairs(from) {
+	for key, value := range Pairs(from) {
 		index := all.byName[key.String()]
 		if index == nil {
 			return fmt.Errorf("%s: %w", path, all.unknown(key.String()))
 		}
-		if err := fill(to.FieldByIndex(index), value, path+"."+key.String()); err != nil {
+		if err := Fill(to.FieldByIndex(index), value, path+"."+key.String()); err != nil {
 			return err
 		}
 	}
@@ -99,12 +99,12 @@ func fillStruct(to reflect.Value, from *lua.LTable, path string) error {
 
 func fillMap(to reflect.Value, from *lua.LTable, path string) error {
 	to.Set(reflect.MakeMap(to.Type()))
-	for name, member := range pairs(from) {
+	for name, member := range Pairs(from) {
 		key, value := reflect.New(to.Type().Key()).Elem(), reflect.New(to.Type().Elem()).Elem()
-		if err := fill(key, name, path); err != nil {
+		if err := Fill(key, name, path); err != nil {
 			return err
 		}
-		if err := fill(value, member, path+"."+name.String()); err != nil {
+		if err := Fill(value, member, path+"."+name.String()); err != nil {
 			return err
 		}
 		to.SetMapIndex(key, value)
@@ -115,15 +115,15 @@ func fillMap(to reflect.Value, from *lua.LTable, path string) error {
 func fillList(to reflect.Value, from *lua.LTable, path string) error {
 	to.Set(reflect.MakeSlice(to.Type(), from.Len(), from.Len()))
 	for i := range to.Len() {
-		if item := from.RawGetInt(i + 1); fill(to.Index(i), item, "") != nil { // most lists need no path
-			return fill(to.Index(i), item, fmt.Sprintf("%s[%d]", path, i+1))
+		if item := from.RawGetInt(i + 1); Fill(to.Index(i), item, "") != nil { // most lists need no path
+			return Fill(to.Index(i), item, fmt.Sprintf("%s[%d]", path, i+1))
 		}
 	}
 	return nil
 }
 
-// describe names a value in an error.
-func describe(value lua.LValue) string {
+// Describe names a value in an error.
+func Describe(value lua.LValue) string {
 	switch value.Type() {
 	case lua.LTString:
 		return fmt.Sprintf("%.200q", value.String())
