@@ -25,6 +25,9 @@ const (
 	goVersion  = "1.26.0" // that the SDK asks for
 )
 
+// Rule is the Module.Kind of a gate that is written as a rule.
+const Rule core.PluginKind = "rule"
+
 // Module is a plugin to be written.
 type Module struct {
 	Kind core.PluginKind
@@ -54,8 +57,8 @@ func New(dir string, m Module) error {
 		}
 		render = func() (map[string][]byte, error) { return m.copyShipped(origin) }
 	}
-	if !m.Kind.Known() {
-		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use policy, check, admission, gate or automation", m.Kind)
+	if !m.Kind.Known() && m.Kind != Rule {
+		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use rule, policy, check, admission, gate or automation", m.Kind)
 	}
 	if !pluginName().MatchString(m.Name) {
 		return core.Errorf(core.Invalid, "invalid plugin name %.80q: use at most 63 lower-case letters, digits and '-'", m.Name)

@@ -9,7 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/recording"
 	"github.com/rowelhq/rowel/sdk"
-	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/plancheck"
 	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
@@ -17,10 +17,10 @@ import (
 
 func TestHeterogeneousClusterExposesAPolicyThatIgnoresComponents(t *testing.T) {
 	picture := heterogeneous()
-	if plancheck.Check(picture, sdk.Policy{}.Run(picture)) == nil {
+	if plancheck.Check(picture, sdk.Policy{Schedule: backfill.EASY}.Run(picture)) == nil {
 		t.Error("a plan that treats components as ordinary jobs is valid")
 	}
-	if err := plancheck.Check(picture, sdk.Policy{Inputs: []string{abi.InputComponents}}.Run(picture)); err != nil {
+	if err := plancheck.Check(picture, sdk.Policy{}.Run(picture)); err != nil {
 		t.Error(err)
 	}
 }

@@ -11,23 +11,39 @@ import (
 )
 
 // queues returns the questions for a gate.
-func (t *trial) queues() []question {
-	return []question{
-		t.gateQuestion("one job", t.gateRequest(1, 1, 0)),
-		t.gateQuestion("an idle cluster", t.gateRequest(t.config.Jobs, t.config.Nodes, 0)),
-		t.gateQuestion("a busy cluster", t.gateRequest(t.config.Jobs, t.config.Nodes, t.config.Nodes)),
+func (t *trial) queues() (questions []question) {
+	inputs := t.report.Manifest.Inputs
+	if !slices.Contains(inputs, abi.InputOnlyScoring) {
+		questions = []question{
+			t.gateQuestion("one job", t.gateRequest(1, 1, 0)),
+			t.gateQuestion("an idle cluster", t.gateRequest(t.config.Jobs, t.config.Nodes, 0)),
+			t.gateQuestion("a busy cluster", t.gateRequest(t.config.Jobs, t.config.Nodes, t.config.Nodes)),
+		}
 	}
+	if slices.Contains(inputs, abi.InputScoring) {
+		request := t.gateRequest(min(t.config.Jobs, abi.ScoringBatch), t.config.Nodes, t.config.Nodes)
+		request.Scoring = true
+		questions = append(questions, t.gateQuestion("scores", request))
+	}
+	return questions
 }
 
 // gateRequest returns a synthetic request with the inputs that the gate declares.
 func (t *trial) gateRequest(pending, nodes, running int) abi.GateRequest {
 	r, inputs := abi.GateRequest{Now: synthetic.Now}, t.report.Manifest.Inputs
 	job := func(i int) abi.GateJob {
-		return abi.GateJob{
+		j := abi.GateJob{
 			ID: uint64(i + 1), Name: "job", User: fmt.Sprint("user", i%20), Account: fmt.Sprint("account", i%5), Partition: "main",
 			NodeCount: 1, CPUs: 1 << (i % 7), MemoryMiB: 1024 << (i % 5), GPUs: uint64(i % 3), TimeSeconds: uint64(i%6) * 7200,
-			Submitted: r.Now - 3_600_000,
+			Submitted: r.Now - 3_600_000, WaitedSeconds: 3600,
 		}
+		if slices.Contains(inputs, abi.InputRequests) {
+			j.Request = &abi.Submission{
+				JobName: j.Name, Partition: j.Partition, Account: j.Account, Nodes: 1, Tasks: uint32(j.CPUs), CPUsPerTask: 1,
+				MemoryMiB: j.MemoryMiB, TimeSeconds: j.TimeSeconds,
+			}
+		}
+		return j
 	}
 	name := func(i int) string { return fmt.Sprintf("n%06d", i+1) }
 	for i := range pending {
@@ -64,7 +80,14 @@ func (t *trial) gateQuestion(name string, request abi.GateRequest) question {
 			}
 		}
 		text, err := json.Marshal([]any{answer, request.Data.Changes()})
-		return text, fmt.Sprintf("defers %d of %d, excludes nodes for %d", len(deferred), len(request.Jobs), len(excluded)), err
+		words := fmt.Sprintf("defers %d of %d, excludes nodes for %d", len(deferred), len(request.Jobs), len(excluded))
+		if len(answer.Preferred) > 0 {
+			words += ", prefers some"
+		}
+		if scores := answer.Scores; len(scores) > 0 {
+			words = fmt.Sprintf("scores %d jobs from %.6g to %.6g", len(scores), slices.Min(scores), slices.Max(scores))
+		}
+		return text, words, err
 	}}
 }
 

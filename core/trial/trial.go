@@ -124,6 +124,9 @@ func Check(ctx context.Context, name string, module []byte, config Config) (*Rep
 			return nil, context.Cause(ctx)
 		}
 	}
+	if t.report.Manifest.Kind == abi.KindPolicy && len(t.report.Problems) == 0 {
+		t.warnOfOmissions(ctx)
+	}
 	return &t.report, nil
 }
 

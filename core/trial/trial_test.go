@@ -144,3 +144,23 @@ func TestBenchComparesWithTheEmbeddedPolicy(t *testing.T) {
 		t.Errorf("without backfill %d jobs start, with it %d", idle.Mine.Starts, idle.Embedded.Starts)
 	}
 }
+
+func TestCheckSaysWhatAPolicyDoesNotDo(t *testing.T) {
+	omissions := func(module []byte, c Config) string {
+		report, err := Check(t.Context(), "policy.wasm", module, c)
+		if err != nil || len(report.Problems) > 0 {
+			t.Fatalf("%v, %+v", err, report)
+		}
+		return fmt.Sprint(report.Warnings)
+	}
+	if got := omissions(plugin.Embedded(), config(t)); got != "[]" {
+		t.Errorf("the default policy: %s", got)
+	}
+	testenv.Slow(t)
+	got := omissions(testguest.Module(t, "core/trial/testdata/greedy"), config(t))
+	for _, want := range []string{"heterogeneous", "unequal shares", "partition list", "no backfill reservation", "not preempt", "prefers", "report its order"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("nothing about %q in %s", want, got)
+		}
+	}
+}

@@ -14,7 +14,7 @@ import (
 
 // pluginNewOutput is the JSON output of plugin new.
 type pluginNewOutput struct {
-	Kind      core.PluginKind `json:"kind"`      // policy, admission, check or automation
+	Kind      core.PluginKind `json:"kind"`      // policy, admission, check, gate or automation
 	Name      string          `json:"name"`      // plugin name
 	Directory string          `json:"directory"` // created directory
 }
@@ -23,11 +23,12 @@ func pluginNewCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "new",
 		Usage:     "create the source code of a new plugin",
-		ArgsUsage: "policy|check|admission|gate|automation NAME | --from SHIPPED NAME",
+		ArgsUsage: "rule|policy|check|admission|gate|automation NAME | --from SHIPPED NAME",
 		Description: command.Manual(`Creates a directory with a small Go or Rust plugin, its configuration schema and a
 test. The SDK is copied into rowel-sdk, so the plugin builds offline. With --lang lua, it holds a script and its test.
 With --from, it starts as a copy of a shipped plugin and its tests.`,
-			`rowel plugin new policy patience
+			`rowel plugin new --lang lua rule wfp
+			rowel plugin new policy patience
 			rowel plugin new --from limits site-limits
 			cd patience && go test . && rowel plugin build`,
 			command.ExitDone, "1 the directory is not empty", command.ExitUsage,
@@ -67,8 +68,11 @@ func pluginNew(c *cli.Context) error {
 	if err := scaffold.New(dir, m); err != nil {
 		return err
 	}
-	return command.Printf(c, pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir},
-		"Wrote %s %s to %s: %s\n", m.Kind, m.Name, dir, next)
+	output := pluginNewOutput{Kind: m.Kind, Name: m.Name, Directory: dir}
+	if m.Kind == scaffold.Rule {
+		output.Kind = core.PluginGate
+	}
+	return command.Printf(c, output, "Wrote %s %s to %s: %s\n", m.Kind, m.Name, dir, next)
 }
 
 // pluginBuildOutput is the JSON output of plugin build.

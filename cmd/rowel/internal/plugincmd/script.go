@@ -34,9 +34,15 @@ func useScript(c *cli.Context, client *api.Client, path string, cmd *core.Activa
 	}
 	cmd.Plugin, cmd.Config = ref, string(config)
 	list, err := client.Plugins(c.Context)
-	if err == nil && !slices.ContainsFunc(list.Plugins, func(p *core.Plugin) bool { return p.Ref() == ref }) {
-		_, _, err = client.InstallPlugin(c.Context, module, "", "", func(int) {})
+	if err != nil || slices.ContainsFunc(list.Plugins, func(p *core.Plugin) bool { return p.Ref() == ref }) {
+		return err
 	}
+	if c.IsSet("grant") || !slices.ContainsFunc(list.Plugins, func(p *core.Plugin) bool { return p.Name == ref.Name }) { // it keeps none
+		if err := checkGrants(script.Grants, cmd); err != nil {
+			return err
+		}
+	}
+	_, _, err = client.InstallPlugin(c.Context, module, "", "", func(int) {})
 	return err
 }
 

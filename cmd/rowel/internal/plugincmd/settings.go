@@ -175,7 +175,11 @@ func checkKeptGrants(list *api.PluginList, cmd *core.ActivatePlugin) error {
 	if at < 0 {
 		return nil
 	}
-	missing := slices.DeleteFunc(slices.Clone(list.Plugins[at].Grants), func(g string) bool { return slices.Contains(cmd.Grants, g) })
+	return checkGrants(list.Plugins[at].Grants, cmd)
+}
+
+func checkGrants(requested []string, cmd *core.ActivatePlugin) error {
+	missing := slices.DeleteFunc(slices.Clone(requested), func(g string) bool { return slices.Contains(cmd.Grants, g) })
 	if len(missing) == 0 {
 		return nil
 	}

@@ -47,13 +47,13 @@ same trace. --automation and --faults add automations and node faults, and repor
 		Flags: remote.Flags(append([]cli.Flag{
 			&cli.StringFlag{
 				Name: "policy", Value: plugin.DefaultPolicy,
-				Usage: "`POLICY` .wasm file, installed NAME[@VERSION], or shipped policy (default: backfill)",
+				Usage: "`POLICY` .wasm or .lua file, installed NAME[@VERSION], or shipped policy; a rule runs with backfill (default: backfill)",
 			},
 			&cli.StringFlag{
 				Name:  "config",
 				Usage: "`FILE.json` configuration of --policy (default: its active configuration, if any)",
 			},
-			&cli.StringFlag{Name: "against", Usage: "`POLICY` second policy to run on the same workload (default: none)"},
+			&cli.StringFlag{Name: "against", Usage: "`POLICY` second policy or rule to run on the same workload (default: none)"},
 			&cli.StringFlag{
 				Name:  "against-config",
 				Usage: "`FILE.json` configuration of the --against policy (default: its active configuration, if any)",

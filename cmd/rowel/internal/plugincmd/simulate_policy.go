@@ -36,7 +36,8 @@ func newPolicyLoader(c *cli.Context, host *plugin.Host) *policyLoader {
 	return &policyLoader{c: c, host: host, found: map[string]foundPolicy{}}
 }
 
-// loadAll returns a policy and a fallback for each pair of name and configuration file.
+// loadAll returns a policy and a fallback for each pair of name and configuration file. A gate in place of a policy
+// runs in front of the default one.
 func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Config, err error) {
 	feeds, err := readFeedFlag(l.c)
 	if err != nil {
@@ -53,6 +54,14 @@ func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Confi
 		if configs[i].Policy, err = l.load(policy[0], policy[1]); err != nil {
 			return nil, err
 		}
+		var rule []*plugin.Plugin
+		if configs[i].Policy.Manifest().Kind == abi.KindGate {
+			rule, configs[i].Name = append(rule, configs[i].Policy), configs[i].Policy.Manifest().Name
+			inputs = append(inputs, rule[0].Manifest().Inputs...)
+			if configs[i].Policy, err = l.load(plugin.DefaultPolicy, ""); err != nil {
+				return nil, err
+			}
+		}
 		if configs[i].Fallback, err = l.load(plugin.DefaultPolicy, ""); err != nil {
 			return nil, err
 		}
@@ -60,7 +69,7 @@ func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Confi
 		if configs[i].Gates, ofGates, err = l.loadGates(); err != nil {
 			return nil, err
 		}
-		inputs = append(inputs, ofGates...)
+		configs[i].Gates, inputs = append(configs[i].Gates, rule...), append(inputs, ofGates...)
 		configs[i].Feeds, inputs = feeds, append(inputs, configs[i].Policy.Manifest().Inputs...)
 	}
 	for name := range feeds {
@@ -94,7 +103,7 @@ func (l *policyLoader) loadKind(want, name, config string) (*plugin.Plugin, erro
 	if want == abi.KindAutomation { // its actions and commands are simulated
 		grants, article = p.Manifest().Grants, "an"
 	}
-	if kind := p.Manifest().Kind; kind != want {
+	if kind := p.Manifest().Kind; kind != want && (want != abi.KindPolicy || kind != abi.KindGate) {
 		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not %s %s", name, kind, article, want)
 	}
 	if config != "" {
