@@ -54,6 +54,14 @@ func TestLuaScriptsOfTheManual(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	further, _ := filepath.Glob("testdata/scripts/*.lua")
+	for _, file := range further {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		manual = fmt.Appendf(manual, "```lua\n%s```", text)
+	}
 	for _, block := range regexp.MustCompile("(?s)```lua\n(-- (\\S+)\n.*?)```").FindAllStringSubmatch(string(manual), -1) {
 		c.scripts[block[2]] = block[1]
 		writeFile(t, c.dir, block[2], block[1], 0o644)
@@ -123,6 +131,10 @@ func (c scriptCluster) tryCheck() {
 		c.t.Fatal(err)
 	}
 	writeFile(c.t, dir, "zone0/temp", "99000\n", 0o644)
+	if _, stderr, code := cli(c.t, c.cluster, "", "plugin", "activate", "temperature.lua"); code == 0 ||
+		!strings.Contains(stderr, "--grant read:/sys/class/thermal") || strings.Contains(c.rowel("plugin", "list"), "temperature") {
+		c.t.Errorf("without its grant, it is not refused before its installation: exit %d, %s", code, stderr)
+	}
 	settings := []string{
 		"temperature.lua", "--grant", "read:/sys/class/thermal", "--grant", "read:" + dir, "--interval", "1s", "--fail-after", "1",
 		"--config", writeFile(c.t, c.dir, "temperature.json", fmt.Sprintf(`{"dir": %q}`, dir), 0o644),

@@ -12,10 +12,10 @@ import (
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
-// TestFirstPolicyPageCanBeFollowed does what docs/plugins/first-policy.md says, to the letter: it types what
+// TestPluginTutorialsCanBeFollowed does what the pages say, to the letter: it types what
 // stands in each block of commands and saves each file under the name that the text before it gives,
 // in an empty directory where nothing can be fetched.
-func TestFirstPolicyPageCanBeFollowed(t *testing.T) {
+func TestPluginTutorialsCanBeFollowed(t *testing.T) {
 	t.Parallel()
 	dev := start(t, "dev", "dev", "--port", "0")
 	var address string
@@ -24,16 +24,17 @@ func TestFirstPolicyPageCanBeFollowed(t *testing.T) {
 		address, _, _ = strings.Cut(rest, "\n")
 		return found
 	})
-	said := follow(t, "../docs/plugins/first-policy.md", t.TempDir(), "PATH="+filepath.Dir(rowel)+":"+os.Getenv("PATH"), "ROWEL_ADDR="+address, "GOPROXY=off", "GOFLAGS=-trimpath")
-	for _, want := range []string{
-		"Wrote policy short-first", "Built short-first.wasm", "short-first@1.0.0, policy", "\nhello\n", "Built strict.wasm",
+	for page, wanted := range map[string][]string{
+		"rules.md":        {"ok    wfp: a short job", `wfp +backfill@`, "Activated wfp@", "\nhello\n"},
+		"first-policy.md": {"Built strict.wasm", "does not preempt", "\nhello\n", `(?m)^.*strict.*active`},
 	} {
-		if !strings.Contains(said, want) {
-			t.Errorf("nothing says %q:\n%s", want, said)
+		said := follow(t, "../docs/plugins/"+page, t.TempDir(),
+			"PATH="+filepath.Dir(rowel)+":"+os.Getenv("PATH"), "ROWEL_ADDR="+address, "GOPROXY=off", "GOFLAGS=-trimpath")
+		for _, want := range wanted {
+			if !regexp.MustCompile(want).MatchString(said) {
+				t.Errorf("%s: nothing says %q:\n%s", page, want, said)
+			}
 		}
-	}
-	if row := regexp.MustCompile(`(?m)^.*short-first.*active.*$`).FindString(said); row == "" {
-		t.Errorf("the policy is not active:\n%s", said)
 	}
 }
 
@@ -79,7 +80,7 @@ func follow(t *testing.T, page, directory string, environment ...string) string 
 // typed turns a page into one script. A block in another language than sh is a file, named last before it.
 func typed(page string) string {
 	blocks := regexp.MustCompile("(?s)```(\\w+)\n(.*?)```")
-	name := regexp.MustCompile("`([a-z_]+\\.(?:go|json|sh))`")
+	name := regexp.MustCompile("`([a-z_]+\\.(?:go|json|lua|sh))`")
 	var script strings.Builder
 	at := 0
 	for _, found := range blocks.FindAllStringSubmatchIndex(page, -1) {
