@@ -48,7 +48,9 @@ func TestRuleAnswersThroughTheABI(t *testing.T) {
 		Nodes: []sdk.Node{{Name: "a", CPUs: 8}, {Name: "b"}},
 		Jobs: []sdk.Job{
 			{ID: 1, User: "a", CPUs: 2, Priority: -0.5, WaitedSeconds: 1, Factors: abi.PriorityFactors{QOS: 10}, Request: &abi.Submission{Nice: 100}},
-			{ID: 2, Comment: "later"}, {ID: 3, User: "b", Priority: 1}, {ID: 4, User: "a"},
+			{ID: 2, Comment: "later"},
+			{ID: 3, User: "b", Priority: 1},
+			{ID: 4, User: "a"},
 		},
 	})
 	want := abi.GateAnswer{

@@ -130,9 +130,10 @@ type configuredPolicy struct {
 // openPlugins prepares the plugin host. It compiles nothing, so that readiness depends on no plugin.
 func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	c.plugins, err = plugin.Open(ctx, plugin.Config{
-		CacheDir: filepath.Join(c.config.DataDir, "cache"),
-		Logger:   c.log.Named("plugin"),
-		ShareCPU: true,
+		KeepSharedCode: true,
+		CacheDir:       filepath.Join(c.config.DataDir, "cache"),
+		Logger:         c.log.Named("plugin"),
+		ShareCPU:       true,
 	})
 	if err != nil {
 		return err

@@ -27,6 +27,9 @@ type Config struct {
 	// ShareCPU limits guests and the process of CompileInChild to half of a cgroup CPU quota below one CPU, so that
 	// the kernel does not stop the whole process for them. A guest's deadline is extended by its pauses, up to double.
 	ShareCPU bool
+
+	// KeepSharedCode keeps the code that scripts have shared last in memory, also while none is loaded.
+	KeepSharedCode bool
 }
 
 // Limits are the bounds of one plugin. What is zero has the default.
@@ -100,7 +103,7 @@ func Open(_ context.Context, cfg Config) (*Host, error) {
 	if log == nil {
 		log = hclog.NewNullLogger()
 	}
-	h := &Host{cacheDir: cfg.CacheDir, log: log, shared: &sharedCode{}}
+	h := &Host{cacheDir: cfg.CacheDir, log: log, shared: &sharedCode{keeps: cfg.KeepSharedCode}}
 	if cfg.ShareCPU {
 		h.pacer = pace.New()
 	}

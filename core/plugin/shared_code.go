@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"slices"
 	"sync"
+	"sync/atomic"
 )
 
 // SharedCodePrefix begins the name in Config.CacheDir of code that several modules share. The other names begin with a
@@ -59,6 +60,9 @@ func withoutStamp(code []byte) ([]byte, stamp) {
 type sharedCode struct {
 	mu      sync.Mutex
 	engines map[[sha256.Size]byte]*sharedEngine // guarded by mu
+
+	keeps bool                              // see Config.KeepSharedCode
+	kept  atomic.Pointer[[sha256.Size]byte] // the key of which it is a user itself
 }
 
 type sharedEngine struct {
@@ -87,6 +91,12 @@ func (h *Host) engineFor(ctx context.Context, module, code []byte, sha string) (
 			return nil, symbols{}, err
 		}
 		shared = h.shared.use(ctx, key, &sharedEngine{engine: built, symbols: readSymbols(module)})
+	}
+	if stamp.data != nil && h.shared.keeps {
+		h.shared.use(ctx, key, nil)
+		if last := h.shared.kept.Swap(&key); last != nil {
+			h.shared.leave(ctx, *last)
+		}
 	}
 	own := &engine{runtime: shared.runtime, module: shared.module, stamp: stamp}
 	own.release = func(ctx context.Context) {

@@ -74,3 +74,16 @@ func TestShippedModuleNeedsNoSignature(t *testing.T) {
 		}
 	}
 }
+
+func TestHostKeepsOnlyTheLastSharedCode(t *testing.T) {
+	host, err := Open(t.Context(), Config{KeepSharedCode: true})
+	must(t, err)
+	for _, module := range [][]byte{stampedAs("one"), stampedAs("two"), stampedAs("with-other-code"), minimal().bytes()} {
+		p, err := host.Load(t.Context(), "a", module, Limits{})
+		must(t, err)
+		must(t, p.Close(t.Context()))
+		if len(host.shared.engines) != 1 {
+			t.Errorf("it keeps %d engines", len(host.shared.engines))
+		}
+	}
+}

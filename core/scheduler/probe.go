@@ -169,6 +169,11 @@ func (x *prober) placeJob(components []*eligible.Candidate, taken inventory.Set)
 			left := q.Nodes.NewSet()
 			left.AddExcept(q.Match.Sets.Nodes(c.Set), used)
 			answer := x.ask(x.policyOf(c), *c, slices.Collect(left.All()), false)
+			if answer.rows == nil && answer.reason.Reason != core.ReasonPolicy && i == 0 && taken.Len() == 0 {
+				if vacated := x.ask(x.policyOf(c), *c, slices.Collect(left.All()), true); vacated.rows == nil {
+					answer.reason = validate.DeferredBy(x.policyOf(c).Name(), "it chooses no nodes for a component, even if they are free")
+				}
+			}
 			if !answer.now && late < 0 || answer.rows == nil {
 				late, reason = i, answer.reason
 			}

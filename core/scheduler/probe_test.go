@@ -37,6 +37,7 @@ func TestComponentsObeyThePolicysDeferAndFilter(t *testing.T) {
 		c.wantsAll(deferred, core.JobPending)
 		c.waitsFor(deferred, core.ReasonPolicy, "too long")
 		c.wantsAll(filtered, core.JobPending)
+		c.waitsFor(filtered, core.ReasonPolicy, "nodes")
 		c.wantNodes("[[n3] [n2]]", passing, passing+1)
 	})
 }

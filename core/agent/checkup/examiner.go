@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -99,6 +100,7 @@ func (e *examiner) pause(started bool, retry time.Duration, order *Order) time.D
 func (e *examiner) start(ctx context.Context, order *Order) *plugin.Plugin {
 	began := time.Now()
 	guest, onFailure, err := e.load(ctx, order)
+	debug.FreeOSMemory() // an idle agent would keep the module's copies from its jobs for minutes
 	if ctx.Err() != nil {
 		if guest != nil {
 			_ = guest.Close(context.WithoutCancel(ctx))
