@@ -156,3 +156,13 @@ func TestForecastPutsAJobBehindAMaintenanceThatItWouldRunInto(t *testing.T) {
 	c.runCycles(s)
 	same(t, "its start", s.Explain(c.job(id)).Expected.At, start.Add(10*time.Hour))
 }
+
+func TestForecastKeepsThePolicysReservation(t *testing.T) {
+	c := newCluster(t, size(1, 0))
+	first, second := c.submit(1), c.submit(1, lasts(2*time.Hour))
+	s := c.ruled(newPolicy("reserving@1", reserving))
+	c.cycles(s, 1)
+	same(t, "the forecast", s.Estimates(), []core.ExpectedStart{
+		{Job: first, At: start.Add(time.Hour), Nodes: []string{"n1"}}, {Job: second, At: start.Add(2 * time.Hour), Nodes: []string{"n1"}},
+	})
+}
