@@ -20,6 +20,9 @@ func (s *Scheduler) Rebuild(input *abi.Picture) string {
 			cached = p
 		}
 	}
+	if cached == nil { // a question about single jobs, which is not cached
+		return ""
+	}
 	for _, c := range cached.window.Jobs { // both would share a wrong cohort
 		spec, terms := *c.Spec, *c.Spec.On()
 		spec.Terms, terms.End = &terms, c.Job.Spec.On().End

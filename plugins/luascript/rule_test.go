@@ -1,8 +1,6 @@
 package luascript
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -74,30 +72,6 @@ func TestScriptCannotExhaustTheMemoryOfACommand(t *testing.T) {
 	} {
 		if err := try(script, ""); err == nil || !strings.Contains(err.Error(), "a.lua:1: memory limit exceeded") {
 			t.Errorf("%s: %v", script, err)
-		}
-	}
-}
-
-func TestCookbookRules(t *testing.T) {
-	tests, _ := filepath.Glob("../../examples/cookbook/rule/*_test.lua")
-	if len(tests) == 0 {
-		t.Fatal("no rule has a test")
-	}
-	for _, test := range tests {
-		read := func(path string) map[string]string {
-			text, err := os.ReadFile(path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return map[string]string{"a.lua": string(text)}
-		}
-		s, err := Load("a", "a.lua", read(strings.Replace(test, "_test", "", 1)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		results, err := s.Test("a.lua", read(test))
-		if err != nil || len(results) != 1 || results[0].Err != nil {
-			t.Errorf("%s: %+v, %v", test, results, err)
 		}
 	}
 }

@@ -54,7 +54,9 @@ func (c *RecordedCycle) Replay(t testing.TB, policy sdk.Policy) *Result {
 	if policy.Name == c.Policy && policy.Configure != nil {
 		config = c.Config
 	}
-	return propose(t, &picture, policy, config)
+	result := propose(t, &picture, policy, config)
+	result.Plan.Ordered, result.Plan.Order = false, nil // a recorded plan has no order
+	return result
 }
 
 // The field numbers of core/wire/cycle.proto.
