@@ -42,7 +42,7 @@ func TestRunInsideAJobRefusesWhatTheJobDoesNotHave(t *testing.T) {
 	inJob(t, "1")
 	rowel(t, "run", "-n5", "true").fails(t, 1, "5 tasks need 5 CPUs on node n1, where the job has 4")
 	rowel(t, "run", "-N2", "-n2", "true").fails(t, 1, "the step needs 2 nodes, and can use 1")
-	rowel(t, "run", "-o", "/no/such", "true").fails(t, 65, "--output: open /no/such")
+	rowel(t, "run", "-o", "/etc/passwd/out", "true").fails(t, 65, "--output: open /etc/passwd/out")
 	rowel(t, "run", "/missing").fails(t, 65, "start task 0")
 	rowel(t, "run", "--mpi=pmix", "true").fails(t, 1, "the job has no step manager")
 }

@@ -54,7 +54,7 @@ func TestUsersMistakeDrainsNothing(t *testing.T) {
 	_, s := connected(t)
 	for i, mistake := range []func(*core.JobSpec, *core.Payload){
 		func(s *core.JobSpec, _ *core.Payload) { s.WorkDir = "/nonexistent" },
-		func(s *core.JobSpec, _ *core.Payload) { s.Output = "/nonexistent/out" },
+		func(s *core.JobSpec, _ *core.Payload) { s.Output = "/etc/passwd/out" },
 		func(_ *core.JobSpec, p *core.Payload) { p.Script = []byte("#!/caf\xe9\n") },
 		func(_ *core.JobSpec, p *core.Payload) { p.Script = []byte("#!/etc/passwd\n") },
 		func(_ *core.JobSpec, p *core.Payload) { *p = core.Payload{Argv: []string{"/proc/version"}} },

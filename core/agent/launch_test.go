@@ -91,7 +91,7 @@ func TestLaunchFailureNamesTheCause(t *testing.T) {
 		{"missing command", func(*core.Job) {}, core.Payload{Argv: []string{"no-such-command"}}, `"no-such-command" not found in the job's PATH`},
 		{"missing program", func(*core.Job) {}, core.Payload{Argv: []string{"/no/such/program"}}, "start /no/such/program: no such file"},
 		{"missing interpreter", func(*core.Job) {}, core.Payload{Script: []byte("#!/no/such/shell\n")}, `"#!/no/such/shell"`},
-		{"output in missing directory", func(j *core.Job) { j.Spec.Output = "sub/out" }, script(""), "sub/out: no such file"},
+		{"output below a file", func(j *core.Job) { j.Spec.Output = "/etc/passwd/sub/out" }, script(""), "sub/out: not a directory"},
 		{"missing input", func(j *core.Job) { j.Spec.Terms = &core.Terms{Input: "in-%j"} }, script(""), "standard input: open"},
 		{"error is a directory", func(j *core.Job) { j.Spec.Error = "/tmp" }, script(""), "error file: open /tmp"},
 		{"nothing to run", func(*core.Job) {}, core.Payload{}, "nothing to run"},

@@ -68,7 +68,7 @@ func openOutputAs(acc account, path string, flags int, mode uint32) (*os.File, e
 
 // openPath is open(2), but does not enter /proc/PID: whatever a thread's credentials are, the kernel lets it into the
 // memory and descriptors of its own process. Symbolic links are therefore followed here, one component at a time,
-// which needs no openat2 and cannot be raced. The caller is within do.
+// which needs no openat2 and cannot be raced. O_CREAT also creates missing directories. The caller is within do.
 func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 	dir := unix.AT_FDCWD
 	enter := func(next int) {
@@ -97,6 +97,11 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 			how = unix.O_PATH | unix.O_DIRECTORY
 		}
 		fd, err := openAt(dir, name, how|unix.O_NOFOLLOW, mode)
+		if err == unix.ENOENT && inner && flags&unix.O_CREAT != 0 {
+			if err = unix.Mkdirat(dir, name, 0o755); err == nil || err == unix.EEXIST { // another job may have been faster
+				fd, err = openAt(dir, name, how|unix.O_NOFOLLOW, mode)
+			}
+		}
 		switch {
 		case err == nil && inner:
 			enter(fd)

@@ -51,7 +51,7 @@ func (f *taskFiles) path(name string, rank uint32) string {
 	return f.directory + "/" + path // not cleaned: a/../b may cross a link
 }
 
-// create opens an output file. Writes always append, because several tasks may share the file.
+// create opens an output file, and creates its directory if that is missing. Writes always append, because several tasks may share the file.
 func (f *taskFiles) create(name string, rank uint32) (*os.File, error) {
 	path := f.path(name, rank)
 	if file := f.open[path]; file != nil {
@@ -62,6 +62,11 @@ func (f *taskFiles) create(name string, rank uint32) (*os.File, error) {
 		mode &^= fs.FileMode(*f.umask)
 	}
 	file, err := os.OpenFile(path, flags|os.O_EXCL, mode)
+	if directory, _ := filepath.Split(path); errors.Is(err, fs.ErrNotExist) && directory != "" {
+		if err = os.MkdirAll(directory, mode&0o644|mode&0o444>>2); err == nil {
+			file, err = os.OpenFile(path, flags|os.O_EXCL, mode)
+		}
+	}
 	if err == nil && f.umask != nil {
 		_ = file.Chmod(mode) // this process's own umask may be stricter
 	} else if errors.Is(err, fs.ErrExist) {
