@@ -43,6 +43,8 @@ type site struct {
 	state    *state.Scratch
 	items    []move.Item
 
+	refuses func(command string) bool // nil: Slurm refuses nothing
+
 	step func() error // before and after each effect; an error is the death of the import
 }
 
@@ -86,6 +88,11 @@ func (s *site) run(_ context.Context, stdin string, out io.Writer, name string, 
 	if err := s.step(); err != nil {
 		return err
 	}
+	refused := func(command string) bool { return s.refuses != nil && s.refuses(command) }
+	if len(args) > 0 && refused(name+" "+strings.Join(args, " ")) {
+		return errors.New("Access/permission denied")
+	}
+	var failure error
 	option := func(prefix string) string {
 		at := slices.IndexFunc(args, func(arg string) bool { return strings.HasPrefix(arg, prefix) })
 		return strings.TrimPrefix(args[max(at, 0)], prefix)
@@ -100,6 +107,10 @@ func (s *site) run(_ context.Context, stdin string, out io.Writer, name string, 
 	}
 	for line := range strings.Lines(stdin) {
 		fmt.Fprint(out, "scontrol: ")
+		if refused("scontrol " + line) {
+			failure = errors.New("Access/permission denied")
+			continue
+		}
 		s.scontrol(out, strings.Fields(line))
 		if !strings.HasPrefix(line, "show") && !strings.HasPrefix(line, "write") {
 			if err := s.step(); err != nil {
@@ -107,7 +118,7 @@ func (s *site) run(_ context.Context, stdin string, out io.Writer, name string, 
 			}
 		}
 	}
-	return s.step()
+	return errors.Join(failure, s.step())
 }
 
 func (s *site) squeue(out io.Writer, format string) {

@@ -130,3 +130,31 @@ func TestCopiesStayHeld(t *testing.T) {
 		t.Errorf("another cluster's job: %+v, %v", e, s.items)
 	}
 }
+
+func TestJobCanRunInOneSystemWhicheverCommandSlurmRefuses(t *testing.T) {
+	for refused, reached := 1, true; reached; refused++ {
+		s, count, command := newSite(t), 0, ""
+		s.submit(0, asIs)
+		s.submit(2, asIs)
+		s.refuses = func(line string) bool {
+			if count++; count == refused {
+				command = line
+			}
+			return count == refused
+		}
+		err := s.pass((*pass).moveQueue)
+		reached = count >= refused
+		for _, e := range s.elements {
+			if s.inRowel(e) != nil && e.held != core.HeldByOperator {
+				t.Errorf("after a refusal of %q, job %s can run in both systems: %v", command, e.name(), err)
+			}
+		}
+		s.refuses = nil
+		err = s.pass((*pass).moveQueue)
+		for _, e := range s.elements {
+			if moved := s.inRowel(e) != nil; err != nil || moved != (e.held == core.HeldByOperator) {
+				t.Errorf("after a refusal of %q and a second import, job %s is not in exactly one system: %v, %v", command, e.name(), err, s.items)
+			}
+		}
+	}
+}
