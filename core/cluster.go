@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"math"
 	"slices"
 )
 
@@ -127,6 +128,30 @@ type QOS struct {
 	NoDecay             bool  `json:"no_decay,omitempty"` // the usage of its budget does not decay
 
 	GraceTime Duration `json:"grace_time,omitempty"` // replaces JobRules.GraceTime; feature level 6
+
+	Free bool `json:"free,omitempty"` // its jobs add no usage, whatever UsageFactor is; feature level 7
+}
+
+// UsagePercent returns the percentage by which the QOS scales usage. The receiver may be nil.
+func (q *QOS) UsagePercent() uint32 {
+	switch {
+	case q != nil && q.Free:
+		return 0
+	case q == nil || q.UsageFactor == 0:
+		return 100
+	}
+	return q.UsageFactor
+}
+
+// SetUsageFactor stores the nearest percentage that is 0 only for 0, and reports whether it is exact.
+func (q *QOS) SetUsageFactor(factor float64) (exact bool) {
+	percent := uint32(max(math.Round(factor*100), 1))
+	if q.Free = factor == 0; q.Free {
+		q.UsageFactor = 0
+	} else if percent != q.UsagePercent() {
+		q.UsageFactor = percent
+	}
+	return math.Abs(float64(q.UsagePercent())-factor*100) <= 1e-3
 }
 
 // Account is a group of users or sub-accounts that usage is charged to. Its limits apply to the total of its
@@ -303,6 +328,9 @@ type Billing struct {
 
 	// Shard requires feature level 5. For 0, see PriorityRules.ProrateShards.
 	Shard uint32 `json:"shard,omitempty"`
+
+	// Gres has further weights as its counts, such as gpu:a100:4000. They add to GPU. It requires feature level 7.
+	Gres Gres `json:"gres,omitempty"`
 }
 
 // PluginUse names an installed plugin to activate.

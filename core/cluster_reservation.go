@@ -30,7 +30,7 @@ type Reservation struct {
 	Magnetic     bool           `json:"magnetic,omitempty"`         // it takes jobs of its users that name no reservation
 	Overlap      bool           `json:"overlap,omitempty"`          // it may take nodes from other reservations
 	Replace      string         `json:"replace,omitempty"`          // ReplaceDown or ReplaceBusy; empty: Nodes never change
-	Partition    string         `json:"partition,omitempty"`        // of replacement nodes; empty: the default partition
+	Partition    string         `json:"partition,omitempty"`        // of replacement nodes, and of its jobs that name none; empty: the default partition
 	Select       string         `json:"select,omitempty"`           // the features of replacement nodes
 }
 

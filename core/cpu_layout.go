@@ -25,6 +25,8 @@ type CPULayout struct {
 	TasksPerSocket uint32 `json:"tasks_per_socket,omitempty"` // maximum tasks per socket, as far as the free CPUs allow
 	IgnoreGPUs     bool   `json:"ignore_gpus,omitempty"`      // CPUs are chosen without regard to the job's GPUs
 	WholeCores     bool   `json:"whole_cores,omitempty"`      // set by JobRules.WholeCores, from feature level 5
+
+	IdleThreadMemory bool `json:"idle_thread_memory,omitempty"` // with whole cores, memory per CPU also counts for idle threads; feature level 7
 }
 
 // HoldsCores reports whether the job's CPUs are rounded up to whole cores.
@@ -58,6 +60,14 @@ func (l CPULayout) Usable(cpus, threads uint32) uint32 {
 		return cpus
 	}
 	return max(1, cpus/threads) * l.ThreadsPerCore
+}
+
+// MemoryCPUs returns for how many of the CPUs that a job or step holds on a node its memory per CPU counts.
+func (l CPULayout) MemoryCPUs(cpus, threads uint32) uint32 {
+	if l.IdleThreadMemory {
+		return cpus
+	}
+	return l.Usable(cpus, threads)
 }
 
 // Selective reports whether the layout rules out some nodes.

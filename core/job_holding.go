@@ -11,7 +11,7 @@ func (s *JobSpec) Rounded(need Resources, threads uint32) Resources {
 	case s.On().UncountedMemory:
 		need.MemoryMiB = s.MemoryMiB + s.MemPerCPU
 	case layout.WholeCores && s.MemPerCPU > 0:
-		need.MemoryMiB = s.MemPerCPU * uint64(layout.Usable(need.CPUs, threads))
+		need.MemoryMiB = s.MemPerCPU * uint64(layout.MemoryCPUs(need.CPUs, threads))
 	}
 	return need
 }

@@ -25,6 +25,9 @@ const OmittedReservation Omitted = 1 << 16
 // applies to it. It is set from feature level 6.
 const OmittedWallLimits Omitted = 1 << 17
 
+// OmittedReservationAccess marks a job of root's, which may use any reservation that it names. Feature level 7.
+const OmittedReservationAccess Omitted = 1 << 18
+
 // Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.
 type Unscaled struct {
 	CPUsPerTask, CPUsPerNode, CPUsPerGPU uint32

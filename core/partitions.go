@@ -10,6 +10,14 @@ func (s *JobSpec) Partitions() []string {
 	return []string{s.Partition}
 }
 
+// Reservations returns the reservations that a job names. A list becomes one name when the job starts.
+func (s *JobSpec) Reservations() []string {
+	if s.On().Reservation == "" {
+		return nil
+	}
+	return strings.Split(s.On().Reservation, ",")
+}
+
 // SplitPartitions parses the value of --partition. It returns the job's own partition until it starts and,
 // for a comma-separated list of several, the whole list.
 func SplitPartitions(text string) (own, several string) {

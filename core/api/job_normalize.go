@@ -3,8 +3,10 @@ package api
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -47,11 +49,30 @@ func (d drafter) normalizeJob(job *core.Submission) {
 	}
 	d.recordGroups(spec)
 	normalizeMemory(job)
+	spec.Partition = cmp.Or(spec.Partition, rules.ReservedPartition(spec))
+	if job.Options != nil { // else a program has given the exact times
+		roundTimes(rules, spec.Partition, &spec.TimeLimit)
+		if spec.Terms != nil {
+			roundTimes(rules, spec.Partition, &spec.Terms.MinTime)
+		}
+	}
 	if *rules.JobRules(cmp.Or(spec.Partition, rules.Default().Name)).PreferMostNodes {
 		preferMostNodes(job)
 	}
+	if spec.Terms != nil {
+		spec.Terms.Layout.IdleThreadMemory = spec.Terms.Layout.IdleThreadMemory && d.view.Level() >= levelOfIdleThreadMemory
+	}
 	if d.view.Level() < levelOfCPULayout {
 		restrictToPlainCores(spec)
+	}
+}
+
+// roundTimes rounds time limits up to whole minutes where a partition follows Slurm's rules for them. It skips nil.
+func roundTimes(rules *cluster.Rules, partition string, limits ...*time.Duration) {
+	for _, limit := range limits {
+		if limit != nil && *limit > 0 && *rules.JobRules(cmp.Or(partition, rules.Default().Name)).SlurmTimeLimits {
+			*limit = (min(*limit, core.MaxTimeLimit+1) + time.Minute - 1).Truncate(time.Minute)
+		}
 	}
 }
 
@@ -88,8 +109,11 @@ func normalizeMemory(job *core.Submission) {
 	}
 }
 
-// levelOfCPULayout is the feature level from which jobs can have a core.CPULayout.
-const levelOfCPULayout = 4
+// The feature levels from which jobs can have a core.CPULayout, and that its IdleThreadMemory.
+const (
+	levelOfCPULayout        = 4
+	levelOfIdleThreadMemory = 7
+)
 
 // restrictToPlainCores serves --hint=nomultithread during a rolling upgrade as the older controllers do: on nodes
 // with one thread per core.

@@ -38,6 +38,7 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 		return nil, errAdminComment
 	}
 	view.Rules().FoldNames(asked.Changes.Account, asked.Changes.QOS)
+	roundTimes(view.Rules(), "", asked.Changes.TimeLimit)
 	asked.Running = asked.Changes.TimeLimit != nil
 	previews, err := view.PreviewUpdate(asked)
 	if err != nil {

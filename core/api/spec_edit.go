@@ -113,7 +113,7 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 	return answer, err
 }
 
-// checkUnused refuses to remove a membership or a reservation that an unfinished job uses.
+// checkUnused refuses to remove a membership or a reservation that an unfinished job uses, or a pending job's access.
 func checkUnused(view *state.View, before, after *core.ClusterSpec) error {
 	if len(before.Users)+len(before.Reservations) == 0 {
 		return nil
@@ -128,17 +128,29 @@ func checkUnused(view *state.View, before, after *core.ClusterSpec) error {
 	}
 	for _, jobs := range lists {
 		for job := range jobs {
-			key, reservation := cluster.KeyOf(job.Spec), job.Spec.On().Reservation
-			own := func(r core.Reservation) bool { return r.Name == reservation }
-			if old.Membership(key) != nil && next.Membership(key) == nil {
+			if key := cluster.KeyOf(job.Spec); old.Membership(key) != nil && next.Membership(key) == nil {
 				return core.Refuse(core.Conflict, "association_in_use", key.User, key.Account, job.DisplayID())
 			}
-			if slices.ContainsFunc(before.Reservations, own) && !slices.ContainsFunc(after.Reservations, own) {
-				return core.Refuse(core.Conflict, "reservation_in_use", reservation, job.DisplayID())
+			for _, name := range job.Spec.Reservations() {
+				own := func(r core.Reservation) bool { return r.Name == name }
+				from, to := slices.IndexFunc(before.Reservations, own), slices.IndexFunc(after.Reservations, own)
+				if from >= 0 && to < 0 {
+					return core.Refuse(core.Conflict, "reservation_in_use", name, job.DisplayID())
+				}
+				if from >= 0 && job.State == core.JobPending && losesAccess(view.Rules(), job.Spec, &before.Reservations[from], &after.Reservations[to]) {
+					return core.Refuse(core.Conflict, "reservation_access_in_use", name, job.DisplayID())
+				}
 			}
 		}
 	}
 	return nil
+}
+
+// losesAccess reports whether a change of a reservation certainly excludes a job. Its record does not say yet whether
+// its user is in a group that the change adds.
+func losesAccess(rules *cluster.Rules, job *core.JobSpec, before, after *core.Reservation) bool {
+	added := func(group string) bool { return !slices.Contains(rules.Groups(), group) }
+	return rules.Admits(before, job) && !rules.Admits(after, job) && !slices.ContainsFunc(after.Groups, added)
 }
 
 // editedText names the first blocks of an edit.

@@ -59,15 +59,12 @@ type tariff struct {
 }
 
 func (r *Rules) tariffOf(partition, qos string) tariff {
-	t := tariff{price: r.spec.Priority.Billing, mode: r.spec.Priority.BillingMode, percent: 100}
+	t := tariff{price: r.spec.Priority.Billing, mode: r.spec.Priority.BillingMode, percent: uint64(r.qos[qos].UsagePercent())}
 	if p := r.partitions[partition]; p != nil {
 		t.price = cmp.Or(p.Billing, t.price)
 	}
 	if t.weighted = t.price != (core.Billing{}); !t.weighted {
 		t.price.CPU = 1000
-	}
-	if q := r.qos[qos]; q != nil && q.UsageFactor > 0 {
-		t.percent = uint64(q.UsageFactor)
 	}
 	return t
 }
@@ -79,13 +76,23 @@ func (t *tariff) size(d *Demand, milliGPUs uint64) uint64 {
 	if t.price.Shard == 0 {
 		shards = milliGPUs * uint64(t.price.GPU) / 1000
 	}
+	gres, dearest := gpus+shards, max(gpus, shards)
+	for _, weight := range t.price.Gres.Items() {
+		var cost uint64
+		for _, held := range d.Gres.Items() {
+			if held.Name == weight.Name && cmp.Or(weight.Type, held.Type) == held.Type {
+				cost += uint64(held.Count) * uint64(weight.Count)
+			}
+		}
+		gres, dearest = gres+cost, max(dearest, cost)
+	}
 	switch t.mode {
 	case core.BillingMax:
-		return max(cpus, memory, gpus, shards)
+		return max(cpus, memory, dearest)
 	case core.BillingMaxPlusGres:
-		return max(cpus, memory) + gpus + shards
+		return max(cpus, memory) + gres
 	}
-	return cpus + memory + gpus + shards
+	return cpus + memory + gres
 }
 
 // Billing returns the weighted size of what a job holds, in thousandths. Without billing weights, its CPUs count.
@@ -100,8 +107,8 @@ func (r *Rules) Billing(job *core.JobSpec, held *Demand) (size uint64, weighted 
 // Rate returns what a job that holds so much is billed each second, in thousandths.
 func (r *Rules) Rate(job *core.JobSpec, held *Demand) uint64 {
 	rate, _ := r.Billing(job, held)
-	if q := r.qos[job.QOS]; q != nil && q.UsageFactor > 0 {
-		rate = rate * uint64(q.UsageFactor) / 100
+	if q := r.qos[job.QOS]; q != nil && (q.Free || q.UsageFactor > 0) {
+		rate = rate * uint64(q.UsagePercent()) / 100
 	}
 	return rate
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -59,6 +60,12 @@ func (r *Rules) Ground(job *core.JobSpec, at time.Time) (Ground, Verdict) {
 	name := job.On().Reservation
 	if len(r.reservations) == 0 && name == "" {
 		return g, Verdict{}
+	}
+	if first, _, several := strings.Cut(name, ","); several { // the job starts only as Attracted yields it
+		if _, v := r.Ground(inReservation(job, first), at); v != (Verdict{}) {
+			return g, v
+		}
+		return g, Why(core.ReasonReservation, "reservations_without_room", name)
 	}
 	own := r.named(name)
 	if name != "" {
@@ -141,17 +148,32 @@ func (r *Rules) LimitInReservation(job *core.JobSpec, at time.Time) time.Duratio
 	return job.TimeLimit
 }
 
-// Reserved returns why a job cannot use the reservation that it asks for, now or later.
+// Reserved returns why a job cannot use a reservation that it asks for, now or later.
 func (r *Rules) Reserved(job *core.JobSpec, at time.Time) Verdict {
-	name := job.On().Reservation
-	if name == "" {
-		return Verdict{}
+	for _, name := range job.Reservations() {
+		own := r.named(name)
+		if own == nil {
+			return Why(core.ReasonReservationDeleted, "reservation_not_found", name)
+		}
+		if v := own.lets(r, job, at); v != (Verdict{}) {
+			return v
+		}
 	}
-	own := r.named(name)
-	if own == nil {
-		return Why(core.ReasonReservationDeleted, "reservation_not_found", name)
+	return Verdict{}
+}
+
+// ReservedPartition returns the partition of the first reservation that a job names, or "".
+func (r *Rules) ReservedPartition(job *core.JobSpec) string {
+	first, _, _ := strings.Cut(job.On().Reservation, ",")
+	if own := r.named(first); own != nil {
+		return own.Partition
 	}
-	return own.lets(r, job, at)
+	return ""
+}
+
+// Admits reports whether a job may name a reservation, which need not be one of these rules.
+func (r *Rules) Admits(named *core.Reservation, job *core.JobSpec) bool {
+	return job.Omits(core.OmittedReservationAccess) || (&reservation{Reservation: named}).admits(r, job)
 }
 
 // over reports whether a job that starts at a time has ended by another.
@@ -171,7 +193,7 @@ func (r *reservation) admits(rules *Rules, job *core.JobSpec) bool {
 // lets returns why a job will never run in the reservation.
 func (r *reservation) lets(rules *Rules, job *core.JobSpec, at time.Time) Verdict {
 	switch {
-	case !r.admits(rules, job):
+	case !rules.Admits(r.Reservation, job):
 		return Why(core.ReasonReservation, "reservation_denied", r.Name, job.User, job.Account)
 	case !at.Before(r.At(at).End):
 		return Why(core.ReasonReservationDeleted, "reservation_ended", r.Name)

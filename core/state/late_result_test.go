@@ -210,3 +210,15 @@ func TestMeasuredSuccessOutranksAPreemption(t *testing.T) {
 		wantState(r, victim, state)
 	}
 }
+
+func TestLateResultDoesNotUndoACancellation(t *testing.T) {
+	r := newReplica(t)
+	r.Reach(6) // from level 7, such a job does not end as NODE_FAIL
+	r.addNode("n1", 1, 0)
+	id := r.run("n1")
+	want(t, "refusal", r.cancel(whole(id)), nil)
+	r.markDown("n1")
+	wantState(r, id, core.JobNodeFail)
+	r.reportFirstAttempt(id, succeeded)
+	wantState(r, id, core.JobNodeFail)
+}

@@ -230,3 +230,12 @@ func readyElements(r *replica, id core.JobID) (indices []uint32) {
 	}
 	return slices.Sorted(slices.Values(indices))
 }
+
+func TestJobThatHasRunIsNotReturned(t *testing.T) {
+	r := newMovingReplica(t)
+	want(t, "refusal", r.adopt(adoption(7, job(func(s *core.JobSpec) { s.Requeue = true }))), nil)
+	r.mustStart(7, "n1")
+	r.markDown("n1")
+	wantState(r, 7, core.JobPending)
+	want(t, "refusal", core.CodeOf(r.handBack(core.ExternalJob{ID: 7, Pending: indexSet(0)})), "return_outdated")
+}

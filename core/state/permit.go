@@ -98,7 +98,7 @@ func (e *entry) enroll(submissions []core.Submission) error {
 		e.rules.Assign(spec)
 		mark(spec, core.OmittedWallLimits, false)
 		class, err := e.admitted(spec)
-		if v := e.rules.Reserved(spec, e.at); err == nil && v != (cluster.Verdict{}) {
+		if v := e.reserved(spec); err == nil && v != (cluster.Verdict{}) {
 			err = v.Error(core.Denied)
 		}
 		if spec.On().HetOffset == 0 {
@@ -149,7 +149,7 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec, update *core.UpdateJob
 			moves = moves || next.On().Reservation != job.Spec.On().Reservation
 		}
 		if next.Account != job.Spec.Account || next.On().Reservation != job.Spec.On().Reservation {
-			if v := e.rules.Reserved(next, e.at); v != (cluster.Verdict{}) {
+			if v := e.reserved(next); v != (cluster.Verdict{}) {
 				return v.Error(core.Denied)
 			}
 		}

@@ -11,6 +11,20 @@ import (
 // levelOfReservationEnds is the feature level from which a running job ends with its reservation.
 const levelOfReservationEnds = 6
 
+// levelOfReservationLists is the feature level from which a job can name several reservations, and root's any.
+const levelOfReservationLists = 7
+
+// reserved returns why a staged spec cannot use a reservation that it names, now or later.
+func (e *entry) reserved(spec *core.JobSpec) cluster.Verdict {
+	names := spec.Reservations()
+	root := e.level >= levelOfReservationLists && spec.UID == 0 && spec.User == "root"
+	mark(spec, core.OmittedReservationAccess, root && len(names) > 0)
+	if len(names) > 1 && e.level < levelOfReservationLists {
+		return cluster.Why(core.ReasonReservationDeleted, "reservation_not_found", spec.On().Reservation)
+	}
+	return e.rules.Reserved(spec, e.at)
+}
+
 // refusesParts returns why reserved parts of nodes or reserved licenses forbid a start.
 func (e *entry) refusesParts(spec *core.JobSpec, start core.Start) cluster.Verdict {
 	if !e.rules.ReservesParts() {
@@ -27,8 +41,11 @@ func (e *entry) refusesParts(spec *core.JobSpec, start core.Start) cluster.Verdi
 	return e.rules.RefusesParts(spec, nodes, e.needs(spec, start), e.holdings, e.at)
 }
 
-// attracted returns a spec in the first magnetic reservation that allows a start, or else spec itself.
+// attracted returns a spec in the first magnetic or listed reservation that allows a start, or else spec itself.
 func (e *entry) attracted(spec *core.JobSpec, start core.Start) *core.JobSpec {
+	if e.level < levelOfReservationLists && spec.On().Reservation != "" {
+		return spec
+	}
 	for inside := range e.rules.Attracted(spec, e.at) {
 		ground, _ := e.rules.Ground(inside, e.at)
 		closed := func(name string) bool { return e.node(name) == nil || !e.rules.Open(ground, name) }
@@ -61,12 +78,14 @@ func leaveMagneticReservation(job *core.Job, ranIn string) {
 func (e *entry) refuseReservation(job *core.Job, next *core.JobSpec) error {
 	name, class := next.On().Reservation, e.classes.Of(e.rules, next)
 	end, bound := e.rules.ReservationEnd(next, e.at)
-	switch v := e.rules.Reserved(next, e.at); {
+	switch v := e.reserved(next); {
 	case e.level < levelOfReservationEnds:
 		return core.Refuse(core.Conflict, "update_job_started", job.DisplayID(), job.State, "name, comment and time limit")
 	case name == job.Spec.On().Reservation:
 	case v != (cluster.Verdict{}):
 		return v.Error(core.Denied)
+	case len(next.Reservations()) > 1:
+		return core.Refuse(core.Invalid, "reservations_of_running_job", job.DisplayID())
 	case bound && !end.After(e.at): // between two occurrences it would end at once
 		_, v = e.rules.Ground(next, e.at)
 		return v.Error(core.Conflict)

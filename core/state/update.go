@@ -152,7 +152,7 @@ func updated(c *core.UpdateJobs, spec *core.JobSpec) *core.JobSpec {
 	next := applied(&c.Changes, spec)
 	if c.Size != nil {
 		next.Resize(*c.Size)
-		next.SetOmitted(next.From().Omitted & (core.OmittedRequeue | core.OmittedTime))
+		next.SetOmitted(next.From().Omitted & (core.OmittedRequeue | core.OmittedTime | core.OmittedReservationAccess))
 	}
 	return next
 }

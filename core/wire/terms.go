@@ -8,7 +8,7 @@ func fromLayout(l core.CPULayout) *CPULayout {
 	}
 	return &CPULayout{
 		ThreadsPerCore: l.ThreadsPerCore, Sockets: l.Sockets, CoresPerSocket: l.CoresPerSocket,
-		TasksPerSocket: l.TasksPerSocket, IgnoreGpus: l.IgnoreGPUs, WholeCores: l.WholeCores,
+		TasksPerSocket: l.TasksPerSocket, IgnoreGpus: l.IgnoreGPUs, WholeCores: l.WholeCores, IdleThreadMemory: l.IdleThreadMemory,
 	}
 }
 
@@ -16,6 +16,7 @@ func toLayout(m *CPULayout) core.CPULayout {
 	return core.CPULayout{
 		ThreadsPerCore: m.GetThreadsPerCore(), Sockets: m.GetSockets(), CoresPerSocket: m.GetCoresPerSocket(),
 		TasksPerSocket: m.GetTasksPerSocket(), IgnoreGPUs: m.GetIgnoreGpus(), WholeCores: m.GetWholeCores(),
+		IdleThreadMemory: m.GetIdleThreadMemory(),
 	}
 }
 

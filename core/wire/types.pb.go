@@ -1077,15 +1077,16 @@ func (x *Unscaled) GetMemPerCpuMib() uint64 {
 
 // How a job's CPUs are arranged on each node. Fields are those of core.CPULayout.
 type CPULayout struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ThreadsPerCore uint32                 `protobuf:"varint,1,opt,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // threads to use on each whole core; 0: CPUs are single threads
-	Sockets        uint32                 `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`                                       // minimum per node
-	CoresPerSocket uint32                 `protobuf:"varint,3,opt,name=cores_per_socket,json=coresPerSocket,proto3" json:"cores_per_socket,omitempty"` // minimum
-	TasksPerSocket uint32                 `protobuf:"varint,4,opt,name=tasks_per_socket,json=tasksPerSocket,proto3" json:"tasks_per_socket,omitempty"`
-	IgnoreGpus     bool                   `protobuf:"varint,5,opt,name=ignore_gpus,json=ignoreGpus,proto3" json:"ignore_gpus,omitempty"` // CPUs are chosen without regard to the job's GPUs
-	WholeCores     bool                   `protobuf:"varint,6,opt,name=whole_cores,json=wholeCores,proto3" json:"whole_cores,omitempty"` // set by the cluster: the CPUs are rounded up to whole cores
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	ThreadsPerCore   uint32                 `protobuf:"varint,1,opt,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // threads to use on each whole core; 0: CPUs are single threads
+	Sockets          uint32                 `protobuf:"varint,2,opt,name=sockets,proto3" json:"sockets,omitempty"`                                       // minimum per node
+	CoresPerSocket   uint32                 `protobuf:"varint,3,opt,name=cores_per_socket,json=coresPerSocket,proto3" json:"cores_per_socket,omitempty"` // minimum
+	TasksPerSocket   uint32                 `protobuf:"varint,4,opt,name=tasks_per_socket,json=tasksPerSocket,proto3" json:"tasks_per_socket,omitempty"`
+	IgnoreGpus       bool                   `protobuf:"varint,5,opt,name=ignore_gpus,json=ignoreGpus,proto3" json:"ignore_gpus,omitempty"`                     // CPUs are chosen without regard to the job's GPUs
+	WholeCores       bool                   `protobuf:"varint,6,opt,name=whole_cores,json=wholeCores,proto3" json:"whole_cores,omitempty"`                     // set by the cluster: the CPUs are rounded up to whole cores
+	IdleThreadMemory bool                   `protobuf:"varint,7,opt,name=idle_thread_memory,json=idleThreadMemory,proto3" json:"idle_thread_memory,omitempty"` // with whole_cores, memory per CPU also counts for the threads that the job leaves idle
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CPULayout) Reset() {
@@ -1156,6 +1157,13 @@ func (x *CPULayout) GetIgnoreGpus() bool {
 func (x *CPULayout) GetWholeCores() bool {
 	if x != nil {
 		return x.WholeCores
+	}
+	return false
+}
+
+func (x *CPULayout) GetIdleThreadMemory() bool {
+	if x != nil {
+		return x.IdleThreadMemory
 	}
 	return false
 }
@@ -3938,7 +3946,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\rcpus_per_node\x18\x02 \x01(\rR\vcpusPerNode\x12 \n" +
 	"\fcpus_per_gpu\x18\x03 \x01(\rR\n" +
 	"cpusPerGpu\x12%\n" +
-	"\x0fmem_per_cpu_mib\x18\x04 \x01(\x04R\fmemPerCpuMib\"\xe5\x01\n" +
+	"\x0fmem_per_cpu_mib\x18\x04 \x01(\x04R\fmemPerCpuMib\"\x93\x02\n" +
 	"\tCPULayout\x12(\n" +
 	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
 	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +
@@ -3947,7 +3955,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vignore_gpus\x18\x05 \x01(\bR\n" +
 	"ignoreGpus\x12\x1f\n" +
 	"\vwhole_cores\x18\x06 \x01(\bR\n" +
-	"wholeCores\"g\n" +
+	"wholeCores\x12,\n" +
+	"\x12idle_thread_memory\x18\a \x01(\bR\x10idleThreadMemory\"g\n" +
 	"\n" +
 	"Dependency\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12 \n" +

@@ -56,8 +56,9 @@ func nodeOptions() []Option {
 			},
 		},
 		{
-			Name: "reservation", Value: "NAME", Variable: "SBATCH_RESERVATION", Usage: "reservation to run in",
-			set: func(r *Request, v string) error { return setText(&r.terms.Reservation, v) },
+			Name: "reservation", Value: "NAMES", Variable: "SBATCH_RESERVATION",
+			Usage: "reservation to run in, or a comma-separated list to use the first with room",
+			set:   func(r *Request, v string) error { return setText(&r.terms.Reservation, v) },
 		},
 	}
 }

@@ -97,7 +97,8 @@ func exported(export string, current map[string]string, withLogin bool) (map[str
 		}
 	}
 	for name := range current {
-		if withLogin && slices.Contains(loginVariables[:], name) || strings.HasPrefix(name, "SLURM_") || strings.HasPrefix(name, "ROWEL_") {
+		if withLogin && slices.Contains(loginVariables[:], name) || strings.HasPrefix(name, "SLURM_") || strings.HasPrefix(name, "ROWEL_") ||
+			name == "SLURMD_NODENAME" {
 			choose(name)
 		}
 	}

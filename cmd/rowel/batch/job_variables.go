@@ -31,6 +31,7 @@ func (r *Request) optionVariables() map[string]string {
 	}
 	if slices.Contains(r.given, "cpus-per-task") {
 		options["CPUS_PER_TASK"] = count(r.spec.CPUsPerTask)
+		options["TRES_PER_TASK"] = "cpu=" + count(r.spec.CPUsPerTask)
 	}
 	if slices.Contains(r.given, "open-mode") {
 		if options["OPEN_MODE"] = "t"; r.terms.Append {

@@ -40,7 +40,12 @@ func queueOptions() []Option {
 		{
 			Name: "qos", Short: "q", Value: "NAME", Variable: "SBATCH_QOS",
 			Usage: "quality of service (default: the account's)",
-			set:   func(r *Request, v string) error { return setText(&r.spec.QOS, v) },
+			set: func(r *Request, v string) error {
+				if strings.Contains(v, ",") {
+					return fmt.Errorf("a list of QOS, such as %.80q, is not supported: give one", v)
+				}
+				return setText(&r.spec.QOS, v)
+			},
 		},
 		{
 			Name: "licenses", Short: "L", Value: "LIST", Usage: "licenses that the job holds while it runs, such as ansys:2,matlab",

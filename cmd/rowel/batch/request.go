@@ -22,7 +22,7 @@ type Request struct {
 	Parsable bool // print the job's number alone
 	Quiet    bool // print nothing but errors
 	Wait     bool // until the job is over
-	Terminal bool // of run: a terminal for the one task
+	Terminal bool // of run: a terminal for the first task
 	TestOnly bool // say when it would start, and queue nothing
 	Label    bool // begin each line of output with the number of its task
 	ForOther bool // root submits it as somebody else
@@ -168,6 +168,7 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 		}
 	}
 	terms.Layout.ThreadsPerCore = r.binding.threadsPerCore()
+	terms.Layout.IdleThreadMemory = terms.Layout.ThreadsPerCore > r.binding.inheritedThreads() && spec.CPUsPerTask == 1
 	if !reflect.ValueOf(terms).IsZero() {
 		spec.Terms = &terms
 	}

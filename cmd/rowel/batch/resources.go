@@ -128,6 +128,9 @@ func setCount(to *uint32, text string, most uint64) error {
 
 // setNodes reads "4" or "2-4".
 func (r *Request) setNodes(text string) error {
+	if strings.ContainsAny(text, ",:") {
+		return fmt.Errorf("a list of node counts, such as %.80q, is not supported: give one count, or a range such as 2-4", text)
+	}
 	least, most, isRange := strings.Cut(text, "-")
 	if err := setCount(&r.nodes, least, core.MaxNodesPerJob); err != nil {
 		return err

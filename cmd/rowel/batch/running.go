@@ -92,6 +92,8 @@ func (r *Request) TakeInput() (in Input) {
 	switch {
 	case r.terms.Input == "none":
 		in.None = true
+	case r.Terminal:
+		in.Reader = new(uint32)
 	case err == nil:
 		reader := uint32(rank)
 		in.Reader = &reader
@@ -188,8 +190,8 @@ func newsOptions() []Option {
 			set: func(r *Request, _ string) error { r.Label = true; return nil },
 		},
 		{
-			Name: "pty", Where: OnRun, Usage: "run one task in a pseudo-terminal connected to yours",
-			set: func(r *Request, _ string) error { r.Terminal, r.tasks = true, 1; return nil },
+			Name: "pty", Where: OnRun, Usage: "run the first task in a pseudo-terminal connected to yours; the others get /dev/null",
+			set: func(r *Request, _ string) error { r.Terminal = true; return nil },
 		},
 		{
 			Name: "jobid", Value: "JOB", Where: OnRun,

@@ -175,7 +175,7 @@ func (r *Request) shape() *wire.StepShape {
 	if given("nodes") {
 		shape.MinNodes, shape.MaxNodes = r.nodes, r.mostNodes
 	}
-	if given("ntasks", "pty") {
+	if given("ntasks") {
 		shape.Tasks = r.tasks
 	}
 	if given("cpus-per-task") || r.spec.CPUsPerTask > 1 {

@@ -115,6 +115,10 @@ func parseDate(word string, today time.Time) (day time.Time, given int, ok bool)
 	if distance, ok := dayNames[word]; ok {
 		return today.AddDate(0, 0, distance), aPoint, true
 	}
+	if text, relative := strings.CutPrefix(word, "NOW"); relative {
+		distance, ok := parseDistance(text)
+		return today.AddDate(0, 0, int(distance/Day)), aPoint, ok && distance%Day == 0
+	}
 	for _, form := range dates {
 		if t, err := time.ParseInLocation(form, word, today.Location()); err == nil {
 			return t, aPoint, true

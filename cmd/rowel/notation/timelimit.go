@@ -13,7 +13,7 @@ import (
 const Day = 24 * time.Hour
 
 // ParseTimeLimit reads a time limit as sbatch --time does: "minutes", "m:s", "h:m:s",
-// "d-h", "d-h:m" or "d-h:m:s". "UNLIMITED", "INFINITE" and zero mean core.Unlimited.
+// "d-", "d-h", "d-h:m" or "d-h:m:s". "UNLIMITED", "INFINITE" and zero mean core.Unlimited.
 // What is too long for core.MaxTimeLimit is refused here, before it can overflow.
 func ParseTimeLimit(text string) (time.Duration, error) {
 	if strings.EqualFold(text, "UNLIMITED") || strings.EqualFold(text, "INFINITE") {
@@ -28,6 +28,8 @@ func ParseTimeLimit(text string) (time.Duration, error) {
 	days, clock, hasDays := strings.Cut(text, "-")
 	if !hasDays {
 		days, clock = "0", text
+	} else if clock == "" {
+		clock = "0"
 	}
 	fields := strings.Split(clock, ":")
 	if len(fields) > 3 {

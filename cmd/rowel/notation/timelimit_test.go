@@ -33,7 +33,7 @@ func TestParseTimeLimitReadsEveryFormOfSbatch(t *testing.T) {
 
 func TestParseTimeLimitRefusesTheRest(t *testing.T) {
 	for _, text := range []string{
-		"", "-5", "-1-0", "1.5", "1h", "1:2:3:4", "1-", "1-2:3:4:5", ":", "1:", ":1", "1-2-3", " 5", "5 ", "+5",
+		"", "-5", "-1-0", "1.5", "1h", "1:2:3:4", "-", "1-2:3:4:5", ":", "1:", ":1", "1-2-3", " 5", "5 ", "+5",
 		"3650-0:0:1", "99999999999999999999", "18446744073709551615", "9223372036854775807-0", "NaN",
 	} {
 		if got, err := ParseTimeLimit(text); err == nil {

@@ -82,7 +82,10 @@ func identify(job *core.Job) variables {
 	v.set("JOB_GID", number(uint64(spec.GID)))
 	v.set("JOB_PARTITION", spec.Partition)
 	for _, named := range [][2]string{
-		{"JOB_ACCOUNT", spec.Account}, {"JOB_QOS", spec.QOS}, {"JOB_RESERVATION", spec.On().Reservation},
+		{"JOB_ACCOUNT", spec.Account},
+		{"JOB_QOS", spec.QOS},
+		{"JOB_RESERVATION", spec.On().Reservation},
+		{"JOB_LICENSES", string(spec.On().Licenses)},
 	} {
 		if named[1] != "" {
 			v.set(named[0], named[1])

@@ -27,7 +27,7 @@ type Call struct {
 	Environment []string
 	Directory   string
 	Label       bool             // begin each line with the number of its task
-	Terminal    *wire.WindowSize // set: the one task has a terminal of this size
+	Terminal    *wire.WindowSize // set: the first task has a terminal of this size
 
 	Stdin          io.Reader // nil: there is nothing to read
 	Reader         *uint32   // the rank of the one task that reads it; nil: every task does

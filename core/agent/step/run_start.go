@@ -59,8 +59,10 @@ func (r *run) start(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if options.Granted != nil {
-		orders[0].Terminal = c.Terminal
+	for i, order := range orders {
+		if options.Granted != nil && r.grant.GetNodes()[i].GetPart() == 0 {
+			order.Terminal = c.Terminal
+		}
 	}
 	return r.launch(orders)
 }

@@ -76,7 +76,7 @@ func (t *task) start(environment []string, binding bind.Task) error {
 	}
 	t.environment = amended(environment, append(omitted, binding.Unset...), append(own, binding.Set...))
 	command := &spawn.Command{
-		Env: t.environment, Dir: c.directory, Files: t.descriptors, Terminal: c.order.GetTerminal() != nil,
+		Env: t.environment, Dir: c.directory, Files: t.descriptors, Terminal: c.order.GetTerminal() != nil && t.rank == 0,
 		PIDVariables: pidVariables, CPUs: binding.CPUs, MemoryMode: binding.MemoryMode, MemoryNodes: binding.MemoryNodes,
 		Umask: c.files.umask, Limits: ulimit.Of(t.environment),
 	}

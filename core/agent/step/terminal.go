@@ -11,8 +11,15 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// openInTerminal gives a task a terminal of its own. Its output is told as standard output.
+// openInTerminal gives the first task a terminal, whose output is sent as standard output. The others get /dev/null.
 func (t *task) openInTerminal() error {
+	if t.rank > 0 {
+		null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
+		if err == nil {
+			t.descriptors, t.childEnds, t.stderr = []*os.File{null, null, null}, []*os.File{null}, t.callerSink(true)
+		}
+		return err
+	}
 	master, slave, err := openTerminal()
 	if err != nil {
 		return fmt.Errorf("open a terminal: %w", err)

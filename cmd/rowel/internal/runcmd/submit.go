@@ -88,15 +88,21 @@ func submit(c *cli.Context, now time.Time) error {
 		}
 		id := submitted.Jobs[0]
 		command.WarnAll(c.App.ErrWriter, submitted.Notes)
+		var short, long string // what follows the ID
+		if r.Clusters != "" {
+			if settings, _ := client.SlurmSettings(c.Context); settings.Strict { // the job is queued, so its ID must be printed
+				short, long = ";"+settings.Name(), " on cluster "+settings.Name()
+			}
+		}
 		switch {
 		case c.Bool("json"):
 			err = view.WriteJSON(c.App.Writer,
 				submitOutput{JobID: id, Duplicate: submitted.Duplicate, Notes: append([]string{}, submitted.Notes...)})
 		case r.Parsable:
-			_, err = fmt.Fprintln(c.App.Writer, id)
+			_, err = fmt.Fprintf(c.App.Writer, "%d%s\n", id, short)
 		case r.Quiet:
 		default:
-			_, err = fmt.Fprintf(c.App.Writer, "Submitted batch job %d\n", id)
+			_, err = fmt.Fprintf(c.App.Writer, "Submitted batch job %d%s\n", id, long)
 		}
 		if err != nil || !r.Wait {
 			return err

@@ -17,9 +17,13 @@ import (
 const exitBadOption = 255
 
 // StrictFailure gives Slurm's exit code and wording to a failed command that has one of Slurm's names, if the cluster is
-// in strict mode. It changes nothing if no controller answers.
+// in strict mode. If no controller answers, it adds Slurm's line for that in either mode.
 func StrictFailure(words []string, f *command.Failure) {
-	if len(words) == 0 || !slices.Contains(slurmNames, words[0]) || f.Code == core.ExitUnavailable {
+	if len(words) == 0 || !slices.Contains(slurmNames, words[0]) {
+		return
+	}
+	if f.Code == core.ExitUnavailable {
+		f.Text += outageText(words, f.Err)
 		return
 	}
 	code, text := strictExitCode(words[0], f), strictText(words, f)

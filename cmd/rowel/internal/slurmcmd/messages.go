@@ -2,6 +2,7 @@ package slurmcmd
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -51,6 +52,27 @@ func strictText(words []string, f *command.Failure) string {
 		return text + prefix + allocationText(missing) + "\n"
 	}
 	return text
+}
+
+// outageText returns Slurm's line for a controller that does not answer, by which tools decide to try again.
+func outageText(words []string, err error) string {
+	name, cause := words[0], slurmerr.Unreachable.Name
+	if errors.Is(err, context.DeadlineExceeded) {
+		cause = "Socket timed out on send/recv operation"
+	}
+	_, submits := errors.AsType[slurmcli.SubmissionError](err)
+	namesJobs := func(word string) bool { return strings.HasPrefix(strings.ToLower(word), "job") }
+	switch {
+	case submits:
+		return name + ": error: " + jobCommands[name].refused + ": " + cause + "\n"
+	case name == "sacct":
+		return "sacct: error: Problem talking to the database: Connection refused\n"
+	case name == "sinfo":
+		return "slurm_load_partitions: " + cause + "\n"
+	case name == "squeue", name == "scancel", name == "scontrol" && slices.ContainsFunc(words, namesJobs):
+		return "slurm_load_jobs error: " + cause + "\n"
+	}
+	return ""
 }
 
 // withPrefix replaces "rowel: ", and the command's name after it, on each line.

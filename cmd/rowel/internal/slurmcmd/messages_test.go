@@ -1,12 +1,15 @@
 package slurmcmd
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/core"
 )
 
 // The recording submission-messages covers the refusals that need no accounts.
@@ -26,6 +29,27 @@ func TestRefusalsHaveSlurmsNames(t *testing.T) {
 		want = "sbatch: error: " + text + "\nsbatch: error: Batch job submission failed: " + want
 		if got := strictText([]string{"sbatch"}, f); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestOutagesEndWithSlurmsLine(t *testing.T) {
+	refused, late := errors.New("connection refused"), fmt.Errorf("call: %w", context.DeadlineExceeded)
+	for _, c := range []struct {
+		line string
+		err  error
+		want string
+	}{
+		{"sbatch", slurmcli.SubmissionError{Err: late}, "sbatch: error: Batch job submission failed: Socket timed out on send/recv operation\n"},
+		{"srun", slurmcli.SubmissionError{Err: refused}, "srun: error: Unable to allocate resources: Unable to contact slurm controller (connect failure)\n"},
+		{"sbatch --wait", late, ""}, // the job is queued
+		{"sinfo", refused, "slurm_load_partitions: Unable to contact slurm controller (connect failure)\n"},
+		{"scontrol show job 7", late, "slurm_load_jobs error: Socket timed out on send/recv operation\n"},
+		{"scontrol show node", late, ""},
+	} {
+		f := &command.Failure{Err: c.err, Code: core.ExitUnavailable}
+		if StrictFailure(strings.Fields(c.line), f); f.Text != c.want {
+			t.Errorf("%s: got %q, want %q", c.line, f.Text, c.want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package slurmconf
 
 import (
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -36,7 +37,13 @@ func ParseBilling(items []string) (b core.Billing, others []string, valid bool) 
 		case "gres/shard":
 			b.Shard = thousandths(power)
 		default:
-			others = append(others, item)
+			given, _, _ := strings.Cut(item, "=") // a type keeps its case
+			weight, err := core.ParseGres(fmt.Sprintf("%s:%d", given[min(len("gres/"), len(given)):], thousandths(power)))
+			if err != nil || !strings.HasPrefix(name, "gres/") {
+				others = append(others, item)
+			} else {
+				b.Gres = b.Gres.Plus(weight)
+			}
 		}
 	}
 	return b, others, true

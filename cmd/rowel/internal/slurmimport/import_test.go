@@ -189,7 +189,7 @@ func TestConversions(t *testing.T) {
 		{conf: "SelectTypeParameters=CR_CPU" + partition, want: "whole_cores = false count_memory = false"},
 		{conf: partition + " QOS=long", want: "qos_overrides = true"},
 		{
-			conf: partition, dump: "QOS - own:Flags=OverPartQOS:PreemptExemptTime=5\nUser - ann",
+			conf: partition, dump: "QOS - own:Flags=OverPartQOS:PreemptExemptTime=300\nUser - ann",
 			want: `qos "own" { overrides_partition = true overrides_accounts = true min_run_time = "5m" }`,
 		},
 		{conf: partition + " AllowAcounts=a", want: "restriction AllowAcounts: unknown key"},
@@ -245,6 +245,13 @@ func TestConversions(t *testing.T) {
 			conf: "PartitionName=GPU Nodes=n1", dump: "User - ann\nUser - ann:Partition='gpu':MaxJobs=2",
 			want: `account "root" { } account "root" { limits { max { jobs = 2 } } partition = "GPU" }`,
 		},
+		{
+			conf: "NodeName=r[1-3] CPUs=10 RealMemory=1000 Gres=gpu:a100:4\nPartitionName=p Nodes=r[1-2] QOS=half Default=YES",
+			dump: "QOS - half:Flags='Relative':GrpTRES=cpu=50,gres/gpu=25:MaxTRESPerUser=mem=25M:GrpJobs=7\nUser - ann",
+			want: `group { jobs = 7 cpus = 10 gpus = 2 } per_user { memory_mib = 500 }`,
+		},
+		{conf: partition, dump: "QOS - half:Flags='Relative':GrpTRES=gres/nic=50\nUser - ann", want: "percentage of gres/nic is left out"},
+		{conf: "PartitionName=p Nodes=ALL TRESBillingWeights=CPU=1,GRES/gpu:A100=2.5", want: `cpu = 1000 gres = "gpu:A100:2500"`},
 		{conf: partition, dump: "User - ann\nUser - '${x}'", want: "restriction User: left out because its name"},
 	} {
 		result := must(importText(t, nodes+test.conf, test.dump))(t)

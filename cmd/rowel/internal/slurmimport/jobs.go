@@ -120,7 +120,7 @@ func (im *importer) sharedJobRules(line settings) (rules core.JobRules) {
 
 // graceTime converts a GraceTime, which is in seconds, or with colons as sacctmgr shows it.
 func (im *importer) graceTime(s *setting) core.Duration {
-	if strings.Contains(lower(s), ":") {
+	if strings.Contains(lower(s), ":") || lower(s) == "none" || isUnlimited(lower(s)) {
 		return im.exemptTime(s)
 	}
 	return core.Duration(min(time.Duration(im.number(s))*time.Second, core.MaxTimeLimit))

@@ -75,6 +75,7 @@ func (im *importer) convertPartitions() {
 		return
 	}
 	im.chooseDefault(all)
+	im.convertRelative(all)
 	im.convertPreemption(all, preemptType, defaults.preemptMode)
 	im.linkPartitions(all)
 	for _, p := range all {

@@ -63,12 +63,12 @@ func (im *importer) convertPriorityFlags(s *setting) {
 }
 
 func (im *importer) billing(s *setting) core.Billing {
-	b, others, valid := slurmconf.ParseBilling(split(lower(s)))
+	b, others, valid := slurmconf.ParseBilling(split(cmp.Or(s, &setting{}).Value))
 	if !valid {
 		im.invalid(s, "a list such as CPU=1.0,Mem=0.25G,GRES/gpu=2.0")
 	}
 	for _, item := range others {
-		im.note(Unsupported, s, "%s is left out: Rowel bills CPUs, memory, and GPUs and shards of any type", item)
+		im.note(Unsupported, s, "%s is left out: Rowel bills CPUs, memory and generic resources", item)
 	}
 	if b == (core.Billing{}) {
 		im.note(Changed, s, "no weight is left, so a CPU counts 1")

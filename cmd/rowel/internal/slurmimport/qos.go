@@ -3,7 +3,6 @@ package slurmimport
 import (
 	"cmp"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,8 @@ const defaultQOS = "normal"
 type qos struct {
 	core.QOS
 	preempts, preemptMode *setting
+	relative              *setting  // its flags, if they make its limits on resources percentages
+	amounts               [5]limits // see setLimits
 }
 
 // readQOSFile reads a table of QOS, and reports the limits for which it has no column.
@@ -67,19 +68,19 @@ func (im *importer) readQOS(first *setting, line settings) {
 	im.tresAs(perAccount, limitMinutes, im.take(line, "maxtresrunminsperaccount", "maxtresrunminspa"))
 	im.count(least, limitCPUs, im.take(line, "mincpusperjob", "mincpus"))
 	im.tres(least, im.take(line, "mintresperjob", "mintres"))
-	q.Limits = core.Limits{
-		Group: im.bounds(im.groupLimits(line)), PerUser: im.bounds(perUser), PerJob: im.bounds(im.jobLimits(line)),
-		PerAccount: im.bounds(perAccount), MinPerJob: im.bounds(least),
-	}
+	q.amounts = [...]limits{im.groupLimits(line), perUser, im.jobLimits(line), perAccount, least}
+	im.setLimits(q)
 	q.Limits.Budget = im.readBudget(line)
-	q.UsageFactor = im.usageFactor(im.take(line, "usagefactor"))
+	im.usageFactor(q, im.take(line, "usagefactor"))
 	q.GraceTime = im.graceTime(im.take(line, "gracetime"))
-	q.MinRunTime = im.exemptTime(im.take(line, "preemptexempttime"))
+	q.MinRunTime = im.graceTime(im.take(line, "preemptexempttime")) // a dump has both in seconds
 	flags := cmp.Or(im.take(line, "flags"), &setting{})
 	for _, flag := range split(flags.Value) {
 		switch name := strings.TrimPrefix(flag, "-"); {
 		case acctedit.SetFlag(&q.QOS, name, name == flag), strings.EqualFold(name, "PartQOS"): // Slurm derives that one
-		case inList("relative enforceusagethreshold usagefactorsafe", strings.ToLower(name)):
+		case strings.EqualFold(flag, "Relative"):
+			q.relative = flags
+		case inList("enforceusagethreshold usagefactorsafe", strings.ToLower(name)):
 			im.note(Restriction, flags, "the flag %s is not enforced: %s", flag, acctedit.Remedy(name))
 		default:
 			im.note(Unsupported, flags, "Rowel has no flag %s: %s", flag, acctedit.Remedy(name))
@@ -89,23 +90,21 @@ func (im *importer) readQOS(first *setting, line settings) {
 	im.qos[name] = q
 }
 
-func (im *importer) usageFactor(s *setting) (percent uint32) {
+func (im *importer) setLimits(q *qos) {
+	for i, to := range []*core.Bounds{&q.Limits.Group, &q.Limits.PerUser, &q.Limits.PerJob, &q.Limits.PerAccount, &q.Limits.MinPerJob} {
+		*to = im.bounds(q.amounts[i])
+	}
+}
+
+func (im *importer) usageFactor(q *qos, s *setting) {
 	if s == nil {
-		return 0
+		return
 	}
-	factor, err := strconv.ParseFloat(s.Value, 64)
-	if err != nil || !(factor >= 0 && factor <= 1e6) {
+	if factor, err := strconv.ParseFloat(s.Value, 64); err != nil || !(factor >= 0 && factor <= 1e6) {
 		im.invalid(s, "a number such as 1.5")
-		return 0
+	} else if !q.SetUsageFactor(factor) {
+		im.note(Changed, s, "imported as %d percent", q.UsagePercent())
 	}
-	percent = uint32(max(math.Round(factor*100), 1))
-	if math.Abs(float64(percent)-factor*100) > 1e-3 {
-		im.note(Changed, s, "imported as %d percent", percent)
-	}
-	if percent == 100 {
-		return 0
-	}
-	return percent
 }
 
 // declareQOS makes sure that a QOS which a setting refers to exists. It returns the name, or "" if it is invalid.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"path/filepath"
 	"slices"
@@ -118,10 +119,11 @@ func parseJobs(body object, fields []field) ([]values, error) {
 		}
 		var known []parameter
 		for _, f := range fields {
-			if known = append(known, f.parameter); given[f.name] == "" {
-				delete(given, f.name)
-			}
+			known = append(known, f.parameter)
 		}
+		maps.DeleteFunc(given, func(name string, value any) bool { // clients send the members that they leave at their defaults
+			return value == "" || isBlank(value) && !slices.ContainsFunc(fields, func(f field) bool { return f.name == name })
+		})
 		var err error
 		if jobs[i], err = parseValues(given, known, "field"); err != nil {
 			return nil, batch.Blame(err, i, len(jobs))

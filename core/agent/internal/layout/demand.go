@@ -82,7 +82,7 @@ func (p *Pool) shapes(request *wire.StepRequest) []*wire.StepShape {
 	}
 	if asked.GetCpusPerTask() == 0 && asked.GetCpusPerGpu() == 0 {
 		full.CpusPerGpu = job.GetCpusPerGpu()
-		if !p.strict && request.GetExact() {
+		if p.strict || request.GetExact() {
 			full.CpusPerTask = job.GetCpusPerTask()
 		}
 	}
@@ -113,7 +113,7 @@ func (p *Pool) newDemand(request *wire.StepRequest, shape *wire.StepShape) (*Dem
 	}
 	d := &Demand{pool: p, request: request, shape: shape, tasks: shape.GetTasks()}
 	d.holds = !request.GetOverlap() && (p.strict || request.GetExact())
-	d.exact = !request.GetWhole() && (request.GetExact() || shape.GetCpusPerTask() > 0)
+	d.exact = !request.GetWhole() && (request.GetExact() || shape.GetCpusPerTask() > 0 || p.strict && shape.GetCpusPerGpu() > 0)
 	if err := d.readGres(); err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func (p *Pool) newDemand(request *wire.StepRequest, shape *wire.StepShape) (*Dem
 			d.tasks = uint32(min(uint64(d.perStep.Count)*uint64(shape.GetTasksPerGpu()), core.MaxTasksPerJob+1))
 		}
 	}
-	if d.tasks == 0 && shape.GetTasksPerNode() == 0 && p.strict && request.GetAsked().GetCpusPerTask() > 0 {
+	if d.tasks == 0 && shape.GetTasksPerNode() == 0 && p.strict && shape.GetCpusPerTask() > 0 {
 		d.fill, d.exact = true, false
 	}
 	return d, p.selectNodes(d)

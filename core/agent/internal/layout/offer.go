@@ -67,7 +67,7 @@ func (o *offer) measure(tasks, stepGPUs uint32) (part Part, err error) {
 	if err := o.takeCPUs(&part, tasks); err != nil {
 		return part, err
 	}
-	err = o.takeMemory(&part)
+	err = o.takeMemory(&part, tasks)
 	if part.Shards > 0 { // last, because amounts per GPU do not apply
 		part.GPUs, part.ownGPUs = []uint32{0}, false
 		for _, item := range o.ShardsOfGPUs.Items() {
@@ -113,6 +113,9 @@ func (o *offer) takeGres(part *Part, tasks, stepGPUs uint32) error {
 		wanted = []core.GresItem{{Name: gpu, Type: d.perStep.Type, Count: stepGPUs}}
 	case d.allGPUs && perGPU > 0:
 		wanted = []core.GresItem{{Name: gpu, Count: uint32(ceilDiv(uint64(tasks), uint64(perGPU)))}}
+	case d.allGPUs && o.strict && o.Requested.Count(gpu) > 0:
+		wanted, _ = splitGres(o.Requested)
+		slices.Reverse(wanted) // named types first
 	case d.allGPUs && o.strict:
 		wanted = []core.GresItem{{Name: gpu, Count: uint32(len(o.gpus))}}
 	case d.allGPUs:
@@ -157,9 +160,11 @@ func (o *offer) takeCPUs(part *Part, tasks uint32) error {
 	return nil
 }
 
-func (o *offer) takeMemory(part *Part) error {
-	shape := o.demand.shape
-	need := max(shape.GetMemoryMib(), shape.GetMemoryPerCpuMib()*uint64(len(part.CPUs)),
+func (o *offer) takeMemory(part *Part, tasks uint32) error {
+	shape, layout, held := o.demand.shape, o.Layout, uint32(len(part.CPUs))
+	layout.ThreadsPerCore = cmp.Or(o.demand.request.GetThreadsPerCore(), layout.ThreadsPerCore)
+	used := min(uint64(tasks)*uint64(max(1, shape.GetCpusPerTask())), uint64(held))
+	need := max(shape.GetMemoryMib(), shape.GetMemoryPerCpuMib()*max(uint64(layout.MemoryCPUs(held, o.ThreadsPerCore)), used),
 		shape.GetMemoryPerGpuMib()*uint64(len(part.GPUs)))
 	part.MemoryMiB, part.OwnMemory = cmp.Or(need, o.MemoryMiB), need > 0
 	if o.MemoryMiB == 0 { // the job's memory is not limited

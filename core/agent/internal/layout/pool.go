@@ -17,6 +17,8 @@ type Node struct {
 	Name string
 	core.Resources
 	ThreadsPerCore uint32 // 0: 1
+	Layout         core.CPULayout
+	Requested      core.Gres // by an exclusive job, which also holds the rest
 
 	ShardsOfGPUs core.Gres // requested shards, in place of which the job holds whole GPUs
 }

@@ -136,8 +136,12 @@ func (m *Manager) welcome(message *wire.StepMessage, reply steplink.Transport) *
 
 func (m *Manager) newPool(c Component) *layout.Pool {
 	nodes := make([]layout.Node, len(c.Job.Placements))
+	requests := exclusiveRequests(c.Job)
 	for i, placement := range c.Job.Placements {
-		nodes[i] = layout.Node{Name: placement.Node, Resources: placement.Resources}
+		nodes[i] = layout.Node{Name: placement.Node, Resources: placement.Resources, Layout: c.Job.Spec.On().Layout}
+		if requests != nil {
+			nodes[i].Requested = requests[i].Gres
+		}
 		nodes[i].ShardsOfGPUs = layout.ShardsOfGPUs(c.Job.Spec, placement.Resources)
 		if i < len(c.ThreadsPerCore) {
 			nodes[i].ThreadsPerCore = c.ThreadsPerCore[i]
@@ -146,6 +150,20 @@ func (m *Manager) newPool(c Component) *layout.Pool {
 	pool := layout.NewPool(nodes, m.config.Slurm.GetStrict())
 	pool.SetLost(m.lost)
 	return pool
+}
+
+// exclusiveRequests returns what an exclusive job has asked for on each node, or nil if its shares cannot be even.
+func exclusiveRequests(job *core.Job) []core.Resources {
+	if !job.Spec.Exclusive {
+		return nil
+	}
+	requests := job.Spec.Needs(uint32(len(job.Placements)), nil)
+	for i, placement := range job.Placements {
+		if _, fits := requests[i].Gres.From(placement.Gres); !fits {
+			return nil
+		}
+	}
+	return requests
 }
 
 // admit starts, queues or refuses a step.

@@ -48,6 +48,9 @@ func (a *Assessor) limitedByNodes(spec *core.JobSpec, region uint32) bool {
 	used, most := uint64(spec.On().Layout.UsedThreads(threads)), class.Asked(spec, nodes)
 	unused := uint64(nodes) * (used - 1)
 	most.CPUs, most.MemoryMiB = (most.CPUs+unused)/used*uint64(threads), most.MemoryMiB+unused*spec.MemPerCPU
+	if spec.On().Layout.IdleThreadMemory {
+		most.MemoryMiB = max(most.MemoryMiB, most.CPUs*spec.MemPerCPU)
+	}
 	most.Nodes, most.Licenses, a.volatile = 0, "", true
 	starts, _ := a.Limits.room(class.Takes(nil, &most))
 	return starts == 0 || refused(class.Exceeds(&most))

@@ -59,6 +59,9 @@ func (b *Builder) splitOf(job *eligible.Candidate) abi.Split {
 		cost.Memory, cost.UnitMemory = perGPU(spec.Gres), perGPU(unit)
 	case spec.MemPerCPU > 0:
 		cost.MemoryPerCPU = eligible.MiB(spec.MemPerCPU)
+		if on.Layout.IdleThreadMemory && on.Layout.WholeCores && cost.CoreUse > 0 {
+			cost.MemoryPerCPU = eligible.MiB(spec.MemPerCPU * uint64(cost.CoreCPUs/cost.CoreUse))
+		}
 	default:
 		cost.Memory = eligible.MiB(spec.MemoryMiB)
 	}

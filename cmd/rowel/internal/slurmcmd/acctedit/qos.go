@@ -3,7 +3,6 @@ package acctedit
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -161,12 +160,8 @@ func (e *Editor) setUsageFactor(q *core.QOS, value string) error {
 	} else if err != nil || !(factor >= 0 && factor <= 1e6) {
 		return expected("a number such as 1.5")
 	}
-	percent := uint32(max(math.Round(factor*100), 1))
-	if math.Abs(float64(percent)-factor*100) > 1e-3 {
-		e.notef("UsageFactor=%s is stored as %d percent", value, percent)
-	}
-	if percent != cmp.Or(q.UsageFactor, 100) {
-		q.UsageFactor = percent
+	if !q.SetUsageFactor(factor) {
+		e.notef("UsageFactor=%s is stored as %d percent", value, q.UsagePercent())
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (o *Options) identity() []definition {
 		{"Group", 9, word, func(j job) string { return slurmfmt.GroupName(j.Spec.GID) }, nil},
 		{"GID", 6, number, func(j job) string { return view.Decimal(j.Spec.GID) }, nil},
 		{"Account", 10, text, account, func(r step) string { return account(r.Job) }},
-		{"Partition", 10, word, func(j job) string { return j.Spec.Partition }, nil},
+		{"Partition", 10, word, func(j job) string { return slurmjob.Of(j).Partitions() }, nil},
 		{"QOS", 10, text, qos, nil},
 		{"QOSREQ", 10, text, qos, nil},
 		{"Reservation", 20, text, reservation, nil},
@@ -45,7 +45,7 @@ func (o *Options) identity() []definition {
 		{"AdminComment", 15, text, func(j job) string { return j.Spec.On().AdminComment }, nil},
 		{"Comment", 14, text, func(j job) string { return j.Spec.Comment }, nil},
 		{"WorkDir", 20, text, func(j job) string { return j.Spec.WorkDir }, nil},
-		{"StdIn", 20, text, func(j job) string { return cmp.Or(j.Spec.On().Input, os.DevNull) }, nil},
+		{"StdIn", 20, text, func(j job) string { return input(j) }, nil},
 		{"StdOut", 20, text, func(j job) string { return j.Spec.Output }, nil},
 		{"StdErr", 20, text, func(j job) string { return j.Spec.Error }, nil},
 		{"State", 10, text, state, func(r step) string { return r.Step.State.String() }},
@@ -146,4 +146,12 @@ func StepTRES(s *core.Step) slurmfmt.TRES {
 	return slurmfmt.TRES{
 		CPUs: uint64(s.CPUs), MemoryMiB: s.MemoryMiB, Nodes: uint64(s.NodeCount), Gres: slurmfmt.StepGres(s),
 	}
+}
+
+// input returns the standard input of a job's script. An imported job has what Slurm has stored.
+func input(j *core.Job) string {
+	if j.Imported() != "" {
+		return j.Spec.On().Input
+	}
+	return cmp.Or(j.Spec.On().Input, os.DevNull)
 }

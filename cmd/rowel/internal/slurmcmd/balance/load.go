@@ -27,14 +27,10 @@ type Load struct {
 // CountJobs adds unfinished jobs to the balances of their holders.
 func (s *Sheet) CountJobs(rules *cluster.Rules, jobs []*core.Job, now time.Time) {
 	s.loads, s.ofUsers, s.ofAccounts = map[string]Load{}, loadsInQOS{}, loadsInQOS{}
-	factors := map[string]float64{}
-	for _, q := range rules.Spec().QOS {
-		factors[q.Name] = float64(q.UsageFactor) / 100
-	}
 	for _, job := range jobs {
 		own := Load{Submitted: uint64(max(job.ArrayPending.Len(), 1))}
 		if from, known := job.Earliest(); job.State.Allocated() {
-			own.addRunning(job, now, cmp.Or(factors[job.Spec.QOS], 1))
+			own.addRunning(job, now, float64(rules.UsageFactor(job.Spec))/100)
 		} else if known && !from.After(now) && job.Held == core.NotHeld && !job.Paused().NotAccruing {
 			own.Accruing = own.Submitted
 		}

@@ -184,7 +184,7 @@ func qosFields() []Field {
 	}
 }
 
-func usageFactor(q *core.QOS) float64 { return float64(cmp.Or(q.UsageFactor, 100)) / 100 }
+func usageFactor(q *core.QOS) float64 { return float64(q.UsagePercent()) / 100 }
 
 func clusterFields() []Field {
 	return []Field{

@@ -60,6 +60,7 @@ func run(c *cli.Context) error {
 		if err := r.narrow(c, from); err != nil {
 			return err
 		}
+		r.widen(c.Context, from)
 		var done core.Controlled
 		if !r.nothing {
 			if done, err = r.Apply(c.Context, from, r.refs, r.filter); err != nil {

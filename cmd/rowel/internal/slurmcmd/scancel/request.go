@@ -120,8 +120,20 @@ func (r *request) narrow(c *cli.Context, from *client.Client) error {
 	return nil
 }
 
+// widen lets the first component of a pending heterogeneous job stand for all of them.
+func (r *request) widen(ctx context.Context, from *client.Client) {
+	for i, ref := range r.refs {
+		if ref.Job.Offset == nil || *ref.Job.Offset > 0 {
+			continue
+		}
+		if jobs, _, _ := from.Job(ctx, ref.Job, false); len(jobs) == 1 && jobs[0].State == core.JobPending { // cancelling reports an error
+			r.refs[i].Job = core.JobRef{ID: ref.Job.ID}
+		}
+	}
+}
+
 func (r *request) filtersLocally() bool {
-	return len(r.wckeys) > 0 || len(r.filter.Users) < len(r.owners)
+	return len(r.wckeys) > 0 || len(r.filter.Partitions) > 0 || len(r.filter.Users) < len(r.owners)
 }
 
 // resolve replaces the references with those of the matching jobs that confirm, if not nil, accepts.
@@ -174,7 +186,9 @@ func (r *request) passes(j *core.Job) bool {
 	in := func(list []string, values ...string) bool {
 		return len(list) == 0 || slices.ContainsFunc(values, func(value string) bool { return slices.Contains(list, value) })
 	}
-	return r.owners.Own(j) && in(f.Names, s.Name) && in(f.Partitions, s.Partition) && in(f.Accounts, s.Account) &&
+	elsewhere := func(partition string) bool { return !in(f.Partitions, partition) } // a job that can still run there stays
+	return r.owners.Own(j) && in(f.Names, s.Name) && !slices.ContainsFunc(strings.Split(slurmjob.Of(j).Partitions(), ","), elsewhere) &&
+		in(f.Accounts, s.Account) &&
 		in(f.QOS, s.QOS) && in(f.Reservations, s.On().Reservation) && in(f.Nodes, view.PlacementNodes(j)...) &&
 		in(r.wckeys, s.On().WCKey) && (len(f.States) == 0 || slices.Contains(f.States, j.State))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/user"
 	"slices"
 	"strings"
 	"time"
@@ -146,7 +147,7 @@ func (b *booking) purge(changes []Change) {
 	b.spec.Reservations = slices.DeleteFunc(b.spec.Reservations, func(r core.Reservation) bool {
 		return !r.At(b.now).End.After(b.now) &&
 			!slices.ContainsFunc(changes, func(c Change) bool { return c.Name == r.Name && !c.Creates }) &&
-			!slices.ContainsFunc(b.jobs, func(j *core.Job) bool { return j.Spec.On().Reservation == r.Name })
+			!slices.ContainsFunc(b.jobs, func(j *core.Job) bool { return slices.Contains(j.Spec.Reservations(), r.Name) })
 	})
 }
 
@@ -183,9 +184,27 @@ func (b *booking) book(name string, list []assignment) error {
 	for n := 1; r.Name == "" || b.findReservation(r.Name) >= 0; n++ {
 		r.Name = fmt.Sprint(holders[0], "_", n)
 	}
-	err := cmp.Or(b.chooseReplacement(), b.chooseNodes())
+	err := cmp.Or(b.checkNames(), b.chooseReplacement(), b.chooseNodes())
 	b.spec.Reservations = append(b.spec.Reservations, *r)
 	return err
+}
+
+// checkNames refuses, in strict mode, to add a user or group that neither this machine nor the specification knows.
+func (b *booking) checkNames() error {
+	if !b.spec.Slurm.Strict || b.shown {
+		return nil
+	}
+	for _, name := range (assignment{sign: "-"}).changed(slices.Clone(b.r.Users), b.before.Users) {
+		if _, err := user.Lookup(name); err != nil && b.rules.User(name) == nil {
+			return refusal(slurmerr.InvalidUser, "user %.80q is unknown: check the name with id", name)
+		}
+	}
+	for _, name := range (assignment{sign: "-"}).changed(slices.Clone(b.r.Groups), b.before.Groups) {
+		if _, err := user.LookupGroup(name); err != nil {
+			return usagef("group %.80q is unknown: check the name with getent group", name)
+		}
+	}
+	return nil
 }
 
 func (b *booking) setters() []setter {
@@ -287,10 +306,11 @@ func (b *booking) chooseReplacement() error {
 	case b.before.Name == "" && counted && !b.released && r.Nodes != core.AllNodes:
 		r.Replace = core.ReplaceDown
 	}
-	if r.Replace == "" {
-		r.Partition, r.Select = "", ""
-	} else {
-		r.Partition, r.Select = cmp.Or(b.partition, r.Partition), cmp.Or(b.features, r.Select)
+	if r.Select = cmp.Or(b.features, r.Select); r.Replace == "" {
+		r.Select = ""
+	}
+	if !b.released {
+		r.Partition = cmp.Or(b.partition, r.Partition)
 	}
 	return nil
 }

@@ -93,14 +93,25 @@ func (b *booking) pool() ([]*core.Node, error) {
 	}), nil
 }
 
-// chooseCount keeps the nodes that the reservation has or names, as far as it can, and adds idle nodes before others.
+// chooseCount keeps the nodes that the reservation has or names, as far as it can. It adds idle nodes before others, and
+// last those that a maintenance takes meanwhile.
 func (b *booking) chooseCount(pool []*core.Node, obstacles map[string]error) error {
 	own := b.reserved(b.r)
 	if b.r.Nodes == core.AllNodes {
 		own = nil
 	}
 	slices.SortStableFunc(own, func(x, y *core.Node) int { return cmp.Compare(min(y.Jobs, 1), min(x.Jobs, 1)) })
-	slices.SortStableFunc(pool, func(x, y *core.Node) int { return cmp.Compare(min(x.Jobs, 1), min(y.Jobs, 1)) })
+	maintained := map[string]int{}
+	for _, other := range b.spec.Reservations {
+		if other.Maintenance && b.r.Overlaps(&other) {
+			for _, name := range b.nodesOf(other) {
+				maintained[name] = 1
+			}
+		}
+	}
+	slices.SortStableFunc(pool, func(x, y *core.Node) int {
+		return cmp.Or(maintained[x.Name]-maintained[y.Name], cmp.Compare(min(x.Jobs, 1), min(y.Jobs, 1)))
+	})
 	if b.named && len(own) >= int(b.count) {
 		pool = nil
 	}

@@ -113,9 +113,11 @@ func TestStrictModeRefusesCoresAsSlurmDoes(t *testing.T) {
 			refused    bool // in strict mode
 		}{
 			{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
-			{"into", "Users=a Start=now Duration=600 Nodes=n4 CoreCnt=2", true},
-			{"beside", "Users=a Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
+			{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", true},
+			{"beside", "Users=daemon Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
 			{"beside", "Flags+=MAGNETIC", true},
+			{"user", "Users=no-such-user Start=now+1day Duration=60 Nodes=n1", true},
+			{"group", "Groups=no-such-group Start=now+2days Duration=60 Nodes=n1", true},
 		} {
 			next := &booking{inventory: b.inventory, jobs: b.jobs}
 			next.before, _ = b.takeOut(step.name)

@@ -24,7 +24,7 @@ func showJobs(s *session, args []string) error {
 	if err != nil {
 		return slurmcli.Failf(s.Context, "scontrol_print_job error: %s: %v", slurmjob.InvalidID, err)
 	}
-	return slurmjob.LoadError(s.Context, s.connect(func(from *client.Client, cluster string) error {
+	return s.connect(func(from *client.Client, cluster string) error {
 		settings := sync.OnceValues(func() (core.SlurmSettings, error) { return from.SlurmSettings(s.ctx()) })
 		if !slurmcli.WantsDocument(s.Context) {
 			go func() { _, _ = settings() }() // in the same round trip as the jobs
@@ -40,7 +40,7 @@ func showJobs(s *session, args []string) error {
 			return slurmcli.Failf(s.Context, "slurm_load_jobs error: %s", slurmjob.InvalidID)
 		}
 		return err
-	}))
+	})
 }
 
 func writeJobs(

@@ -121,7 +121,7 @@ func (v *inventory) describeReservation(r core.Reservation) shownReservation {
 		list: r.Nodes, flags: slurmfmt.ReservationFlags(&r), nodes: uint32(len(nodes)), cores: cores,
 		users: join(slurmfmt.AccessList(r.Users, r.DenyUsers)), accounts: join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts)),
 	}
-	if r.Replace != "" {
+	if shown.partition = r.Partition; r.Replace != "" {
 		shown.partition = cmp.Or(r.Partition, v.rules.Default().Name)
 	} else if r.Nodes != "" {
 		shown.flags = append(shown.flags, "SPEC_NODES")
@@ -190,22 +190,38 @@ func showLicenses(s *session, args []string) error {
 	})
 }
 
+// license is a license with the amount that the active reservations hold.
+type license struct {
+	client.LimitUsage
+	reserved uint32
+}
+
 // fetchLicenses returns the named licenses, or all.
-func fetchLicenses(ctx context.Context, from *client.Client, names []string) ([]client.LimitUsage, error) {
+func fetchLicenses(ctx context.Context, from *client.Client, names []string) (licenses []license, _ error) {
 	limits, err := from.Limits(ctx, false)
-	return slices.DeleteFunc(limits, func(l client.LimitUsage) bool {
-		return l.Scope != cluster.OfLicense || len(names) > 0 && !slices.Contains(names, l.Name)
-	}), err
+	spec, _, specErr := from.Spec(ctx)
+	var reserved core.Gres
+	for _, r := range spec.Reservations {
+		if (&inventory{now: time.Now()}).active(r) {
+			reserved = reserved.Plus(r.Licenses)
+		}
+	}
+	for _, l := range limits {
+		if l.Scope == cluster.OfLicense && (len(names) == 0 || slices.Contains(names, l.Name)) {
+			licenses = append(licenses, license{l, reserved.Count(l.Name)})
+		}
+	}
+	return licenses, cmp.Or(err, specErr)
 }
 
-func freeLicenses(l client.LimitUsage) uint64 { return l.Most - min(l.Used, l.Most) }
+func freeLicenses(l license) uint64 { return l.Most - min(l.Used, l.Most) }
 
-func licenseRecord(l client.LimitUsage) record {
-	return record{{"LicenseName", l.Name}, {"Total", l.Most, "Used", l.Used, "Free", freeLicenses(l), "Reserved", 0, "Remote", "no"}}
+func licenseRecord(l license) record {
+	return record{{"LicenseName", l.Name}, {"Total", l.Most, "Used", l.Used, "Free", freeLicenses(l), "Reserved", l.reserved, "Remote", "no"}}
 }
 
-func licenseJSON(l client.LimitUsage) slurmfmt.Object {
+func licenseJSON(l license) slurmfmt.Object {
 	return slurmfmt.Object{
-		"LicenseName": l.Name, "Total": l.Most, "Used": l.Used, "Free": freeLicenses(l),
+		"LicenseName": l.Name, "Total": l.Most, "Used": l.Used, "Free": freeLicenses(l), "Reserved": l.reserved,
 	}
 }

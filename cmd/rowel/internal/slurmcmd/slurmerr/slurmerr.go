@@ -108,8 +108,8 @@ var refusals = map[Code][]core.Code{
 	},
 	{2051, "Requested time limit is invalid (missing or exceeds some limit)"}: {"deadline_too_early", "partition_time_limit"},
 	{2052, "Access denied to requested reservation"}:                          {"reservation_denied"},
-	InvalidReservation: {"reservation_ended", "reservation_not_found"},
-	reservationInUse:   {"reservation_in_use"},
+	InvalidReservation: {"reservation_ended", "reservation_not_found", "reservations_of_running_job"},
+	reservationInUse:   {"reservation_in_use", "reservation_access_in_use"},
 	{2066, "Invalid qos specification"}: {
 		"partition_denies_qos", "partition_lacks_qos", "qos_denied_to_account", "qos_denied_to_user", "qos_not_found",
 		"qos_requires_reservation",

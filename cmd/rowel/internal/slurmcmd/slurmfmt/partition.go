@@ -126,6 +126,9 @@ func BillingWeights(b core.Billing) string {
 	if b.Shard > 0 {
 		weights += fmt.Sprintf(",GRES/shard=%g", float64(b.Shard)/1000)
 	}
+	for _, item := range b.Gres.Items() {
+		weights += fmt.Sprintf(",GRES/%s=%g", strings.TrimSuffix(item.Name+":"+item.Type, ":"), float64(item.Count)/1000)
+	}
 	return weights
 }
 

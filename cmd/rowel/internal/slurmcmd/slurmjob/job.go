@@ -286,20 +286,20 @@ func isDefaultFile(name string) bool { return name == "slurm-%j.out" || name == 
 // Input returns the pattern of standard input.
 func (j *Job) Input() string { return cmp.Or(j.Spec.On().Input, os.DevNull) }
 
-// PerGPU formats an amount per GPU as "gres:gpu:4", or returns "" for 0.
+// PerGPU formats an amount per GPU as "gres/gpu:4", or returns "" for 0.
 func PerGPU[N uint32 | uint64](amount N) string {
 	if amount == 0 {
 		return ""
 	}
-	return fmt.Sprintf("gres:gpu:%d", amount)
+	return fmt.Sprintf("gres/gpu:%d", amount)
 }
 
-// GresRequest formats generic resources as "gres:gpu:a100:2,gres:nic:1".
+// GresRequest formats generic resources as "gres/gpu:a100:2,gres/nic:1".
 func GresRequest(gres core.Gres) string {
 	if gres == "" {
 		return ""
 	}
-	return "gres:" + strings.ReplaceAll(string(gres), ",", ",gres:")
+	return "gres/" + strings.ReplaceAll(string(gres), ",", ",gres/")
 }
 
 // Star formats a count of sockets, cores or threads, which is "*" if the job does not specify it.

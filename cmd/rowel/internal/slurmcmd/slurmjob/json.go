@@ -109,14 +109,6 @@ func mailJSON(events string) []string {
 	return names
 }
 
-// tresJSON respells "gres:gpu:2" as data parser v0.0.42 has it: "gres/gpu:2".
-func tresJSON(list string) string {
-	if list == "" {
-		return ""
-	}
-	return strings.ReplaceAll(","+list, ",gres:", ",gres/")[1:]
-}
-
 // files returns a filename pattern as scontrol shows it, and expanded.
 func (j *Job) files(name string) (shown, expanded any) {
 	path := j.File(name, false)
@@ -208,9 +200,9 @@ func (j *Job) appendRequest(r row) row {
 		"contiguous", on.Contiguous, "shared", shared, "licenses", string(on.Licenses),
 		"exclusive", exclusive, "oversubscribe", j.OverSubscribe() == "YES", "segment_size", j.Hint(core.HintSegment),
 		"required_switches", j.Hint(core.HintSwitches), "maximum_switch_wait_time", j.Hint(core.HintSwitchesWait),
-		"tres_per_node", tresJSON(GresRequest(s.Gres)), "tres_per_job", tresJSON(GresRequest(on.GresPerJob)),
-		"tres_per_task", tresJSON(GresRequest(on.GresPerTask)), "cpus_per_tres", tresJSON(PerGPU(on.CPUsPerGPU)),
-		"memory_per_tres", tresJSON(PerGPU(on.MemPerGPU)), "tres_req_str", slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
+		"tres_per_node", GresRequest(s.Gres), "tres_per_job", GresRequest(on.GresPerJob),
+		"tres_per_task", GresRequest(on.GresPerTask), "cpus_per_tres", PerGPU(on.CPUsPerGPU),
+		"memory_per_tres", PerGPU(on.MemPerGPU), "tres_req_str", slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
 	)
 }
 
@@ -256,7 +248,7 @@ func StepsJSON(records []view.Record, cluster string, now time.Time) []object {
 			"partition": r.Job.Spec.Partition, "user": r.Job.Spec.User, "nodes": s.Nodes,
 			"number_cpus": s.CPUs, "number_tasks": s.Tasks, "start_time": slurmfmt.Timestamp(s.StartedAt),
 			"time_limit": slurmfmt.Limit(s.TimeLimit), "run_time": r.Elapsed(now) / time.Second,
-			"tres": object{"allocation": StepTRES(s), "per": object{"step": tresJSON(GresRequest(slurmfmt.StepGres(s)))}},
+			"tres": object{"allocation": StepTRES(s), "per": object{"step": GresRequest(slurmfmt.StepGres(s))}},
 		}
 	}
 	return steps

@@ -3,11 +3,8 @@ package slurmjob
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -79,15 +76,6 @@ const (
 	InvalidID       = "Invalid job id specified"
 	AlreadyFinished = "Job has already finished"
 )
-
-// LoadError precedes an error of an unreachable cluster with Slurm's text, by which tools tell an outage from a job
-// that has ended. It returns err.
-func LoadError(c *cli.Context, err error) error {
-	if err != nil && core.KindOf(err).ExitCode() == core.ExitUnavailable {
-		fmt.Fprintln(c.App.ErrWriter, "slurm_load_jobs error: Unable to contact slurm controller (connect failure)")
-	}
-	return err
-}
 
 // Owners is the value of --user: names or UIDs.
 type Owners []string

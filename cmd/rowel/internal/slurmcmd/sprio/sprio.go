@@ -149,7 +149,7 @@ func factors() []factor {
 // defaultFormat returns a format with a column for each weighted factor.
 func defaultFormat(c *cli.Context, weights cluster.Factors) string {
 	format, norm := "%.15i %9r", c.Bool("norm")
-	if c.Bool("long") {
+	if c.Bool("long") || c.IsSet("user") {
 		format += " %.8u"
 	}
 	format += " %.10Y %.10S"

@@ -15,7 +15,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -187,7 +186,7 @@ func shows[T any](c *cli.Context, layout *columns.Layout[T], fields []columns.Fi
 
 // query connects and calls list. It fetches the cluster's name only if the output or --clusters needs it.
 func query(c *cli.Context, showsCluster bool, list func(from *client.Client, cluster string) error) error {
-	return slurmjob.LoadError(c, slurmcli.Connect(c, showsCluster || slurmcli.WantsDocument(c), list))
+	return slurmcli.Connect(c, showsCluster || slurmcli.WantsDocument(c), list)
 }
 
 func writeTable[T any](c *cli.Context, layout *columns.Layout[T], rows []T, cluster string, now time.Time) error {

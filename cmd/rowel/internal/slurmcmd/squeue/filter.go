@@ -123,7 +123,7 @@ func (f *filter) addLists(c *cli.Context) {
 		"account":     func(j *core.Job) []string { return []string{j.Spec.Account} },
 		"qos":         func(j *core.Job) []string { return []string{j.Spec.QOS} },
 		"name":        func(j *core.Job) []string { return []string{j.Spec.Name} },
-		"reservation": func(j *core.Job) []string { return []string{j.Spec.On().Reservation} },
+		"reservation": func(j *core.Job) []string { return j.Spec.Reservations() },
 		"partition":   func(j *core.Job) []string { return strings.Split((&slurmjob.Job{Job: j}).Partitions(), ",") },
 		"licenses": func(j *core.Job) (names []string) {
 			for _, item := range j.Spec.On().Licenses.Items() {
