@@ -1,7 +1,7 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
 .PHONY: test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
-.PHONY: compat test-mutations test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
+.PHONY: compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
 
 # Each stage can keep two cores busy. Beside compilers, real clusters miss their heartbeats and deadlines.
 test-rest: plugins ## after make test, run the rest of test-all
@@ -68,18 +68,20 @@ test-parallelcluster: plugins ## run the cloud scripts in PARALLELCLUSTER=DIR, t
 SEEDS      ?= 1-300
 RULE_SEEDS ?= 1-147,149-179,181-237,239-300
 
-# None of these packages starts a service that listens on the network.
-INSTALL_SLURM = bash -c '. test/tools.sh && install_debian slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin mariadb-server-core mariadb=mariadb-client-core ip=iproute2'
+WITH_SLURM = bash -c '. test/tools.sh && install_slurm && CI=true "$$@"' -
 
 # Most of a seed's time is spent waiting.
-test-differential: plugins ## install Debian's Slurm and compare its decisions with Rowel's for SEEDS and RULE_SEEDS; requires root
-	$(INSTALL_SLURM)
-	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^Test(Seeds|Administration)$$' ./test/differential -seeds '$(SEEDS)' $(TESTFLAGS)
-	CI=true go test -count=1 -parallel 8 -timeout 0 -run '^TestRuleSeeds$$' ./test/differential -seeds '$(RULE_SEEDS)' $(TESTFLAGS)
+test-differential: plugins ## unpack Slurm 24.11 and compare its decisions with Rowel's for SEEDS and RULE_SEEDS; requires root
+	$(WITH_SLURM) go test -count=1 -parallel 8 -timeout 0 -run '^Test(Seeds|Administration)$$' ./test/differential -seeds '$(SEEDS)' $(TESTFLAGS)
+	$(WITH_SLURM) go test -count=1 -parallel 8 -timeout 0 -run '^TestRuleSeeds$$' ./test/differential -seeds '$(RULE_SEEDS)' $(TESTFLAGS)
 
-test-migration: plugins ## install Debian's Slurm and move running sites from it; requires root
-	$(INSTALL_SLURM)
-	CI=true go test -count=1 -parallel 3 -timeout 30m -run '^TestMove$$' ./test/differential -move $(TESTFLAGS)
+PLANT ?= core/cluster core/state core/api cmd/rowel/internal/importcmd/internal/move/queue
+
+test-planted: plugins ## plant 100 random faults in each package of PLANT, and list those that its tests miss
+	status=0; for package in $(PLANT); do go test -count=1 -timeout 0 -v ./test/planted -run Planted -package $$package $(TESTFLAGS) || status=1; done; exit $$status
+
+test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; requires root
+	$(WITH_SLURM) go test -count=1 -parallel 3 -timeout 30m -run '^TestMove$$' ./test/differential -move '*' $(TESTFLAGS)
 
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)

@@ -56,6 +56,29 @@ install_qemu() {
 	PATH=$prefix/bin:$PATH
 }
 
+# install_slurm unpacks Slurm 24.11 from Debian 13, with the libraries that it needs, and exports the directory. Tests lay
+# that over /usr in their own mount namespaces. None of the installed packages starts a service on the network.
+install_slurm() {
+	install_debian munged=munge mariadbd=mariadb-server-core mariadb=mariadb-client-core ip=iproute2
+	export ROWEL_TEST_SLURM=$tools/slurm-24.11
+	[[ ! -e $ROWEL_TEST_SLURM/unpacked ]] || return 0
+	local work=$ROWEL_TEST_SLURM/apt mirror package
+	mkdir -p "$work"/{lists,archives}/partial && touch "$work/status"
+	apt-get update -q
+	# shellcheck disable=SC2016 # apt's own variable
+	mirror=$(apt-get indextargets --format '$(REPO_URI)' | grep -v security | sort -u | sed -n 1p)
+	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >"$work/sources.list"
+	local apt=(apt-get -qq -o Dir::Etc::sourcelist="$work/sources.list" -o Dir::Etc::sourceparts=- -o Dir::Cache="$work"
+		-o Dir::State::lists="$work/lists" -o Dir::State::status="$work/status" -o APT::Sandbox::User=root)
+	"${apt[@]}" update
+	"${apt[@]}" install -d -y --no-install-recommends slurmctld slurmd slurmdbd slurm-client slurm-wlm-mysql-plugin
+	for package in "$work"/archives/{slurm,zlib,lib{c6_,mariadb,readline,tinfo,ssl3,munge,lz4,hwloc,numa,zstd,pam0g,audit1,cap,udev,dbus,systemd0}}*.deb; do
+		dpkg -x "$package" "$ROWEL_TEST_SLURM"
+	done
+	for package in "$ROWEL_TEST_SLURM"/usr/sbin/*-wlm; do ln -sf "${package##*/}" "${package%-wlm}"; done # Debian's alternatives
+	rm -r "$work" && touch "$ROWEL_TEST_SLURM/unpacked"
+}
+
 # install_basic_tools installs what `make test-all` uses of the ecosystem.
 install_basic_tools() {
 	# gcc alone has no C headers when recommended packages are left out.

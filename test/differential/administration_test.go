@@ -16,20 +16,20 @@ import (
 // with -seeds the test confirms that, and with -record it writes them.
 func TestAdministration(t *testing.T) {
 	testenv.Slow(t)
-	for _, name := range []string{"accounts", "limits", "minutes", "scontrol", "shards"} {
+	for _, name := range []string{"accounts", "limits", "minutes", "reservations", "scontrol", "shards", "steps"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			path, err := filepath.Abs("testdata/admin/" + name + ".txt")
 			must(t, err)
 			if *seeds != "" {
-				administer(t, "slurm", path, "TMPDIR=/run")
+				administer(t, "slurm", path, slurmRoot(t))
 			}
 			administer(t, "rowel", path, "ROWEL="+testenv.Binary(t))
 		})
 	}
 }
 
-// TestGPUUsage follows the figures of a stand-in for nvidia-smi through a cluster. Slurm 22.05 does not measure GPUs, so
+// TestGPUUsage follows the figures of a stand-in for nvidia-smi through a cluster. Slurm measures only real GPUs, so
 // this transcript is not its recording.
 func TestGPUUsage(t *testing.T) {
 	testenv.Slow(t)

@@ -24,21 +24,29 @@ type recording struct {
 	Slurm         transcript
 }
 
+// slurmRoot returns the variable that tells testdata/slurm.sh where Slurm is unpacked.
+func slurmRoot(t *testing.T) string {
+	t.Helper()
+	root := os.Getenv("ROWEL_TEST_SLURM")
+	if root == "" {
+		testenv.Missing(t, "Slurm 24.11 in ROWEL_TEST_SLURM (install_slurm in test/tools.sh)")
+	}
+	return "ROWEL_TEST_SLURM=" + root
+}
+
 // onSlurm plays a scenario on Slurm, or returns the result of an earlier run.
 func onSlurm(t *testing.T, s *scenario) *recording {
 	t.Helper()
 	cache, err := testenv.CacheDir()
 	must(t, err)
-	version, err := exec.Command(testenv.Program(t, "slurmctld", "slurmctld"), "-V").Output()
-	must(t, err)
-	key := sha256.Sum256(fmt.Append(version, s, playerVersion, readFile(t, "testdata/common.sh"), readFile(t, "testdata/slurm.sh")))
+	key := sha256.Sum256(fmt.Append(nil, slurmRoot(t), s, playerVersion, readFile(t, "testdata/common.sh"), readFile(t, "testdata/slurm.sh")))
 	path, r := filepath.Join(cache, fmt.Sprintf("slurm-%x.json", key)), &recording{Scenario: s}
 	if readJSON(path, r) == nil {
 		return r
 	}
 	dir := prepare(t, s)
 	defer os.RemoveAll(dir)
-	r.Slurm = runCluster(t, dir, "slurm", s, "TMPDIR=/run") // MariaDB removes the temporary tables of other servers
+	r.Slurm = runCluster(t, dir, "slurm", s, slurmRoot(t))
 	r.Accounts, r.QOS = readFile(t, dir+"/accounts.cfg"), readFile(t, dir+"/qos.txt")
 	r.Accounts = regexp.MustCompile(`(?m)^#.*\n`).ReplaceAllString(r.Accounts, "")
 	writeJSON(t, path, r)

@@ -86,9 +86,13 @@ func (g *generator) heterogeneous(verb string) step {
 		if g.gpus[n] > 0 {
 			words = append(words, g.maybe(25, "--gres=gpu:1")...)
 		}
+		licensed := 0
+		if len(s.Words) == 0 { // Slurm refuses licenses in the other components
+			licensed = 12
+		}
 		s.Words = slices.Concat(s.Words, []string{separator}, words, g.maybe(max(always, 50), memory+"700", memory+"1000"),
 			g.maybe(max(always, 50), "--time=60", "--time=80"), g.maybe(max(always, 15), "--qos=normal", "--qos=normal", "--qos=fast"),
-			g.maybe(20, "--partition=high"), g.maybe(12, "--licenses=lic:1"), g.maybe(8, "--exclusive"))
+			g.maybe(20, "--partition=high"), g.maybe(licensed, "--licenses=lic:1"), g.maybe(8, "--exclusive"))
 		always = 0
 	}
 	s.Words = s.Words[1:]

@@ -52,7 +52,7 @@ func TestRecordedSeeds(t *testing.T) {
 
 func TestSeeds(t *testing.T) {
 	if *seeds == "" {
-		return // "make test-differential" sets them
+		testenv.Optional(t, "-seeds: run make test-differential")
 	}
 	set, err := core.ParseArray(*seeds)
 	must(t, err)
@@ -75,7 +75,7 @@ func TestSeeds(t *testing.T) {
 // TestRuleSeeds plays all the seeds of each site that has one of -seeds. It judges and records only those of -seeds.
 func TestRuleSeeds(t *testing.T) {
 	if *seeds == "" {
-		return
+		testenv.Optional(t, "-seeds: run make test-differential")
 	}
 	set, err := core.ParseArray(*seeds)
 	must(t, err)

@@ -11,15 +11,15 @@ import (
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
-var move = flag.Bool("move", false, "move sites from a real Slurm")
+var move = flag.String("move", "queue", "move the sites of this `pattern` from a real Slurm")
 
 // TestMove runs each testdata/move/NAME.sh beside a running Slurm, whose site is NAME.conf or else site.conf.
 func TestMove(t *testing.T) {
-	if !*move {
-		return // "make test-migration" sets it
+	testenv.Slow(t)
+	scripts, err := filepath.Glob("testdata/move/" + *move + ".sh")
+	if len(scripts) == 0 {
+		t.Fatal("no script:", err)
 	}
-	scripts, err := filepath.Glob("testdata/move/*.sh")
-	must(t, err)
 	for _, script := range scripts {
 		name := strings.TrimSuffix(script, ".sh")
 		t.Run(filepath.Base(name), func(t *testing.T) {
@@ -33,7 +33,7 @@ func TestMove(t *testing.T) {
 			dir := prepare(t, s)
 			defer os.RemoveAll(dir)
 			testguest.LinkCodeCache(t, dir+"/ctl/cache")
-			runScript(t, dir, "slurm", s, "TMPDIR=/run", "PLAYER="+player, "ROWEL="+testenv.Binary(t))
+			runScript(t, dir, "slurm", s, slurmRoot(t), "PLAYER="+player, "ROWEL="+testenv.Binary(t))
 		})
 	}
 }

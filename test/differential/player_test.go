@@ -343,8 +343,15 @@ func (p *player) finalStates() (states map[string]string, err error) {
 		return nil, nil
 	}
 	var out string
+	ids := wholeJobs(p.all)
+	for _, id := range p.all {
+		var leader, offset int
+		if n, _ := fmt.Sscanf(id, "%d+%d", &leader, &offset); n == 2 && p.slurm { // it stores those that never started as plain jobs
+			ids = append(ids, fmt.Sprint(leader+offset))
+		}
+	}
 	err = await("the accounting records", func() bool {
-		out, _ = run("root", "sacct", "-anPX", "-j", strings.Join(wholeJobs(p.all), ","), "-o", "JobName,State")
+		out, _ = run("root", "sacct", "-anPX", "-j", strings.Join(ids, ","), "-o", "JobName,State")
 		states = map[string]string{}
 		for line := range strings.Lines(out) {
 			name, state, _ := strings.Cut(strings.Fields(line)[0], "|")

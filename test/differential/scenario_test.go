@@ -163,10 +163,14 @@ func (g *generator) submission(verb string, size []string) step {
 	if g.sets("OverSubscribe=YES") {
 		size = append(size, g.maybe(70, "--oversubscribe")...)
 	}
-	return step{verb, fmt.Sprint("j", g.jobs), g.one("ann", "bob", "cy"), slices.Concat(size,
+	s := step{verb, fmt.Sprint("j", g.jobs), g.one("ann", "bob", "cy"), slices.Concat(size,
 		g.maybe(45, "--mem=3000", "--mem=10000", "--mem-per-cpu=700", "--mem-per-cpu=3000", "--mem=1000", "--mem=0"),
 		g.maybe(70, "--time=60", "--time=60", "--time=60", "--time=120"), g.maybe(30, "--partition=high"),
 		g.maybe(25, "--qos=fast"), g.maybe(12, "--licenses=lic:1", "--licenses=lic:2"), g.maybe(8, "--exclusive"))}
+	if slices.Contains(s.Words, "--exclusive") { // Slurm refuses the pair
+		s.Words = slices.DeleteFunc(s.Words, func(word string) bool { return word == "--oversubscribe" })
+	}
+	return s
 }
 
 func (g *generator) pinned() []string {

@@ -28,6 +28,14 @@ func Missing(t testing.TB, format string, args ...any) {
 	}
 }
 
+// Optional skips a test that belongs to a longer suite, also in CI. The reason completes the sentence "requires ...".
+func Optional(t testing.TB, reason string) {
+	t.Helper()
+	Slow(t)
+	logSkip(t, "requires "+reason)
+	t.Skip("requires " + reason)
+}
+
 // logSkip appends "REASON<tab>PACKAGE TEST" to the file that ROWEL_SKIP_LOG names, for test/list-skips.sh.
 func logSkip(t testing.TB, reason string) {
 	oneLine := strings.Join(strings.Fields(reason), " ")

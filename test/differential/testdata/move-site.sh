@@ -39,7 +39,7 @@ spend cy -A chemistry -q heavy -n 1
 wait "$first" "$second"
 refresh
 
-book cores Nodes='n[2-3]' CoreCnt=1,2 Users=ann StartTime=now
+book cores Nodes='n[2-3]' CoreCnt=3 Users=ann StartTime=now
 book licenses Licenses=matlab:2 Flags=ANY_NODES Groups=bob StartTime=now+1day
 book course Nodes=n2 Flags=WEEKDAY,MAGNETIC Accounts=science Users=-bob StartTime=now+2day
 book counted NodeCnt=1 Flags=OVERLAP Users=cy StartTime=now+3day

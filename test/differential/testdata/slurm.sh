@@ -2,12 +2,15 @@
 # Starts Slurm with slurmdbd for the site in the current directory, and plays its scenario.
 # shellcheck source=test/differential/testdata/common.sh
 . "$TESTDATA/common.sh"
+mount -t overlay overlay -o "lowerdir=$ROWEL_TEST_SLURM/usr:/usr" /usr
+mount --bind "$ROWEL_TEST_SLURM"/usr/lib/*/slurm-wlm /usr/lib/*/slurm-wlm # without the plugins of an installed version
 export SLURM_CONF=$PWD/slurm.conf
 
 mkdir /run/munge /run/state /run/db
 (umask 077 && head -c 128 /dev/urandom >/run/key)
 munged --force --key-file=/run/key --log-file="$PWD/munge.log" --seed-file=/run/seed
-database=(mariadbd --no-defaults --user=root --datadir=/run/db --socket=/run/db.sock --skip-grant-tables
+# In a shared --tmpdir, MariaDB would remove the temporary tables of other servers.
+database=(mariadbd --no-defaults --tmpdir=/run --user=root --datadir=/run/db --socket=/run/db.sock --skip-grant-tables
 	--bind-address=127.0.0.1 --innodb-buffer-pool-size=16M --innodb-log-file-size=8M --innodb-use-native-aio=0)
 printf '%s\n' 'create database mysql;' 'use mysql;' | cat - /usr/share/mysql/mysql_system_tables.sql |
 	"${database[@]}" --bootstrap >bootstrap.log 2>&1

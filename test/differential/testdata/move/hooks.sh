@@ -59,8 +59,9 @@ grep -q rowel /run/help-jobcomp
 
 # Values that differ between any two runs or by design, and variables of Slurm's own daemons and of srun.
 varying='.*(_TIME|_PID|_PORT|_HOST|_IPADDR|_CPU_BIND.*|_DISTRIBUTION|_LICENSES|_RSS|_PRIO_PROCESS)|PATH|PWD|TMPDIR|_|SHLVL'
-varying+='|SUBMIT|START|END|ELIGIBLE|(SLURM_)?JOB_?NAME|DB_FLAGS'
-private='(SLURMD|SRUN)_DEBUG|SLURM_(WORKING_CLUSTER|NODE_ALIASES|STEP_LAUNCHER_PORT|.*_PACK_GROUP_0)'
+varying+='|SUBMIT|START|END|ELIGIBLE|(SLURM_)?JOB_?NAME|DB_FLAGS|SLURM_JOB_GID' # a task's hook gets the GID 0 from Slurm
+private='(SLURMD|SRUN)_DEBUG|SLURM_(WORKING_CLUSTER|NODE_ALIASES|STEP_LAUNCHER_PORT|.*_PACK_GROUP_0|OOM_KILL_STEP)'
+private+='|.*(HYDRA_.*|_plm_slurm_args)' # they make mpirun pass --external-launcher; Rowel recognizes its daemons
 sed -i /^SLURM_TASK_PID=/d slurm.seen/prolog_task-batch # see docs/nodes.md
 status=0
 for file in slurm.seen/*; do
