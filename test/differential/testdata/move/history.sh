@@ -45,7 +45,7 @@ import >first.log
 prints 'Changes made: 0, not imported: 0' import
 
 # Slurm's waiting time of a job that never started keeps growing, and Rowel prints a newline in a text as "?".
-fields=$(slurm sacct -e | xargs -n1 | grep -vxE 'Reserved|ResvCPU.*|JobName|Comment|SubmitLine' | paste -sd,)
+fields=$(slurm sacct -e | xargs -n1 | grep -vxE 'Reserved|ResvCPU.*|JobName|Comment|SubmitLine|NCPUS|Planned.*' | paste -sd,)
 compare() {
 	same sacct -aP -S 2020-01-01 -o "$fields"
 	same sacct -aPD -S 2020-01-01 --noconvert -o "$fields"
@@ -54,15 +54,19 @@ compare() {
 }
 compare
 same sacct -P -j 2,3,4 -o jobname,comment,submitline
+# For a job that never started, Slurm has no CPUs, and an overflow as its planned time.
+same sacct -aP -S 2020-01-01 -E now -s CD,F -o jobid,ncpus,planned,plannedcpu,plannedcpuraw
 [[ $(sacct --json -j 1) == *'"x=1|\ny"'* ]]
 day() { date -d "@$((past + $1))" +%FT%T; }
 same sacct -a -S "$(day 86400)" -E "$(day 172800)"
 same sacct -aX -S 2020-01-01 -E now -s F,RQ,CA -o jobid,state%20,elapsed
 same sacct -aX -S now-1day -A lab -N n2 -o jobid,nodelist
 same sacct -j 1.1,3_2.batch -S now-1day -o jobid,maxrss,state
-same sacct -B -j 1,2,3 -S now-1day
-same sacct --env-vars -j 2 -S now-1day
-same sacct -B -j 1 -S "$(day 0)" -E "$(day 86400)"
+joined() { "$@" | tr -d '\n'; } # Rowel ends each text with a newline, as Slurm did before 24.11
+texts() { diff <(joined slurm sacct "$@") <(joined sacct "$@") >&2; }
+texts -B -j 1,2,3 -S now-1day
+texts --env-vars -j 2 -S now-1day
+texts -B -j 1 -S "$(day 0)" -E "$(day 86400)"
 [[ $(as ann sacct -B -j 1) == *"srun -n1 false"* && $(as cy sacct -B -j 1) != *srun* ]]
 
 sql "update site_event_table set time_start = $past - 3600 where node_name = '' order by time_start limit 1"

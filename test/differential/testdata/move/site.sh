@@ -28,7 +28,7 @@ same sinfo -h -p extra -o '%l %s'
 same sinfo -h -p main -n n3 -o '%l %w'
 same sacctmgr -nP show qos heavy format=Description,GrpTRESMins,MaxJobsAccruePU
 same sacctmgr -nP show account music format=Description
-figures() { "$@" -anP -o Account,User,RawUsage,NormUsage,EffectvUsage,FairShare,GrpTRESRaw%200 | tr -d ' ' | grep -v '^root||' | sort | tr '|,=' '   '; }
+figures() { "$@" -anP -o Account,User,RawUsage,NormUsage,EffectvUsage,FairShare,GrpTRESRaw%200 | tr -d ' ' | grep -v '^root||' | sed -E 's/[a-z/]+=0(,|$)//g' | sort | tr '|,=' '   '; }
 diff -u <(slurm sshare -anP -o Account,User | tr -d ' ' | sort) <(sshare -anP -o Account,User | tr -d ' ' | sort)
 paste <(figures slurm sshare) <(figures sshare) | awk -F'\t' '{ # equal but for the decay since the import
 	n = split($1, a, " "); split($2, b, " ")

@@ -33,7 +33,7 @@ busy=$(submit ann -A optics -n 2)
 idle=$(submit cy -A guests)
 submit bob -A plasma --array=1-2 >/dev/null
 submit bob -A film -d "afterok:$busy" >/dev/null
-factors() { "$@" -h -j "$busy,$idle" -o '%i %S %F' | xargs; }
+factors() { for job in "$busy" "$idle"; do "$@" -h -j "$job" -o '%i %S %F'; done | xargs; } # Slurm 24.11 refuses a list
 rowel import slurm --verify
 
 rowel export >faithful.hcl
