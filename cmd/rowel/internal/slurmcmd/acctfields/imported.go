@@ -56,7 +56,7 @@ func (o *Options) imported(r view.Record, name string) (string, bool) {
 		if amount {
 			value = o.convert(value, inBytes, 1024)
 		}
-		return value, found
+		return strings.TrimPrefix(value, "(null)"), found // an unknown node
 	}
 	value, found := columns.Get(name)
 	switch {

@@ -138,9 +138,9 @@ func TestJobCanRunInOneSystemWhicheverCommandSlurmRefuses(t *testing.T) {
 		s.submit(2, asIs)
 		s.refuses = func(line string) bool {
 			if count++; count == refused {
-				command = line
+				command, _, _ = strings.Cut(line, " AdminComment=")
 			}
-			return count == refused
+			return command != "" && strings.HasPrefix(line, command) // from now on, also with another comment
 		}
 		err := s.pass((*pass).moveQueue)
 		reached = count >= refused
