@@ -13,7 +13,7 @@ func TestPrioritiesAreShownByFactor(t *testing.T) {
 			"12_[4-7%2] bob  main       1053826 1048576 250      5000    0         0   0    0\n",
 		"sprio": "          JOBID PARTITION   PRIORITY       SITE        AGE  FAIRSHARE\n" +
 			"     12_[4-7%2] main         1053826    1048576        250       5000\n",
-		"sprio -n -h -u bob": "     12_[4-7%2] main         1053826    1048576  0.2500000  0.5000000\n",
+		"sprio -n -h -u bob": "     12_[4-7%2] main           bob    1053826    1048576  0.2500000  0.5000000\n",
 		"sprio -w": "          JOBID PARTITION   PRIORITY       SITE        AGE  FAIRSHARE\n" +
 			"        Weights                         1048576       1000      10000\n",
 		"sprio -h -o %i|%Y|%N": "12_[4-7%2]|1053826|0\n",

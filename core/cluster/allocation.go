@@ -48,11 +48,15 @@ func (l *Limit) dependsOnNodes(job *core.JobSpec) bool {
 	case MemoryMiB:
 		return on.NodeMemory || on.Layout.WholeCores && job.MemPerCPU > 0
 	case Billing:
-		return on.Layout.HoldsCores() || on.NodeMemory && l.tariff.price.GiB > 0
+		return on.Layout.HoldsCores() || on.NodeMemory && l.tariff.price.GiB > 0 || l.tariff.price.Gres != "" && hasGres(job)
 	case Licenses:
 		return false
 	}
-	return l.item.Type != "" && (job.Gres != "" || job.On().GresPerTask != "" || job.On().GresPerJob != "")
+	return l.item.Type != "" && hasGres(job)
+}
+
+func hasGres(job *core.JobSpec) bool {
+	return job.Gres != "" || job.On().GresPerTask != "" || job.On().GresPerJob != ""
 }
 
 // WithinLimits drops the largest nodes until any count of the rest keep a job within the class's limits, or
@@ -164,7 +168,7 @@ func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
 // nodes that could hold it, in each of its partitions. Every other check is left to Class.Admit.
 func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) error {
 	on := job.On()
-	plain := !job.StartsAlone() && job.Gres == "" && on.GresPerTask == "" && on.GresPerJob == "" && !on.Layout.HoldsCores()
+	plain := !job.StartsAlone() && !hasGres(&job) && !on.Layout.HoldsCores()
 	if plain && on.Partitions == "" || job.Validate() != nil {
 		return nil
 	}

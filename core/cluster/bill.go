@@ -78,12 +78,7 @@ func (t *tariff) size(d *Demand, milliGPUs uint64) uint64 {
 	}
 	gres, dearest := gpus+shards, max(gpus, shards)
 	for _, weight := range t.price.Gres.Items() {
-		var cost uint64
-		for _, held := range d.Gres.Items() {
-			if held.Name == weight.Name && cmp.Or(weight.Type, held.Type) == held.Type {
-				cost += uint64(held.Count) * uint64(weight.Count)
-			}
-		}
+		cost := countOf(d.Gres, weight) * uint64(weight.Count)
 		gres, dearest = gres+cost, max(dearest, cost)
 	}
 	switch t.mode {

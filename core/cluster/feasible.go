@@ -165,17 +165,17 @@ func (r *Rules) shortfall(job *core.JobSpec, members []*core.Node) core.Message 
 	need := job.PerNode(min(job.MostNodes(), uint32(len(allowed))))
 	var cpus uint32
 	var memory uint64
-	hasGres := false
+	offersGres := false
 	for _, node := range allowed {
 		cpus, memory = max(cpus, node.Capacity.CPUs), max(memory, node.Capacity.MemoryMiB)
-		hasGres = hasGres || core.Resources{Gres: need.Gres}.FitsIn(node.Capacity)
+		offersGres = offersGres || core.Resources{Gres: need.Gres}.FitsIn(node.Capacity)
 	}
 	switch most := r.partitions[in].MaxCPUsPerNode; {
 	case most > 0 && most < cpus && (need.CPUs > most || job.Exclusive):
 		return core.NewMessage("infeasible_partition_cpus", in, most)
-	case !hasGres && need.Gres.Count(core.GresShard) > 0:
+	case !offersGres && need.Gres.Count(core.GresShard) > 0:
 		return core.NewMessage("infeasible_shards", in, need.Gres)
-	case !hasGres:
+	case !offersGres:
 		return core.NewMessage("infeasible_gres", in, need.Gres)
 	case need.CPUs > cpus:
 		return core.NewMessage("infeasible_cpus", need.CPUs, in, cpus)

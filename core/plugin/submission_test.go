@@ -68,7 +68,8 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 				continue
 			case "Layout":
 				fillValue(values[part].FieldByIndex(field.Index))
-				want.Spec.Terms.Layout.WholeCores = false // likewise
+				want.Spec.Terms.Layout.WholeCores = false       // likewise
+				want.Spec.Terms.Layout.IdleThreadMemory = false // rules see the memory per CPU itself
 			case "Partition":
 				want.Spec.Partition = "other"
 			default:

@@ -23,7 +23,7 @@ func StrictFailure(words []string, f *command.Failure) {
 		return
 	}
 	if f.Code == core.ExitUnavailable {
-		f.Text += outageText(words, f.Err)
+		f.Text = outageText(words, f.Err) + f.Text // batchspawner looks only at the start
 		return
 	}
 	code, text := strictExitCode(words[0], f), strictText(words, f)

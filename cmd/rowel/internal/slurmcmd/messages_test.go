@@ -33,7 +33,7 @@ func TestRefusalsHaveSlurmsNames(t *testing.T) {
 	}
 }
 
-func TestOutagesEndWithSlurmsLine(t *testing.T) {
+func TestOutagesBeginWithSlurmsLine(t *testing.T) {
 	refused, late := errors.New("connection refused"), fmt.Errorf("call: %w", context.DeadlineExceeded)
 	for _, c := range []struct {
 		line string

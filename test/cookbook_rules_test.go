@@ -1,4 +1,4 @@
-package rule
+package test
 
 import (
 	"os"
@@ -10,7 +10,7 @@ import (
 )
 
 func TestCookbookRules(t *testing.T) {
-	tests, _ := filepath.Glob("*_test.lua")
+	tests, _ := filepath.Glob("../examples/cookbook/rule/*_test.lua")
 	if len(tests) == 0 {
 		t.Fatal("no rule has a test")
 	}
