@@ -74,7 +74,7 @@ var stepCases = []stepCase{
 		"output error open-mode",
 		`srun -n3 -o 'o%s-%t' -e e%N sh -c 'echo o$SLURM_PROCID; echo e >&2'; cat o0-2 en3; srun -n3 -o all.txt echo a
 		srun -n1 -o all.txt --open-mode=append echo b; cat all.txt; srun -n1 -o all.txt echo c; cat all.txt
-		srun -o none echo hidden; srun -o 4 printenv SLURM_PROCID; srun -l -n3 -o l%t echo x; cat l2; srun -o no/%t true || echo failed`,
+		srun -o none echo hidden; srun -o 4 printenv SLURM_PROCID; srun -l -n3 -o l%t echo x; cat l2; srun -o all.txt/%t true || echo failed`,
 		"o2 e a a a b c 4 2: x failed",
 	},
 	{

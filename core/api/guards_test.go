@@ -92,9 +92,9 @@ func TestUsagePlotsAreAsPrivateAsTheirJob(t *testing.T) {
 	for others, want := range map[string]core.Code{"": "", core.OthersHidden: "job_private"} {
 		r, id := populated(t, others)
 		r.server.config.Steps = &StepConfig{Managers: plotter{}}
-		stranger := sight{rules: r.store.View().Rules()}
-		stranger.User, stranger.UID, stranger.Role = "eve", 7003, core.RoleUser
-		series, _, err := stepService{server: r.server}.usageSeries(t.Context(), id, stranger)
+		other := sight{rules: r.store.View().Rules()}
+		other.User, other.UID, other.Role = "eve", 7003, core.RoleUser
+		series, _, err := stepService{server: r.server}.usageSeries(t.Context(), id, other)
 		if core.CodeOf(err) != want || (len(series) > 0) != (want == "") {
 			t.Errorf("others_jobs = %q: %d series, %v", others, len(series), err)
 		}

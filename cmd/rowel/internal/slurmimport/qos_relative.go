@@ -51,7 +51,8 @@ func (im *importer) totals(p core.Partition) map[string]uint64 {
 		totals[limitCPUs] += uint64(n.cpus)
 		totals[limitMemory] += n.memory
 		for _, item := range n.gres.Items() {
-			if totals["gres/"+item.Name] += uint64(item.Count); item.Type != "" {
+			totals["gres/"+item.Name] += uint64(item.Count)
+			if item.Type != "" {
 				totals["gres/"+item.Name+":"+item.Type] += uint64(item.Count)
 			}
 		}

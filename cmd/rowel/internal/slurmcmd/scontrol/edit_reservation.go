@@ -306,7 +306,8 @@ func (b *booking) chooseReplacement() error {
 	case b.before.Name == "" && counted && !b.released && r.Nodes != core.AllNodes:
 		r.Replace = core.ReplaceDown
 	}
-	if r.Select = cmp.Or(b.features, r.Select); r.Replace == "" {
+	r.Select = cmp.Or(b.features, r.Select)
+	if r.Replace == "" {
 		r.Select = ""
 	}
 	if !b.released {

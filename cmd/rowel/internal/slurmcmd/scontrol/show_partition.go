@@ -121,7 +121,8 @@ func (v *inventory) describeReservation(r core.Reservation) shownReservation {
 		list: r.Nodes, flags: slurmfmt.ReservationFlags(&r), nodes: uint32(len(nodes)), cores: cores,
 		users: join(slurmfmt.AccessList(r.Users, r.DenyUsers)), accounts: join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts)),
 	}
-	if shown.partition = r.Partition; r.Replace != "" {
+	shown.partition = r.Partition
+	if r.Replace != "" {
 		shown.partition = cmp.Or(r.Partition, v.rules.Default().Name)
 	} else if r.Nodes != "" {
 		shown.flags = append(shown.flags, "SPEC_NODES")

@@ -171,7 +171,8 @@ func (c *Converted) readFlags(record slurmlive.Record) {
 	if !static && len(c.Parts) == 0 {
 		c.Replace = cmp.Or(c.Replace, core.ReplaceDown)
 	}
-	if c.Partition = record.Get("PartitionName"); c.Replace != "" {
+	c.Partition = record.Get("PartitionName")
+	if c.Replace != "" {
 		c.Select = record.Get("Features")
 	}
 }
