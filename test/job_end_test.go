@@ -1,8 +1,11 @@
 package test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -60,6 +63,13 @@ func freeze(t *testing.T, agent *process) (thaw func()) {
 	}
 	thaw = func() { _ = syscall.Kill(pid, syscall.SIGCONT) } // it may have exited
 	t.Cleanup(thaw)
+	eventually(t, hangTimeout, "all threads of the agent stop", func() bool { // they run on until one takes the signal
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", pid))
+		return !slices.ContainsFunc(threads, func(path string) bool {
+			status, _ := os.ReadFile(path) // a thread that has exited is not listed next time
+			return !strings.Contains(string(status), "State:\tT")
+		})
+	})
 	return thaw
 }
 
@@ -104,7 +114,7 @@ func TestLateResultReachesAllComponents(t *testing.T) {
 			first := c.addAgent("n1", 1)
 			c.addAgent("n2", 1)
 			c.rowel("sbatch", option, "-o/dev/null", "-wn1", ":", "-wn2", writeFile(t, c.dir, "job.sh", "#!/bin/sh\ntouch up\n"+awaitFile("go"), 0o755))
-			c.rowel("sbatch", "-o/dev/null", "-dafterok:2", "--wrap", "true")
+			c.rowel("sbatch", "-o/dev/null", "-dafterok:2", "-wn2", "--wrap", "true")
 			c.waitForFile("up")
 			thaw := freeze(t, first)
 			writeFile(t, c.dir, "go", "", 0o644)
