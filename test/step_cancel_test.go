@@ -69,3 +69,19 @@ func TestExitCodeOfACancelledJobWhoseTasksSucceed(t *testing.T) {
 		}
 	}
 }
+
+// The node may accept the exit code before it hears of the cancellation.
+func TestAllocationThatIsCancelledAsItsCommandSucceeds(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 1, "")
+	for job := 1; job <= 20; job++ {
+		salloc := exec.CommandContext(t.Context(), rowel, "salloc", "sh", "-c", fmt.Sprint(`trap "" HUP; `, rowel, " cancel ", job))
+		salloc.Dir, salloc.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+		out, _ := salloc.CombinedOutput() // the exit code is checked
+		if code := salloc.ProcessState.ExitCode(); code != 1 || !strings.Contains(string(out), "ended as CANCELLED") {
+			t.Fatalf("salloc of job %d exited with %d\n%s", job, code, out)
+		}
+	}
+}

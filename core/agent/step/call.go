@@ -124,6 +124,17 @@ func (c *Call) state() (*managerLink, *run) {
 	return c.manager, c.running
 }
 
+// Cancelled reports whether the step was ended early, such as with its job.
+func (c *Call) Cancelled() bool {
+	_, r := c.state()
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.cancelled
+}
+
 // connect makes sure that the call has a way to other nodes.
 func (c *Call) connect(ctx context.Context) (err error) {
 	if c.Way == nil && c.options().Connect != nil {

@@ -70,15 +70,16 @@ func alloc(c *cli.Context, now time.Time) error {
 	case len(argv) == 0:
 		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
 	}
-	return withAllocation(c, requests, "interactive", func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
+	return withAllocation(c, requests, "interactive", func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, bool, error) {
 		announce(c, r, job)
 		for _, variable := range submission.Payload.Environment {
 			if rest, found := strings.CutPrefix(variable, "SLURM_SUBMIT_"); found {
 				variables = append(variables, variable, "ROWEL_SUBMIT_"+rest)
 			}
 		}
-		return runLocal(ctx, c, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), requests.JobVariables(), variables),
+		code, err := runLocal(ctx, c, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), requests.JobVariables(), variables),
 			cmp.Or(r.Alloc.KillSignal, unix.SIGHUP))
+		return code, false, err
 	})
 }
 

@@ -27,6 +27,7 @@ type allocation struct {
 	localNode string           // node of this process; empty outside the job's nodes
 	spool     string           // spool directory of the local agent
 	foreign   bool             // this process's own environment does not describe the job
+	cancelled bool             // its last step was ended early
 
 	components [][]string // of a heterogeneous job: the nodes of each
 	named      *uint32    // the component that the user has named instead of the whole job

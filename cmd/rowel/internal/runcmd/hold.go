@@ -26,8 +26,9 @@ import (
 var errJobFinished = errors.New("the job has finished")
 
 // withAllocation submits a job that only holds nodes, calls use once it runs, and ends the job with the exit code of
-// use. submission and job are the first component, and variables are the job's environment variables.
-func withAllocation(c *cli.Context, requests batch.Components, name string, use func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error)) error {
+// use. submission and job are the first component, and variables are the job's environment variables. Unless use knows
+// that its command was undisturbed, the job's recorded end decides whether it was terminated.
+func withAllocation(c *cli.Context, requests batch.Components, name string, use func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (code int, undisturbed bool, err error)) error {
 	components, err := holdSubmission(c, requests, name)
 	if err != nil {
 		return err
@@ -58,7 +59,7 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		if err != nil {
 			return errors.Join(err, cancelJob(client, job.ID))
 		}
-		code, err := use(ctx, submission, job, append(amended, variables...))
+		code, undisturbed, err := use(ctx, submission, job, append(amended, variables...))
 		if context.Cause(ctx) == errJobFinished {
 			return command.ExitWith(p.terminatedCode(code, err))
 		}
@@ -68,7 +69,7 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		if err != nil { // such as a step that could not start
 			jobCode = max(code, core.ExitFailure)
 		}
-		if !release(ctx, hold, jobCode, exited) && context.Cause(ctx) != errJobFinished {
+		if !release(ctx, hold, jobCode, undisturbed, exited) && context.Cause(ctx) != errJobFinished {
 			err = errors.Join(err, cancelJob(client, job.ID))
 		}
 		if context.Cause(ctx) == errJobFinished {
@@ -78,11 +79,18 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 	})
 }
 
-// release ends a job with an exit code, and reports whether its first node has heard of that. The node of a job that is
-// being terminated no longer answers, so it also returns when ctx is done.
-func release(ctx context.Context, hold *step.Hold, code int, exited <-chan struct{}) bool {
+// release ends a job with an exit code, and reports whether its first node has heard of that. Unless in a hurry, it also
+// waits for the job's end: a node may accept the code just before it is told of a termination. ctx ends with such a job.
+func release(ctx context.Context, hold *step.Hold, code int, hurry bool, exited <-chan struct{}) bool {
+	const patience = 5 * time.Second
 	heard := make(chan bool, 1)
-	go func() { heard <- hold.End(code, 5*time.Second) }()
+	go func() {
+		ok := hold.End(code, patience)
+		if ok && !hurry {
+			time.Sleep(patience)
+		}
+		heard <- ok
+	}()
 	select {
 	case ok := <-heard:
 		return ok

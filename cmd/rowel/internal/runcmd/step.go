@@ -123,7 +123,9 @@ func (a *allocation) run(ctx context.Context, c *cli.Context, parts []*step.Call
 	signal.Notify(closedPipe, unix.SIGPIPE) // so that the write fails, and the step ends in order
 	defer stopLater(closedPipe)
 	call.Signals = signals
-	return call.Run(ctx)
+	code, err := call.Run(ctx)
+	a.cancelled = call.Cancelled()
+	return code, err
 }
 
 // stopLater is signal.Stop without the wait, which is two thread switches for each signal and would delay the exit.

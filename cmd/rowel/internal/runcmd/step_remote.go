@@ -40,16 +40,16 @@ func runInNewJob(c *cli.Context, requests batch.Components, parts []*part, sende
 			return err
 		}
 	}
-	return withAllocation(c, requests, name, func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, error) {
+	return withAllocation(c, requests, name, func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, bool, error) {
 		a, err := allocationOf(job, variables)
 		if err != nil {
-			return core.ExitFailure, err
+			return core.ExitFailure, false, err
 		}
 		for i, p := range parts {
 			environment, tasks, nodes := submission.Payload.Environment, job.Spec.Tasks, len(job.Placements)
 			if i > 0 {
 				if environment, err = p.request.JobEnvironment(sender); err != nil {
-					return core.ExitFailure, blame(c, err, i, len(parts))
+					return core.ExitFailure, false, blame(c, err, i, len(parts))
 				}
 			}
 			if environment = append(environment, variables...); len(parts) > 1 {
@@ -63,7 +63,8 @@ func runInNewJob(c *cli.Context, requests batch.Components, parts []*part, sende
 				p.step.Options.Request.Asked.Tasks = 0 // the step manager decides, as within a job
 			}
 		}
-		return a.runStep(ctx, c, parts)
+		code, err := a.runStep(ctx, c, parts)
+		return code, !a.cancelled, err
 	})
 }
 
