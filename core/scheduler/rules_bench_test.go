@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,8 +17,8 @@ import (
 )
 
 // BenchmarkRule measures WFP in the sandbox on the clusters of BenchmarkGrowth: the time to score all pending jobs, and the
-// mean time of a cycle with and without the rule, while it rescores them beside the cycles. For same-order, the rule runs but
-// its scores are replaced by the jobs' priorities. Run it with -benchtime=1x.
+// mean time of a cycle, while it rescores them beside the cycles, to that of an equal cluster without a rule. For same-order,
+// the rule runs but its scores are replaced by the jobs' priorities. Run it with -benchtime=1x.
 func BenchmarkRule(b *testing.B) {
 	b.Run("go", func(b *testing.B) { benchmarkRule(b, *growthNodes, testguest.Module(b, "core/scheduler/testdata/wfp")) })
 	b.Run("lua", func(b *testing.B) {
@@ -50,9 +51,11 @@ func benchmarkRule(b *testing.B, nodes int, module []byte) {
 		}
 		return p
 	}
-	p, backfill := load(module), guest{Plugin: load(plugin.Embedded())}
+	p := load(module)
 	keepsOrder := true
+	var scored atomic.Int64
 	rule := scheduler.Gate{Name: "wfp", Inputs: p.Manifest().Inputs, Call: func(ctx context.Context, r *abi.GateRequest) (abi.GateAnswer, error) {
+		scored.Add(1)
 		answer, fault, err := p.Gate(ctx, r)
 		if fault != nil {
 			b.Error(fault)
@@ -63,11 +66,14 @@ func benchmarkRule(b *testing.B, nodes int, module []byte) {
 		return answer, err
 	}}
 
-	l := newBusyCluster(b, nodes)
-	l.policy = newPolicy(backfill.Name(), func(input *abi.Picture) (*abi.Plan, error) { return backfill.Cycle(b.Context(), input) })
-	l.settle(core.ClusterSpec{Priority: core.PriorityRules{Age: 1000, FairShare: 10_000, JobSize: 100}})
-	pending, without := l.store.View().Counts().Of(core.JobPending), l.meanCycle(time.Minute)
-
+	newCluster := func() *busyCluster {
+		l, backfill := newBusyCluster(b, nodes), guest{Plugin: load(plugin.Embedded())}
+		l.policy = newPolicy(backfill.Name(), func(input *abi.Picture) (*abi.Plan, error) { return backfill.Cycle(b.Context(), input) })
+		l.settle(core.ClusterSpec{Priority: core.PriorityRules{Age: 1000, FairShare: 10_000, JobSize: 100}})
+		return l
+	}
+	l, plain := newCluster(), newCluster()
+	b.ReportMetric(float64(l.store.View().Counts().Of(core.JobPending)), "pending")
 	l.gates = gateList{rule}
 	for _, name := range []string{"same-order", "wfp"} {
 		keepsOrder = name != "wfp"
@@ -78,26 +84,33 @@ func benchmarkRule(b *testing.B, nodes int, module []byte) {
 		l.step()
 		b.ReportMetric(time.Since(began).Seconds(), "rescore-s")
 		stop := l.s.ScoreInBackground()
-		b.ReportMetric(l.meanCycle(time.Minute)/without, name+"-ratio")
+		b.ReportMetric(cycleRatio(l, plain, &scored), name+"-ratio")
 		stop()
 	}
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(float64(pending), "pending")
-	b.ReportMetric(without, "without-ms")
 }
 
-// meanCycle returns the milliseconds of a cycle in real time, with ten a second and a new and an ended job before each.
-func (l *busyCluster) meanCycle(period time.Duration) float64 {
-	var total time.Duration
-	cycles := int(period / (100 * time.Millisecond))
-	for range cycles {
-		next := time.After(100 * time.Millisecond)
+// cycleRatio alternates between the cycles of two clusters for a minute, so that a change in the machine's speed affects
+// both. It leaves out those cycles of plain during which the other's rule was called.
+func cycleRatio(ruled, plain *busyCluster, calls *atomic.Int64) float64 {
+	cycle := func(l *busyCluster) float64 {
 		l.add(1, false)
 		l.finish(1)
 		began := time.Now()
 		l.step()
-		total += time.Since(began)
-		<-next
+		return time.Since(began).Seconds()
 	}
-	return total.Seconds() * 1000 / float64(cycles)
+	const cycles = 600
+	var with, without, undisturbed float64
+	for range cycles {
+		next := time.After(100 * time.Millisecond)
+		with += cycle(ruled)
+		before := calls.Load()
+		took := cycle(plain)
+		<-next
+		if calls.Load() == before {
+			without, undisturbed = without+took, undisturbed+1
+		}
+	}
+	return with / cycles / (without / undisturbed)
 }

@@ -30,6 +30,7 @@ type Queue struct {
 	capacity   [2]uint64 // the nodes and CPUs by which the records were weighed
 	generation uint64    // counts resets of the caches
 	baseSize   int       // of the caches, after the first pass since their reset
+	prefetched uint32    // keeps the compiler from dropping the reads of Prefetch
 
 	// The resources that this cycle keeps for particular jobs.
 	claims   claims

@@ -148,7 +148,7 @@ func (s *Scorer) start(ctx context.Context, take func() (Cycle, func()), scope e
 		defer done()
 		if active, _, current := scoring(c.Gates); current == edition {
 			began := time.Now()
-			r.table = (&batches{size: abi.ScoringBatch / 4}).scoreAll(ctx, c, active, scope) // a cycle may wait for one batch
+			r.table = (&batches{size: abi.ScoringBatch / 10}).scoreAll(ctx, c, active, scope) // a cycle may wait for one batch
 			r.took = time.Since(began)
 		}
 	}()

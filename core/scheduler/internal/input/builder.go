@@ -139,7 +139,7 @@ func (b *Builder) addJobs(w *window.Window) {
 		if q.NeedsEmptyNodes(job) {
 			c.Level[i] = b.levels.row(b.levels.all[shared.level].Level, true)
 		}
-		c.Demand[i] = b.gres.demandRow(&p.Demands, b.gres.withCPUs(demand{gres: job.Need.Gres, whole: job.Whole}, job.Spec.Partition, job.Allocation().CPUs))
+		c.Demand[i] = b.gres.demandRow(&p.Demands, b.gres.withCPUs(demand{gres: job.Need.Gres, whole: job.Whole}, job.Spec, job.Allocation().CPUs))
 		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
 		if job.Missing != nil {
 			p.Reclaims.Job = append(p.Reclaims.Job, uint32(i))

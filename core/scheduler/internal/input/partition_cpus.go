@@ -13,9 +13,9 @@ import (
 func cpuKind(partition string) core.GresItem { return core.GresItem{Name: "cpus@" + partition} }
 
 // withCPUs adds to a demand the CPUs that count toward a partition's limit, if it has one.
-func (t *gresTable) withCPUs(d demand, partition string, cpus uint32) demand {
-	if len(t.limited) > 0 && slices.ContainsFunc(t.limited, func(p *core.Partition) bool { return p.Name == partition }) {
-		d.partition, d.cpus = partition, cpus
+func (t *gresTable) withCPUs(d demand, spec *core.JobSpec, cpus uint32) demand {
+	if len(t.limited) > 0 && slices.ContainsFunc(t.limited, func(p *core.Partition) bool { return p.Name == spec.Partition }) {
+		d.partition, d.cpus = spec.Partition, cpus
 	}
 	return d
 }

@@ -77,7 +77,7 @@ func (b *Builder) describeRunning(q *eligible.Queue, job *core.Job) (*runningJob
 		shown := q.Nodes.Held(job, *placement)
 		share := runningShare{
 			row: row, cpus: shown.CPUs, memory: eligible.MiB(shown.MemoryMiB),
-			demand: b.gres.withCPUs(demand{gres: shown.Gres}, job.Spec.Partition, placement.CPUs),
+			demand: b.gres.withCPUs(demand{gres: shown.Gres}, job.Spec, placement.CPUs),
 		}
 		if placement.Gres != "" {
 			share.devices = &placement.Resources

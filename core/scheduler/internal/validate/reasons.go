@@ -19,6 +19,9 @@ func (v *Validator) SetReasons(policy string, stranded []uint32) {
 	q, before := v.window.Queue, v.unexplained
 	v.unexplained = map[core.JobID]bool{}
 	for i, c := range v.window.Jobs {
+		if i%eligible.PrefetchBatch == 0 {
+			q.PrefetchReasons(v.window.Jobs[i:])
+		}
 		row := uint32(i)
 		if rows := v.window.AlternativesOf(c); rows != nil && row != v.explaining(rows) {
 			continue

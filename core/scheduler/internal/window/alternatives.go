@@ -23,6 +23,9 @@ func (w *Window) expand(size int) (reordered bool) {
 		return w.Jobs[len(w.Jobs)-1]
 	}
 	for i := range chosen {
+		if i%eligible.PrefetchBatch == 0 {
+			q.Prefetch(chosen[i:])
+		}
 		e := &chosen[i]
 		if further == 0 || i >= expanded || q.Alternatives(e) == 0 {
 			c := next()
