@@ -2,6 +2,7 @@ package interp
 
 import (
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -68,4 +69,14 @@ func FuzzPatternsAndFormats(f *testing.F) {
 			t.Error(err)
 		}
 	})
+}
+
+func TestLongConcatenationStopsNearTheMemoryLimit(t *testing.T) {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := runSource("local s = ('x'):rep(20e6) s = s" + strings.Repeat(" .. s", 100))
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || err.Error() != "language.lua:1: "+errMemory.Error() || allocated > 4*maxMemory {
+		t.Errorf("allocated %d MiB, error %v", allocated>>20, err)
+	}
 }

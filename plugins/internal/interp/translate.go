@@ -16,6 +16,9 @@ var precedence = map[string]int{
 
 const unaryPrecedence = 8
 
+// maxJoined is how many operands of ".." one instruction joins, besides the rest. Memory is checked between instructions.
+const maxJoined = 3
+
 var operatorNames = map[string]string{"|": "__bor", "~": "__bxor", "&": "__band", "<<": "__shl", ">>": "__shr", "//": "__idiv"}
 
 var keywords = strings.Fields("and break do else elseif end for function goto if in local or repeat return then until while")
@@ -114,9 +117,18 @@ func (t *translator) expression(limit int) {
 	default:
 		t.operand()
 	}
-	for t.at > start && precedence[t.peek()] > limit {
+	for joined := 0; t.at > start && precedence[t.peek()] > limit; {
 		operator := &t.tokens[t.at]
 		t.skip()
+		if operator.text == ".." {
+			joined++
+		}
+		if operator.text == ".." && joined == maxJoined {
+			t.expression(precedence[".."] - 1)
+			operator.text = "..("
+			t.tokens[t.at-1].text += " or false)" // parentheses alone would be dropped
+			continue
+		}
 		t.expression(precedence[operator.text])
 		if name := operatorNames[operator.text]; name != "" {
 			t.tokens[start].text, operator.text = ` ("").`+name+"("+t.tokens[start].text, ","

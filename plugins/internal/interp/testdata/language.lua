@@ -48,3 +48,10 @@ local line = debug.getinfo(1, "l").currentline
 is("false language.lua:" .. line - 1 .. ": x", pcall(function() fail(1) end))
 is("false language.lua:" .. line + 2 .. ": x", pcall(function() fail(2) end))
 is("language.lua", debug.getinfo(1, "S").source:match("^@.-([^/]*)$"))
+
+-- Long chains of ".." are joined in parts.
+is("1234567", 1 .. 2 .. 3 .. 4 .. 5 .. 6 .. 7)
+is("true", "a" .. "b" .. "c" .. "d" .. 1 + 2 .. "e" == "abcd3e")
+is("123", "" .. "" .. 1 .. 2 .. 3 | 0)
+local joins = setmetatable({}, {__concat = function(a) return "<" .. a .. ">" end})
+is("abcd<e>", "a" .. "b" .. "c" .. "d" .. "e" .. joins)
