@@ -90,7 +90,12 @@ func (p *Pool) shapes(request *wire.StepRequest) []*wire.StepShape {
 		if job != nil && asked.MemoryMib == nil && asked.GetMemoryPerCpuMib() == 0 && asked.GetMemoryPerGpuMib() == 0 {
 			full.MemoryMib, full.MemoryPerCpuMib, full.MemoryPerGpuMib = job.MemoryMib, job.MemoryPerCpuMib, job.MemoryPerGpuMib
 		}
-		return []*wire.StepShape{full}
+		if asked.GetTasks() == 0 || full.GetCpusPerTask() == asked.GetCpusPerTask() {
+			return []*wire.StepShape{full}
+		}
+		narrow := proto.CloneOf(full) // Slurm 24.11 refuses what only this fits, but scripts for 0.4.0 rely on it
+		narrow.CpusPerTask = 0
+		return []*wire.StepShape{full, narrow}
 	}
 	shapes := []*wire.StepShape{full, bare}
 	if !sizesItself && job.GetTasksPerNode() > 0 { // fewer nodes than the job has, each as full

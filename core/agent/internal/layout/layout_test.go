@@ -95,6 +95,12 @@ func TestLayouts(t *testing.T) {
 			"inherited -c that does not fit", false,
 			&request{Asked: &shape{Tasks: 2, MinNodes: 1}, Exact: true, Inherited: &shape{CpusPerTask: 3}}, "n0:[0 1]/2",
 		},
+		{"strict, inherited -c", true, &request{Asked: &shape{Tasks: 1}, Inherited: &shape{CpusPerTask: 3}}, "n0:[0]/3"},
+		{
+			"strict, inherited -c that does not fit", true,
+			&request{Asked: &shape{Tasks: 2, MinNodes: 1}, Inherited: &shape{CpusPerTask: 3}}, "n0:[0 1]/4",
+		},
+		{"strict, own -c that does not fit", true, &request{Asked: &shape{Tasks: 2, MinNodes: 1, CpusPerTask: 3}}, noCPUs},
 		{"too much memory", false, &request{Asked: &shape{MemoryMib: new(uint64(4001))}}, noMemory},
 		{"a GPU that the job lacks", false, &request{Asked: &shape{Gres: new("gpu:1")}}, noGres},
 	} {
