@@ -6,12 +6,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -27,6 +29,15 @@ func TestRuleOrdersTheQueueThatUsersSee(t *testing.T) {
 		ids = append(ids, c.wrap("echo $ROWEL_JOB_ID >>"+c.dir+"/order", limit))
 	}
 	long, short, middle := ids[0], ids[1], ids[2]
+	w := c.startWeb("", "")
+	_, token := w.token(client.TokenRequest{Name: "admin"})
+	pageShows := func(path, pattern string) {
+		t.Helper()
+		eventually(t, hangTimeout, fmt.Sprint(path, " shows ", pattern), func() bool {
+			_, page, _ := w.do("GET "+path, "Authorization: Bearer "+token)
+			return regexp.MustCompile(pattern).MatchString(page)
+		})
+	}
 	shows := func(first, second, third core.JobID) {
 		t.Helper()
 		lines := fmt.Sprintf(`^\s*%d\b.*\n\s*%d\b.*\n\s*%d\b`, first, second, third)
@@ -34,6 +45,7 @@ func TestRuleOrdersTheQueueThatUsersSee(t *testing.T) {
 		c.awaitOutput("squeue -h --start", lines)
 		c.awaitOutput("priority --noheader --stale", lines)
 		c.awaitOutput(fmt.Sprint("explain ", first), "No job is ahead")
+		pageShows("/jobs?state=pending", fmt.Sprintf(`(?s)/jobs/%d".*/jobs/%d".*/jobs/%d"`, first, second, third))
 	}
 	activate := func(verb, score string) {
 		writeFile(t, c.dir, "site.lua", "rowel.rule { score = function(job) return "+score+" end }", 0o644)
@@ -49,6 +61,7 @@ func TestRuleOrdersTheQueueThatUsersSee(t *testing.T) {
 	shows(short, middle, long)
 	c.awaitOutput(fmt.Sprint("sprio -h -o %S -j ", short), fmt.Sprint(core.BasePriority-300))
 	c.awaitOutput(fmt.Sprint("explain ", short), "the site's share is -300 for the score -300")
+	pageShows(fmt.Sprint("/jobs/", short), "share is -300 for the score -300")
 
 	activate("activate", "job.time_seconds / 7")
 	shows(long, middle, short)
