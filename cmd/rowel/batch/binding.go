@@ -178,7 +178,7 @@ func (r *Request) Binding() *wire.TaskBinding {
 func (r *Request) tasksOfLayout() uint32 {
 	layout := r.terms.Layout
 	perSocket := uint64(layout.TasksPerSocket)
-	if perSocket == 0 {
+	if perSocket == 0 || layout.Sockets == 0 { // by itself, --ntasks-per-socket is only a maximum
 		perSocket = uint64(max(1, layout.CoresPerSocket)) * uint64(max(1, r.binding.threads))
 		perSocket = max(1, perSocket/uint64(r.spec.CPUsPerTask))
 	}

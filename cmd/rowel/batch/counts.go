@@ -66,7 +66,8 @@ func over(n, size uint32) uint32 {
 func (r *Request) tasksOfGPUs() uint32 {
 	gpus := r.gpus.Count("gpu")
 	if gpus == 0 {
-		gpus = r.nodes * cmp.Or(r.spec.Gres.Count("gpu"), r.gpusPerNode.Count("gpu"))
+		listed, _ := r.listedNodes() // checked when it was set
+		gpus = cmp.Or(r.nodes, uint32(len(listed)), 1) * cmp.Or(r.spec.Gres.Count("gpu"), r.gpusPerNode.Count("gpu"))
 	}
 	if r.tasksPerGPU > 0 {
 		return gpus * r.tasksPerGPU

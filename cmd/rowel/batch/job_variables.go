@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -31,8 +32,8 @@ func (r *Request) optionVariables() map[string]string {
 	}
 	if slices.Contains(r.given, "cpus-per-task") {
 		options["CPUS_PER_TASK"] = count(r.spec.CPUsPerTask)
-		options["TRES_PER_TASK"] = "cpu=" + count(r.spec.CPUsPerTask)
 	}
+	options["TRES_PER_TASK"] = notation.TRESPerTask(options["CPUS_PER_TASK"], r.gpusPerTask)
 	if slices.Contains(r.given, "open-mode") {
 		if options["OPEN_MODE"] = "t"; r.terms.Append {
 			options["OPEN_MODE"] = "a"

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/wire"
@@ -202,6 +203,11 @@ func (r *Request) stepVariables(environment []string) (variables []string) {
 	set("DISTRIBUTION", cmp.Or(r.steps.distribution.text, "block"))
 	if perTask := r.shape().GetCpusPerTask(); perTask > 0 {
 		set("CPUS_PER_TASK", strconv.Itoa(int(perTask)))
+		job, _ := inheritedShape(environment) // Step reports its error
+		set("TRES_PER_TASK", notation.TRESPerTask(strconv.Itoa(int(perTask)), cmp.Or(r.gpusPerTask, core.Gres(job.GetGresPerTask()))))
+	}
+	if r.tasksPerNode > 0 {
+		set("NTASKS_PER_NODE", strconv.Itoa(int(r.tasksPerNode)))
 	}
 	if r.spec.Name != "" {
 		set("JOB_NAME", wire.ValidText(r.spec.Name))

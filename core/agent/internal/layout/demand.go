@@ -178,13 +178,17 @@ func (d *Demand) cpuUnit(n *node) int {
 
 // cpusFor returns how many CPUs a number of tasks need on a node, counting the idle threads of their cores.
 func (d *Demand) cpusFor(n *node, tasks uint32) uint64 {
-	perTask, unit := uint64(max(1, d.shape.GetCpusPerTask())), uint64(d.cpuUnit(n))
-	threads := min(unit, uint64(cmp.Or(d.request.GetThreadsPerCore(), uint32(unit)))) // used of each core
-	cores := ceilDiv(uint64(tasks)*perTask, threads)
+	cpus := d.withIdleThreads(n, uint64(tasks)*uint64(max(1, d.shape.GetCpusPerTask())))
 	if perCore := uint64(d.request.GetTasksPerCore()); d.wholeCores && perCore > 0 {
-		cores = max(cores, ceilDiv(uint64(tasks), perCore))
+		return max(cpus, ceilDiv(uint64(tasks), perCore)*uint64(d.cpuUnit(n)))
 	}
-	return cores * unit
+	return cpus
+}
+
+// withIdleThreads adds to the CPUs that a step uses on a node the other threads of their cores.
+func (d *Demand) withIdleThreads(n *node, used uint64) uint64 {
+	unit := uint64(d.cpuUnit(n))
+	return ceilDiv(used, min(unit, uint64(cmp.Or(d.request.GetThreadsPerCore(), uint32(unit))))) * unit
 }
 
 func ceilDiv(n, size uint64) uint64 { return (n + size - 1) / size }

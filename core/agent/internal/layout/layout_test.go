@@ -184,6 +184,15 @@ func TestWholeCores(t *testing.T) {
 }
 
 // TestRandomStepsShareNothing places and releases random exact steps.
+func TestCPUsPerGPUCountWholeCores(t *testing.T) {
+	for threads, want := range map[uint32]string{0: "n0:[0]/2g[0]", 1: "n0:[0]/4g[0]"} {
+		p := NewPool([]Node{{Name: "n0", Resources: core.Resources{CPUs: 8, Gres: "gpu:1"}, ThreadsPerCore: 2}}, true)
+		if got, _ := place(p, &request{Asked: &shape{Tasks: 1}, Inherited: &shape{CpusPerGpu: 2}, ThreadsPerCore: threads}); got != want {
+			t.Errorf("%d threads per core: %s, want %s", threads, got, want)
+		}
+	}
+}
+
 func TestRandomStepsShareNothing(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))

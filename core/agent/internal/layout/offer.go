@@ -145,8 +145,8 @@ func (o *offer) takeCPUs(part *Part, tasks uint32) error {
 	if d.request.GetOvercommit() && !d.fill && tasks <= maxOvercommit {
 		need = min(need, max(free, 1))
 	}
-	if part.ownGPUs {
-		need = max(need, uint64(d.shape.GetCpusPerGpu())*uint64(len(part.GPUs)))
+	if forGPUs := uint64(d.shape.GetCpusPerGpu()) * uint64(len(part.GPUs)); part.ownGPUs {
+		need = max(need, min(d.withIdleThreads(o.node, forGPUs), uint64(len(o.cpus))), forGPUs)
 	}
 	part.load = need
 	if !d.exact {

@@ -146,7 +146,8 @@ func jobResources(j *slurmjob.Job, details jobAssignments, singleTRES bool) reco
 	return append(r, record{
 		{
 			"MinCPUsNode", j.MinCPUs(), "MinMemoryNode", when(spec.MemPerCPU == 0, units.Memory(spec.MemoryMiB)),
-			"MinMemoryCPU", when(spec.MemPerCPU > 0, units.Memory(spec.MemPerCPU)), "MinTmpDiskNode", units.Memory(on.TmpMiB),
+			"MinMemoryCPU", when(spec.MemPerCPU > 0, units.Memory(spec.MemPerCPU)),
+			"MinMemoryTRES", when(on.MemPerGPU > 0, units.Memory(on.MemPerGPU)), "MinTmpDiskNode", units.Memory(on.TmpMiB),
 		},
 		{"Features", orNull(on.Constraint), "Prefer", ifSet(on.Prefer), "DelayBoot", "00:00:00"},
 		{"Reservation", ifSet(on.Reservation)},
@@ -173,7 +174,7 @@ func jobFiles(j *slurmjob.Job) record {
 		{"MemPerTres", ifSet(slurmjob.PerGPU(on.MemPerGPU))},
 		{"TresPerJob", ifSet(slurmjob.GresRequest(on.GresPerJob))},
 		{"TresPerNode", ifSet(slurmjob.GresRequest(spec.Gres))},
-		{"TresPerTask", ifSet(slurmjob.GresRequest(on.GresPerTask))},
+		{"TresPerTask", ifSet(j.TRESPerTask())},
 		{"MailUser", when(on.MailOn != "", cmp.Or(on.MailTo, spec.User)), "MailType", ifSet(on.MailOn)},
 		{
 			"Attempt", j.Attempt, "Policy", ifSet(j.PlacedBy().Policy), "Cycle", ifSet(j.PlacedBy().Cycle),

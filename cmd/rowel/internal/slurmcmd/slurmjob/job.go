@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/pattern"
 )
@@ -91,6 +92,9 @@ func (j *Job) TRES() slurmfmt.TRES {
 // MinCPUs returns the number of CPUs that each node needs at least.
 func (j *Job) MinCPUs() uint32 {
 	on := j.Spec.On()
+	if on.Overcommit {
+		return max(on.CPUsPerNode, j.Spec.CPUsPerTask)
+	}
 	return max(on.CPUsPerNode, j.Spec.CPUsPerTask*max(on.TasksPerNode, 1))
 }
 
@@ -292,6 +296,14 @@ func PerGPU[N uint32 | uint64](amount N) string {
 		return ""
 	}
 	return fmt.Sprintf("gres/gpu:%d", amount)
+}
+
+// TRESPerTask formats the CPUs and GPUs of a task. It leaves out a single CPU, which is the default.
+func (j *Job) TRESPerTask() string {
+	if j.Spec.CPUsPerTask <= 1 {
+		return notation.TRESPerTask("", j.Spec.On().GresPerTask)
+	}
+	return notation.TRESPerTask(fmt.Sprint(j.Spec.CPUsPerTask), j.Spec.On().GresPerTask)
 }
 
 // GresRequest formats generic resources as "gres/gpu:a100:2,gres/nic:1".

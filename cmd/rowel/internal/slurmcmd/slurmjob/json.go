@@ -201,7 +201,7 @@ func (j *Job) appendRequest(r row) row {
 		"exclusive", exclusive, "oversubscribe", j.OverSubscribe() == "YES", "segment_size", j.Hint(core.HintSegment),
 		"required_switches", j.Hint(core.HintSwitches), "maximum_switch_wait_time", j.Hint(core.HintSwitchesWait),
 		"tres_per_node", GresRequest(s.Gres), "tres_per_job", GresRequest(on.GresPerJob),
-		"tres_per_task", GresRequest(on.GresPerTask), "cpus_per_tres", PerGPU(on.CPUsPerGPU),
+		"tres_per_task", j.TRESPerTask(), "cpus_per_tres", PerGPU(on.CPUsPerGPU),
 		"memory_per_tres", PerGPU(on.MemPerGPU), "tres_req_str", slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
 	)
 }

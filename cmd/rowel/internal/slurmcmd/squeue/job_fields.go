@@ -134,7 +134,7 @@ func resourceFields(units slurmfmt.Units) []jobField {
 		number("NTPerNode NTASKS_PER_NODE", func(j job) uint32 { return on(j).TasksPerNode }),
 		ordered("NTPerSocket NTASKS_PER_SOCKET", orNA, func(j job) uint64 { return uint64(on(j).Layout.TasksPerSocket) }),
 		ordered("MinMemory MIN_MEMORY m", units.Memory, func(j job) uint64 {
-			return max(j.Spec.MemoryMiB, j.Spec.MemPerCPU)
+			return max(j.Spec.MemoryMiB, j.Spec.MemPerCPU, on(j).MemPerGPU)
 		}),
 		ordered("MinTmpDisk MIN_TMP_DISK d", units.Memory, func(j job) uint64 { return on(j).TmpMiB }),
 		ordered("Sockets SOCKETS_PER_NODE H", star, func(j job) uint32 { return on(j).Layout.Sockets }),
@@ -147,7 +147,7 @@ func resourceFields(units slurmfmt.Units) []jobField {
 		field("tres-alloc,tres TRES_ALLOC", func(j job) string { return j.TRES().Format(units) }),
 		optional("tres-per-node,gres TRES_PER_NODE b", notAvailable, func(j job) string { return gres(j.Spec.Gres) }),
 		optional("tres-per-job TRES_PER_JOB", notAvailable, func(j job) string { return gres(on(j).GresPerJob) }),
-		optional("tres-per-task TRES_PER_TASK", notAvailable, func(j job) string { return gres(on(j).GresPerTask) }),
+		optional("tres-per-task TRES_PER_TASK", notAvailable, job.TRESPerTask),
 		optional("cpus-per-tres CPUS_PER_TRES", notAvailable, func(j job) string {
 			return slurmjob.PerGPU(on(j).CPUsPerGPU)
 		}),
