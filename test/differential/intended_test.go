@@ -230,9 +230,16 @@ func (d *difference) asks(word string) bool { return strings.Contains(d.played.S
 
 func TestManualListsIntendedDifferences(t *testing.T) {
 	manual := strings.Join(strings.Fields(readFile(t, "../../docs/slurm.md")), " ")
+	var reasons []string
 	for _, e := range intended {
-		if !strings.Contains(manual, e.reason) {
-			t.Errorf("docs/slurm.md lacks: %s", e.reason)
+		reasons = append(reasons, e.reason)
+	}
+	for _, e := range intendedInPairs {
+		reasons = append(reasons, e.reason)
+	}
+	for _, reason := range reasons {
+		if !strings.Contains(manual, reason) {
+			t.Errorf("docs/slurm.md lacks: %s", reason)
 		}
 	}
 }

@@ -71,11 +71,13 @@ texts -B -j 1 -S "$(day 0)" -E "$(day 86400)"
 
 sql "update site_event_table set time_start = $past - 3600 where node_name = '' order by time_start limit 1"
 slurm sacctmgr -i rollup "$(day 0)" "$(day 259200)" >rollup.log
-for report in "cluster AccountUtilizationByUser" "user TopUsage" "job SizesByAccount"; do
-	for tres in cpu mem billing gres/gpu; do
-		# shellcheck disable=SC2086 # a report has two words
-		same sreport -nP -t seconds -T $tres $report start="$(day 18000)" end="$(day 162000)"
-	done
+for tres in cpu mem billing gres/gpu; do
+	options=(-nP -t seconds -T "$tres") period=(start="$(day 18000)" end="$(day 162000)")
+	same sreport "${options[@]}" cluster AccountUtilizationByUser "${period[@]}"
+	same sreport "${options[@]}" user TopUsage "${period[@]}"
+	# Rowel has no column "Total Count".
+	diff <(slurm sreport "${options[@]}" job SizesByAccount "${period[@]}" | cut -d'|' --complement -f8) \
+		<(sreport "${options[@]}" job SizesByAccount "${period[@]}") >&2
 done
 
 # A job that runs during a pass, one that slurmdbd records late, and a record that changes.
