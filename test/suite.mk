@@ -1,7 +1,7 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
 .PHONY: test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
-.PHONY: compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
+.PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
 
 # Each stage can keep two cores busy. Beside compilers, real clusters miss their heartbeats and deadlines.
 test-rest: plugins ## after make test, run the rest of test-all
@@ -75,6 +75,9 @@ test-differential: plugins ## unpack Slurm 24.11 and compare its decisions with 
 	$(WITH_SLURM) go test -count=1 -parallel 8 -timeout 0 -run '^Test(Seeds|Administration)$$' ./test/differential -seeds '$(SEEDS)' $(TESTFLAGS)
 	$(WITH_SLURM) go test -count=1 -parallel 8 -timeout 0 -run '^TestRuleSeeds$$' ./test/differential -seeds '$(RULE_SEEDS)' $(TESTFLAGS)
 
+test-pairs: plugins ## unpack Slurm 24.11 and compare jobs, steps and listings whose options cross, for SEEDS; requires root
+	$(WITH_SLURM) go test -count=1 -vet=off -parallel 8 -timeout 0 -run '^TestPairs$$' ./test/differential -seeds '$(SEEDS)' $(TESTFLAGS)
+
 PLANT ?= core/cluster core/state core/api cmd/rowel/internal/importcmd/internal/move/queue
 
 test-planted: plugins ## plant 100 random faults in each package of PLANT, and list those that its tests miss
@@ -85,6 +88,11 @@ test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; re
 
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)
+
+SUITES ?= test-pairs test-differential test-migration test-ecosystem test-mutations test-planted test-systemd test-release test-kubelet fuzz torture
+
+test-release-candidate: ## run the longer suites of SUITES for several hours, and print one table; requires what each of them does
+	@MAKE='$(MAKE)' test/run-suites.sh bin/suites $(SUITES)
 
 torture: plugins ## inject power cuts, network partitions and process kills for two to three hours; requires root
 	ROWEL_TORTURE=1 go test -count=1 -timeout 3h -run TestChaos ./test
