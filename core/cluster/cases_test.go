@@ -61,3 +61,43 @@ func expect[T comparable](t *testing.T, rule string, got, want T) {
 		t.Errorf("%s: got %v, want %v", rule, got, want)
 	}
 }
+
+// asking returns the job of ask with these JSON members.
+func asking(t *testing.T, members string, changes ...change) *core.JobSpec {
+	t.Helper()
+	job := ask(changes...)
+	decoder := json.NewDecoder(strings.NewReader("{" + members + "}"))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(job); err != nil {
+		t.Fatalf("%s: %v", members, err)
+	}
+	job.WorkDir = "/"
+	return job
+}
+
+func classOf(t *testing.T, members string) *Class {
+	t.Helper()
+	return ruled(t, members).Class(KeyOf(ask()))
+}
+
+func codeOf(v Verdict) core.Code { return v.Coded.Code() }
+
+func names(nodes []*core.Node) string {
+	var all []string
+	for _, node := range nodes {
+		all = append(all, node.Name)
+	}
+	return strings.Join(all, " ")
+}
+
+// pendingJob returns a job that was submitted at noon.
+func pendingJob(id core.JobID, spec *core.JobSpec) *core.Job {
+	return &core.Job{ID: id, Spec: spec, State: core.JobPending, SubmittedAt: noon, Priority: spec.Priority()}
+}
+
+// runningJob returns a job that has held CPUs of n1 since noon.
+func runningJob(id core.JobID, spec *core.JobSpec, cpus uint32) *core.Job {
+	job := pendingJob(id, spec)
+	job.State, job.StartedAt, job.Placements = core.JobRunning, noon, []core.Placement{{Node: "n1", Resources: core.Resources{CPUs: cpus}}}
+	return job
+}
