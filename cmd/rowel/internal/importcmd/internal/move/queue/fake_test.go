@@ -1,10 +1,12 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -27,6 +29,8 @@ type element struct {
 	dependency string
 	stored     bool // slurmdbd has its environment
 	purged     bool
+	unrecorded bool           // slurmdbd does not have it
+	columns    map[string]any // of squeue, in place of the usual ones
 }
 
 func (e *element) name() string {
@@ -44,12 +48,18 @@ type site struct {
 	items    []move.Item
 
 	refuses func(command string) bool // nil: Slurm refuses nothing
+	before  func(call string) error   // precedes each program of Slurm and each call to Rowel, and may fail it
+	config  string                    // more lines of "scontrol show config"
+	dryRun  bool
+	planned *core.ClusterSpec
+	holder  string   // of the lease, if that is another import
+	waits   []string // why the import is unfinished
 
 	step func() error // before and after each effect; an error is the death of the import
 }
 
 func newSite(t *testing.T) *site {
-	s := &site{t: t, state: state.NewScratch(), step: func() error { return nil }}
+	s := &site{t: t, state: state.NewScratch(), step: func() error { return nil }, before: func(string) error { return nil }}
 	s.apply(core.ReplaceSpec{Spec: core.ClusterSpec{FirstJobID: 1000}, By: "root"})
 	s.apply(core.RegisterNode{Name: "n0", Capacity: core.Resources{CPUs: 100, MemoryMiB: 10000}})
 	return s
@@ -75,8 +85,11 @@ func (s *site) submit(size int, change func(*element)) int {
 }
 
 func (s *site) pass(do func(*pass, context.Context) error) error {
-	s.items = nil
-	run := &move.Run{Report: func(item move.Item) { s.items = append(s.items, item) }, Unfinished: func(string) {}}
+	s.items, s.waits = nil, nil
+	run := &move.Run{
+		Report: func(item move.Item) { s.items = append(s.items, item) }, Unfinished: func(why string) { s.waits = append(s.waits, why) },
+		DryRun: s.dryRun, Planned: s.planned,
+	}
 	p := &pass{Run: run, reader: reader{run: s.run}, rowel: s, cluster: "c1"}
 	if err := p.refresh(s.t.Context()); err != nil {
 		return err
@@ -85,7 +98,7 @@ func (s *site) pass(do func(*pass, context.Context) error) error {
 }
 
 func (s *site) run(_ context.Context, stdin string, out io.Writer, name string, args ...string) error {
-	if err := s.step(); err != nil {
+	if err := errors.Join(s.step(), s.before(name+" "+strings.Join(args, " ")+stdin)); err != nil {
 		return err
 	}
 	refused := func(command string) bool { return s.refuses != nil && s.refuses(command) }
@@ -134,6 +147,7 @@ func (s *site) squeue(out io.Writer, format string) {
 		if e.held == core.NotHeld {
 			values["PriorityLong"], values["AccrueTime"] = 5, "2026-01-02T00:00:00"
 		}
+		maps.Copy(values, e.columns)
 		row := ""
 		for column := range strings.SplitSeq(format, ",") {
 			name, suffix, _ := strings.Cut(column, ":0")
@@ -148,7 +162,7 @@ func (s *site) squeue(out io.Writer, format string) {
 func (s *site) sacct(out io.Writer, ids []string, format, separator string) {
 	for _, e := range s.elements {
 		switch {
-		case !slices.Contains(ids, fmt.Sprint(e.id)):
+		case e.unrecorded || !slices.Contains(ids, fmt.Sprint(e.id)):
 		case strings.Contains(format, "SubmitLine"):
 			fmt.Fprintln(out, strings.Join([]string{e.name(), "2001", "sbatch --wrap echo hi", fmt.Sprint(e.raw), ""}, separator))
 		case strings.Contains(format, "State"):
@@ -166,7 +180,7 @@ func (s *site) scontrol(out io.Writer, words []string) {
 		fmt.Fprintln(out, strings.Replace(words[2], "[1]", "1", 1))
 		return
 	case "show config":
-		fmt.Fprint(out, "AccountingStorageType = accounting_storage/slurmdbd\nSLURM_VERSION = 22.05.8\n")
+		fmt.Fprint(out, "AccountingStorageType = accounting_storage/slurmdbd\nSLURM_VERSION = 22.05.8\n", s.config)
 		return
 	case "show job":
 		fmt.Fprint(out, "JobId=1 JobName=a|b=c d\n   TimeLimit=00:10:00 Nice=0 OverSubscribe=OK\n   Command=\n   StdOut=x\n\n")
@@ -197,12 +211,12 @@ func (s *site) ExternalJobs(context.Context) (jobs []core.ExternalJob, _ []core.
 	for x := range s.state.View().ExternalJobs(0) {
 		jobs = append(jobs, *x)
 	}
-	return jobs, s.state.View().SkippedIDs(), s.step()
+	return jobs, s.state.View().SkippedIDs(), errors.Join(s.step(), s.before("ExternalJobs"))
 }
 
 func (s *site) MoveJobs(_ context.Context, command core.MoveJobs, testOnly bool) ([]error, error) {
 	command, err := wire.ToMoveJobs(wire.FromMoveJobs(command))
-	if err = errors.Join(err, s.step()); err != nil {
+	if err = errors.Join(err, s.step(), s.before(fmt.Sprint("MoveJobs ", testOnly, " ", len(command.Adopt)+len(command.Return)))); err != nil {
 		return nil, err
 	}
 	if testOnly {
@@ -216,16 +230,16 @@ func (s *site) MoveJobs(_ context.Context, command core.MoveJobs, testOnly bool)
 }
 
 func (s *site) LockImport(_ context.Context, holder, _ string) (string, error) {
-	return holder, s.step()
+	return cmp.Or(s.holder, holder), errors.Join(s.step(), s.before("LockImport"))
 }
 
 func (s *site) Job(_ context.Context, ref core.JobRef, _ bool) ([]*core.Job, *core.Payload, error) {
 	jobs, err := s.state.View().Resolve(ref)
-	return jobs, nil, err
+	return jobs, nil, cmp.Or(s.before("Job"), err)
 }
 
 func (s *site) Jobs(context.Context, client.JobFilter) ([]*core.Job, error) {
-	return slices.Collect(s.state.View().Pending()), s.step()
+	return slices.Collect(s.state.View().Pending()), errors.Join(s.step(), s.before("Jobs"))
 }
 
 // inRowel returns the record of an element, or nil.
@@ -238,4 +252,68 @@ func (s *site) inRowel(e *element) *core.Job {
 		return jobs[0]
 	}
 	return nil
+}
+
+// must runs a part, and returns what it has reported.
+func (s *site) must(do func(*pass, context.Context) error) string {
+	s.t.Helper()
+	if err := s.pass(do); err != nil {
+		s.t.Fatal(err)
+	}
+	var lines []string
+	for _, item := range s.items {
+		lines = append(lines, item.Subject+": "+item.Text)
+	}
+	return strings.Join(append(lines, s.waits...), "\n")
+}
+
+func (s *site) start(id int) {
+	s.apply(core.ApplyPlan{Plan: core.Plan{Starts: []core.Start{{Job: core.JobID(id), Nodes: []string{"n0"}}}}})
+}
+
+func (s *site) cancel(id int) {
+	s.apply(core.CancelJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: core.JobID(id)}}}, By: "ann"})
+}
+
+// moved lists the elements that Rowel has.
+func (s *site) moved() string {
+	var names []string
+	for _, e := range s.elements {
+		if s.inRowel(e) != nil {
+			names = append(names, e.name())
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// once changes something just before the first call that starts with a text.
+func (s *site) once(call string, change func()) {
+	s.before = func(text string) error {
+		if strings.HasPrefix(text, call) {
+			s.before = func(string) error { return nil }
+			change()
+		}
+		return nil
+	}
+}
+
+func showing(column string, value any) func(*element) {
+	return func(e *element) { e.columns = map[string]any{column: value} }
+}
+
+func expect[T comparable](t *testing.T, rule string, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("%s: got %v, want %v", rule, got, want)
+	}
+}
+
+// says checks that a text has each of the parts, and none of those that start with "!".
+func says(t *testing.T, rule string, text any, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if part, absent := strings.CutPrefix(part, "!"); strings.Contains(fmt.Sprint(text), part) == absent {
+			t.Errorf("%s: %q is present: %t, in %q", rule, part, absent, text)
+		}
+	}
 }

@@ -1,0 +1,119 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/core"
+)
+
+// printing is a Slurm whose every command prints one text.
+func printing(text string) runner {
+	return func(_ context.Context, _ string, out io.Writer, _ string, _ ...string) error {
+		_, err := io.WriteString(out, text)
+		return err
+	}
+}
+
+func TestUnexpectedOutputIsAnError(t *testing.T) {
+	_, err := readQueue(t.Context(), printing("a warning\n"))
+	says(t, "squeue", err, "unexpected output")
+	_, err = askEach(t.Context(), printing("a warning\n"), []string{"show job 1"})
+	says(t, "scontrol", err, "unexpected output")
+	halfRow := func(_ context.Context, _ string, out io.Writer, _ string, args ...string) error {
+		_, err := io.WriteString(out, "1"+strings.TrimPrefix(args[4], "--delimiter="))
+		return err
+	}
+	_, err = account(t.Context(), halfRow, []core.JobID{1}, "State")
+	says(t, "sacct", err, "unexpected output")
+	row := strings.Repeat("1|", len(columns))
+	for end, valid := range map[string]bool{"|\n": true, "|": true, "x|\n": false, "|x": false} {
+		_, err := (&rowWriter{separator: "|", records: map[string]*record{}}).Write([]byte(row + end))
+		expect(t, "a row that ends with "+end, err == nil, valid)
+	}
+}
+
+func TestNamesByWhichScontrolShowsRecords(t *testing.T) {
+	var asked []string
+	run := func(_ context.Context, stdin string, _ io.Writer, _ string, _ ...string) error {
+		for line := range strings.Lines(stdin) {
+			if name, found := strings.CutPrefix(line, "show job "); found {
+				asked = append(asked, strings.TrimSpace(name))
+			}
+		}
+		return errors.New("no Slurm")
+	}
+	_, err := readDetails(t.Context(), run, nil)
+	expect(t, "no record needs no command", err, nil)
+	_, err = readDetails(t.Context(), run, []*record{
+		plainRecord(), plainRecord("ArrayTaskID", "3"), plainRecord("ArrayTaskID", "4", "JobID", "2"), plainRecord("HetJobID", "1"),
+	})
+	expect(t, "names", fmt.Sprint(asked, err), "[1 1_3 2 1+0] no Slurm")
+}
+
+func TestControlGoesOnAfterAnError(t *testing.T) {
+	var calls []string
+	run := func(_ context.Context, stdin string, _ io.Writer, _ string, args ...string) error {
+		calls = append(calls, fmt.Sprintf("%.10q%.5s", stdin, args))
+		if len(calls) == 1 {
+			return errors.New("the first")
+		}
+		return nil
+	}
+	err := control(t.Context(), run, [][]string{{"a", "b"}, {"c"}, {"two words"}, {strings.Repeat("x", 4000)}})
+	expect(t, "plain, short lines share a process", fmt.Sprint(calls, err), `["a b\nc\n"[] ""[two w] ""[xxxxx]] the first`)
+}
+
+func TestEndsOfExportedFunctions(t *testing.T) {
+	for text, want := range map[string]int{
+		"BASH_FUNC_f%%=() { a; }\nB=1": 2, "BASH_FUNC_f%%=() { a\n} >log\nB=1": 2, "BASH_FUNC_f%%=() { a\nSLURM_RLIMIT_CPU=1\nB=1": 2,
+	} {
+		expect(t, text, len(parseEnvironment(text)), want)
+	}
+}
+
+func TestScriptAndArgumentsOfASubmitLine(t *testing.T) {
+	dir := t.TempDir()
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "my"), 0o755), os.WriteFile(filepath.Join(dir, "my file"), nil, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	known := map[string]string{"job-name": "a b.sh", "comment": "since changed"}
+	for _, c := range [][3]string{ // the line, the command, and the result
+		{"sbatch my file x", dir + "/my file x", dir + `/my file ["x"] []`},
+		{"sbatch a b.sh x", "/w/a b.sh x", `/w/a b.sh ["x"] []`},
+		{"sbatch /w/s.sh x", "/w/s.sh x", `/w/s.sh ["x"] []`},
+		{"sbatch --comment=old s.sh", "/w/s.sh", `/w/s.sh [] ["old"]`},
+		{"sbatch --hold --nice=5 s.sh", "/w/s.sh", `/w/s.sh [] ["" "5"]`},
+		{"sbatch --comment a - b s.sh", "/w/s.sh", `/w/s.sh [] ["a - b"]`},
+		{"sbatch --ntasks=2", "", ` [] ["2"]`},
+		{"sbatch --ntasks=2", "/w/s.sh", "cannot find the script"},
+		{"sbatch --ntasks", "", "needs a value"},
+		{"sbatch -- other.sh", "/w/s.sh", "--"},
+		{"sbatch  s.sh", "/w/", "cannot tell"},
+		{"sbatch s.sh", "", "cannot tell"},
+	} {
+		line, err := parseSubmitLine(c[0], c[1], known)
+		if err != nil {
+			says(t, c[0], err, c[2])
+			continue
+		}
+		values := []string{}
+		for _, s := range line.components[0] {
+			values = append(values, s.Value)
+		}
+		expect(t, c[0], fmt.Sprintf("%s %q %q", line.script, line.arguments, values), c[2])
+	}
+}
+
+func TestProgramThatFailsIsAnError(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	_, err := Pending(t.Context(), &slurmlive.Slurm{})
+	says(t, "no squeue", err, "run Slurm's squeue")
+}
