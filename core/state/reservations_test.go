@@ -80,3 +80,18 @@ func TestJobWithoutALimitEndsWithTheReservationThatItJoins(t *testing.T) {
 	want(t, "refusal", r.updateAs(nil, id, core.JobChanges{Reservation: new("a")}), "")
 	want(t, "time limit", r.View().Job(id).Spec.TimeLimit.Round(time.Minute), time.Hour)
 }
+
+func TestRunningJobKeepsAReservationThatIsRequired(t *testing.T) {
+	for code, require := range map[core.Code]func(*core.ClusterSpec){
+		"":                            func(*core.ClusterSpec) {},
+		"partition_needs_reservation": func(s *core.ClusterSpec) { s.Partitions[0].RequiresReservation = true },
+		"qos_requires_reservation":    func(s *core.ClusterSpec) { s.QOS = []core.QOS{{Name: "booked", RequiresReservation: true}} },
+	} {
+		r := newReservingReplica(t, levelOfReservationLists)
+		r.specify(require)
+		id := r.submit(job(inReservations("a"), func(s *core.JobSpec) { s.QOS = "booked" }))[0]
+		r.mustStart(id, "n1")
+		want(t, "another one", r.updateAs(nil, id, core.JobChanges{Reservation: new("b")}), "")
+		want(t, "none", r.updateAs(nil, id, core.JobChanges{Reservation: new("")}), code)
+	}
+}
