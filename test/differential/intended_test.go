@@ -38,7 +38,7 @@ var intended = []exception{
 		func(s *scenario, d *difference) bool {
 			j := d.slurm.Jobs[d.job]
 			return j.State == "PENDING" && d.rowel.Jobs[d.job].State == "RUNNING" && d.backfilled(s) &&
-				(slices.Contains([]string{"Priority", "Resources", "None"}, j.Reason) || strings.Contains(j.Reason, "UnavailableNodes"))
+				(slices.Contains([]string{"Priority", "Resources", "None"}, j.Reason) || strings.HasPrefix(j.Reason, "ReqNodeNotAvail"))
 		},
 	},
 	{

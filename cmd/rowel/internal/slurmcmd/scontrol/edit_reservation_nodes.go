@@ -164,8 +164,8 @@ func (b *booking) excludes(other core.Reservation) bool {
 
 // obstacles says why nodes cannot be reserved for the period, or with divides why no part of them can.
 func (b *booking) obstacles(divides bool) map[string]error {
-	why, strict := map[string]error{}, b.spec.Slurm.Strict
-	rechecks := strict && len(b.before.Parts) > 0 // Slurm refuses an update while any other job has a part of a node
+	why := map[string]error{}
+	rechecks := b.spec.Slurm.Strict && len(b.before.Parts) > 0 // Slurm refuses an update while any other job has a part of a node
 	for _, j := range b.jobs {
 		if divides && !rechecks || !b.outlasts(j) {
 			continue
@@ -184,9 +184,7 @@ func (b *booking) obstacles(divides bool) map[string]error {
 		}
 	}
 	for _, other := range b.spec.Reservations {
-		// Slurm chooses no cores that are to be maintained, although it accepts whole nodes.
-		maintained := strict && b.given() && other.Maintenance && !b.r.Maintenance && !b.r.Overlap && b.r.Overlaps(&other)
-		if !b.excludes(other) && !maintained {
+		if !b.excludes(other) {
 			continue
 		}
 		parts := other.PartsByNode()

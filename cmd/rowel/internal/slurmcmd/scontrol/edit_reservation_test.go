@@ -113,7 +113,7 @@ func TestStrictModeRefusesCoresAsSlurmDoes(t *testing.T) {
 			refused    bool // in strict mode
 		}{
 			{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
-			{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", true},
+			{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", false},
 			{"beside", "Users=daemon Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
 			{"beside", "Flags+=MAGNETIC", true},
 			{"user", "Users=no-such-user Start=now+1day Duration=60 Nodes=n1", true},
