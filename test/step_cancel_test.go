@@ -85,3 +85,20 @@ func TestAllocationThatIsCancelledAsItsCommandSucceeds(t *testing.T) {
 		}
 	}
 }
+
+func TestAllocationEndsWhileItsEpilogRuns(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	epilog := writeFile(t, c.dir, "epilog", fmt.Sprintf("#!/bin/sh\nuntil test -e %s/go$SLURM_JOB_ID; do sleep 0.1; done\n", c.dir), 0o755)
+	c.addAgent("n1", 1, fmt.Sprintf("}\nhooks {\n  epilog = %q", epilog))
+	for want, script := range []string{"true", `trap "" HUP; ` + rowel + " cancel $SLURM_JOB_ID"} {
+		salloc := exec.CommandContext(t.Context(), rowel, "salloc", "sh", "-c", script)
+		salloc.Dir, salloc.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+		out, _ := salloc.CombinedOutput() // the exit code is checked
+		if code := salloc.ProcessState.ExitCode(); code != want {
+			t.Errorf("%s: salloc exited with %d\n%s", script, code, out)
+		}
+		writeFile(t, c.dir, fmt.Sprint("go", want+1), "", 0o644)
+	}
+}

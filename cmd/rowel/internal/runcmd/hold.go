@@ -69,28 +69,48 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		if err != nil { // such as a step that could not start
 			jobCode = max(code, core.ExitFailure)
 		}
-		if !release(ctx, hold, jobCode, undisturbed, exited) && context.Cause(ctx) != errJobFinished {
+		deadline := time.Now().Add(releasePatience)
+		heard := release(ctx, hold, jobCode, exited)
+		terminated := !undisturbed && isTerminated(ctx, client, job.ID, deadline, exited)
+		if !heard && context.Cause(ctx) != errJobFinished {
 			err = errors.Join(err, cancelJob(client, job.ID))
 		}
-		if context.Cause(ctx) == errJobFinished {
+		if terminated || context.Cause(ctx) == errJobFinished {
 			code = p.terminatedCode(code, err)
 		}
 		return errors.Join(command.ExitWith(code), err)
 	})
 }
 
-// release ends a job with an exit code, and reports whether its first node has heard of that. Unless in a hurry, it also
-// waits for the job's end: a node may accept the code just before it is told of a termination. ctx ends with such a job.
-func release(ctx context.Context, hold *step.Hold, code int, hurry bool, exited <-chan struct{}) bool {
-	const patience = 5 * time.Second
-	heard := make(chan bool, 1)
-	go func() {
-		ok := hold.End(code, patience)
-		if ok && !hurry {
-			time.Sleep(patience)
+// releasePatience is how long a command waits for the end of a job that it has released.
+const releasePatience = 5 * time.Second
+
+// isTerminated waits until the record of a released job shows how it ends: its node may have accepted an exit code just
+// before it was told of a termination. It reports whether the job is still being terminated at the deadline.
+func isTerminated(ctx context.Context, client *api.Client, id core.JobID, deadline time.Time, exited <-chan struct{}) bool {
+	for ctx.Err() == nil {
+		jobs, _, err := client.Job(ctx, core.JobRef{ID: id}, false)
+		if err != nil || jobs[0].Result != 0 {
+			break
 		}
-		heard <- ok
-	}()
+		if time.Now().After(deadline) {
+			return jobs[0].State == core.JobCompleting
+		}
+		select {
+		case <-exited:
+			return false
+		case <-ctx.Done():
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+	return false
+}
+
+// release ends a job with an exit code, and reports whether its first node has heard of that. The node of a job that is
+// being terminated no longer answers, so it also returns when ctx is done.
+func release(ctx context.Context, hold *step.Hold, code int, exited <-chan struct{}) bool {
+	heard := make(chan bool, 1)
+	go func() { heard <- hold.End(code, releasePatience) }()
 	select {
 	case ok := <-heard:
 		return ok
