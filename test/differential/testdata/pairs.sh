@@ -69,7 +69,7 @@ while read -r -u 3 seed command line; do
 done 3<requests
 cd "$top" || exit
 
-recorded() { [[ ! $(sacct -anP -S now-1day -o state | grep -E 'RUNNING|PENDING') ]]; }
+recorded() { [[ ! $(sacct -anP -S now-1day -o state) =~ RUNNING|PENDING ]]; }
 sleep 2
 for _ in $(seq 300); do if recorded; then break; else sleep 0.2; fi; done
 columns=JobID,JobName,Partition,Account,QOS,State,ExitCode,AllocCPUS,ReqCPUS,NNodes,ReqNodes,NTasks,ReqMem,ReqTRES,AllocTRES,Timelimit,Reservation,Constraints
