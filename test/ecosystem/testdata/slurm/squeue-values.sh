@@ -7,7 +7,7 @@ for f in AccrueTime admin_comment AllocSID ArrayTaskID AssocID BatchFlag BatchHo
 	NTPerSocket NumCPUs NumTasks Origin OriginRaw OverSubscribe Partition PreemptTime Prefer Priority PriorityLong \
 	Profile Reason ReasonList Reboot ReqNodes ReqSwitch Requeue Reservation ResizeTime RestartCnt SchedNodes SCT \
 	SiblingsActive SiblingsViable Sockets SPerBoard StartTime State StateCompact STDIN system_comment Threads TimeLeft \
-	TimeLimit TimeUsed tres-bind tres-freq tres-per-job tres-per-socket tres-per-task Wait4Switch WCKey; do
+	TimeLimit TimeUsed tres-bind tres-freq tres-per-job tres-per-socket Wait4Switch WCKey; do
 	list+="$f:|,"
 done
 squeue -j "$j" -O "$list"
