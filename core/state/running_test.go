@@ -1,0 +1,90 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+func TestRunningSelectsJobsWithProcesses(t *testing.T) {
+	r := withNodes(newReplica(t))
+	pending, own, suspended := r.jobIn("pending"), r.runAs(uid(7)), r.jobIn("suspended")
+	r.jobIn("cancelled")
+	all := core.JobSelection{Filter: core.JobFilter{Users: []string{"ann"}}}
+	for name, c := range map[string]struct {
+		selection core.JobSelection
+		jobs      []core.JobID
+		code      core.Code
+	}{
+		"nothing":         {code: "selection_empty"},
+		"one":             {selection: selected(own), jobs: []core.JobID{own}},
+		"unknown":         {selection: selected(99), code: "job_not_found"},
+		"pending":         {selection: selected(pending), code: "job_not_running"},
+		"of another user": {selection: ownedBy(8, selected(own)), code: "job_of_other_user"},
+		"a filter":        {selection: all, jobs: []core.JobID{own, suspended}},
+		"of its owner":    {selection: ownedBy(7, all), jobs: []core.JobID{own}},
+	} {
+		jobs, err := r.View().Running(c.selection, "bob")
+		want(t, name, ids(jobs), c.jobs)
+		want(t, name, codeOf(err), c.code)
+	}
+}
+
+func TestEachFieldOfAFilterSelects(t *testing.T) {
+	record := &core.Job{State: core.JobRunning, Placements: []core.Placement{{Node: "n1"}}, Spec: &core.JobSpec{
+		User: "ann", Name: "work", Account: "lab", QOS: "low", Partition: "a", Terms: &core.Terms{Partitions: "a,b", Reservation: "night"},
+	}}
+	for value, filter := range map[string]func([]string) core.JobFilter{
+		"ann":   func(list []string) core.JobFilter { return core.JobFilter{Users: list} },
+		"work":  func(list []string) core.JobFilter { return core.JobFilter{Names: list} },
+		"lab":   func(list []string) core.JobFilter { return core.JobFilter{Accounts: list} },
+		"low":   func(list []string) core.JobFilter { return core.JobFilter{QOS: list} },
+		"b":     func(list []string) core.JobFilter { return core.JobFilter{Partitions: list} },
+		"night": func(list []string) core.JobFilter { return core.JobFilter{Reservations: list} },
+		"n1":    func(list []string) core.JobFilter { return core.JobFilter{Nodes: list} },
+	} {
+		want(t, value, matcher(new(filter([]string{"other", value})))(record), true)
+		want(t, "not "+value, matcher(new(filter([]string{"other"})))(record), false)
+	}
+	want(t, "another state", matcher(&core.JobFilter{States: []core.JobState{core.JobPending}})(record), false)
+}
+
+func TestRefusalNamesTheOwnerOnlyIfJobsAreVisible(t *testing.T) {
+	for others, named := range map[string]bool{"": true, core.OthersHidden: false} {
+		r := newReplica(t)
+		r.specify(func(s *core.ClusterSpec) { s.Rights.OthersJobs = others })
+		r.submit(job())
+		_, err := r.View().Running(ownedBy(7, selected(1)), "bob")
+		arguments, _ := core.MessageOf(err).Parts()
+		want(t, "names ann", arguments[1] == "ann", named)
+	}
+}
+
+func TestControlCommandsCountOnlyWhatTheyChange(t *testing.T) {
+	r := withNodes(newReplica(t))
+	pending, running, requeuing := selected(r.jobIn("pending")), selected(r.jobIn("running")), selected(r.jobIn("requeuing"))
+	hold := func(s core.JobSelection) core.Command {
+		return core.HoldJobs{JobSelection: s, Hold: core.HeldByUser, By: "ann"}
+	}
+	release := func(s core.JobSelection) core.Command {
+		return core.ReleaseJobs{JobSelection: ownedBy(0, s), By: "ann"}
+	}
+	for _, command := range []core.Command{
+		hold(pending), release(pending), core.SuspendJobs{JobSelection: running, By: "ada"}, core.CancelJobs{JobSelection: requeuing, By: "ann"},
+	} {
+		want(t, "the first time", one[core.Controlled](r, command).Changed, 1)
+		want(t, "again", one[core.Controlled](r, command), core.Controlled{Errors: []error{nil}})
+	}
+	want(t, "a release of a suspended job", one[core.Controlled](r, core.ReleaseJobs{JobSelection: running, By: "ada"}).Changed, 0)
+	want(t, "no kind of hold", r.code(core.HoldJobs{JobSelection: pending, By: "ann"}), "hold_kind_missing")
+	want(t, "no user", r.code(core.CancelJobs{JobSelection: pending}), "requester_missing")
+	want(t, "a resumption of a pending job", r.code(core.ResumeJobs{JobSelection: pending, By: "ada"}), "resume_not_suspended")
+	want(t, "a hold of a cancelled job", r.code(hold(requeuing)), "job_not_pending")
+	for level, code := range map[uint32]core.Code{levelOfNextAttempts - 1: "job_not_pending", levelOfNextAttempts: ""} {
+		r = withNodes(atLevel(level, newReplica(t)))
+		elements := r.submit(job(array(t, "1")))[0]
+		r.mustStart(elements, "n1")
+		want(t, "a hold of a running element", r.code(hold(these(element(elements, 1)))), code)
+		want(t, "a hold of a requeuing job", r.code(hold(selected(r.jobIn("requeuing")))), code)
+	}
+}
