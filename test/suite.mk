@@ -113,8 +113,8 @@ bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
 	go test -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) \
 		$$(grep -rl --include='*_test.go' '^func Benchmark' . | xargs -r -n1 dirname | sort -u)
 
-bench-peers: build ## compare Rowel's commands with Slurm's, as root; for options, PEERSFLAGS=-h
-	go run ./test/peers $(PEERSFLAGS)
+bench-peers: build ## unpack Slurm 24.11 and compare Rowel's commands with its own, as root; for options, PEERSFLAGS=-h
+	$(WITH_SLURM) go run ./test/peers $(PEERSFLAGS)
 
 bench-containers: build ## compare a container's start with unsquashfs and Apptainer; for options, see test/bench-containers.sh
 	test/bench-containers.sh

@@ -71,8 +71,8 @@ install_slurm() {
 	local apt=(apt-get -qq -o Dir::Etc::sourcelist="$work/sources.list" -o Dir::Etc::sourceparts=- -o Dir::Cache="$work"
 		-o Dir::State::lists="$work/lists" -o Dir::State::status="$work/status" -o APT::Sandbox::User=root)
 	"${apt[@]}" update
-	"${apt[@]}" install -d -y --no-install-recommends slurmctld slurmd slurmdbd slurm-client slurm-wlm-mysql-plugin
-	for package in "$work"/archives/{slurm,zlib,lib{c6_,mariadb,readline,tinfo,ssl3,munge,lz4,hwloc,numa,zstd,pam0g,audit1,cap,udev,dbus,systemd0}}*.deb; do
+	"${apt[@]}" install -d -y --no-install-recommends slurmctld slurmd slurmdbd slurm-client slurm-wlm-mysql-plugin libslurm-dev libpmix2t64
+	for package in "$work"/archives/{slurm,zlib,lib{slurm,pmix,c6_,mariadb,readline,tinfo,ssl3,munge,lz4,hwloc,numa,zstd,pam0g,audit1,cap,udev,dbus,systemd0}}*.deb; do
 		dpkg -x "$package" "$ROWEL_TEST_SLURM"
 	done
 	for package in "$ROWEL_TEST_SLURM"/usr/sbin/*-wlm; do ln -sf "${package##*/}" "${package%-wlm}"; done # Debian's alternatives

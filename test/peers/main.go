@@ -1,7 +1,7 @@
 // Command peers runs the same commands on Slurm and on Rowel, in turn, and prints the medians as a Markdown table.
 // Each system has four nodes of 16 CPUs, or up to 256 in the wide suite, on loopback, without cgroups for jobs, in
-// private namespaces. Run it with `make bench-peers`. It requires root, gcc, and Debian's slurm-wlm, libslurm-dev,
-// libpmix-dev, pkg-config, munge and iproute2.
+// private namespaces. Run it with `make bench-peers`, which unpacks Slurm. It requires Debian, root and gcc, and for
+// the wide suite libpmix-dev and pkg-config.
 package main
 
 import (
@@ -21,6 +21,9 @@ import (
 
 // isolatedVariable is set in the process that runs inside the namespaces.
 const isolatedVariable = "ROWEL_PEERS_ISOLATED"
+
+// slurmVariable names the directory into which test/tools.sh has unpacked Slurm.
+const slurmVariable = "ROWEL_TEST_SLURM"
 
 // The accounts user0 to user99 exist inside the namespaces.
 const firstUID, usersGID = 20000, 100
@@ -94,9 +97,13 @@ func isolate(suite string) error {
 	if err := os.Setenv("PATH", path); err != nil {
 		return err
 	}
-	for _, program := range []string{"slurmctld", "slurmd", "srun", "munged", "ip", "gcc"} {
+	slurm := os.Getenv(slurmVariable)
+	if slurm == "" {
+		return fmt.Errorf("%s is not set: run make bench-peers", slurmVariable)
+	}
+	for _, program := range []string{"munged", "ip", "gcc"} {
 		if _, err := exec.LookPath(program); err != nil {
-			return fmt.Errorf("%s not found: install slurm-wlm, libslurm-dev, munge, iproute2 and gcc", program)
+			return fmt.Errorf("%s not found: install munge, iproute2 and gcc", program)
 		}
 	}
 	self, err := os.Executable()
@@ -110,7 +117,7 @@ func isolate(suite string) error {
 	defer os.RemoveAll(work)
 	inner := exec.Command("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-c", `"$@"; exit`, "-", self)
 	inner.Args = append(append(inner.Args, os.Args[1:]...), "-suites", suite)
-	inner.Env = []string{"PATH=" + path, "HOME=" + work, "LC_ALL=C", isolatedVariable + "=" + work}
+	inner.Env = []string{"PATH=" + path, "HOME=" + work, "LC_ALL=C", isolatedVariable + "=" + work, slurmVariable + "=" + slurm}
 	inner.Stdout, inner.Stderr = os.Stdout, os.Stderr
 	inner.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	return inner.Run()
@@ -179,7 +186,9 @@ func prepareNamespaces(work string) error {
 		for i in $(seq 0 99); do echo "user$i:x:$(($3 + i)):100::/:/bin/sh"; done >>"$1/passwd"
 		mount --bind "$1/passwd" /etc/passwd
 		mount -t tmpfs -o mode=755 none /run
-		mkdir /run/munge`, "-", work, host, fmt.Sprint(firstUID)).CombinedOutput()
+		mkdir /run/munge
+		mount -t overlay overlay -o "lowerdir=$ROWEL_TEST_SLURM/usr:/usr" /usr
+		mount --bind "$ROWEL_TEST_SLURM"/usr/lib/*/slurm-wlm /usr/lib/*/slurm-wlm`, "-", work, host, fmt.Sprint(firstUID)).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("set up the namespaces: %w: %s", err, out)
 	}

@@ -81,7 +81,7 @@ func (ids *jobIDs) milliseconds(program string, args ...string) func(*system) (f
 }
 
 func stepRate(s *system) (float64, error) {
-	script := fmt.Sprintf(`set -e; srun -n1 true; date +%%s.%%N; for i in $(seq %d); do srun -n1 true; done; date +%%s.%%N`, stepsInARow)
+	script := fmt.Sprintf(`set -e; srun -n1 true; date +%%s.%%N; for i in $(seq %d); do srun -Q -n1 true; done; date +%%s.%%N`, stepsInARow)
 	if _, err := s.output("sbatch", "-n1", "-o", "steps.out", "--wrap", script); err != nil {
 		return 0, err
 	}

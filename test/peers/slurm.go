@@ -93,7 +93,7 @@ func startSlurm(s *system) error {
 		slurmctld -c
 		for node in $(scontrol show hostnames "$2"); do mkdir $node && slurmd -N $node; done`,
 		"-", submitSource, s.nodeList()); err != nil {
-		return fmt.Errorf("start Slurm (is libslurm-dev installed?): %w", err)
+		return fmt.Errorf("start Slurm: %w", err)
 	}
 	version, err := s.output("sinfo", "--version")
 	if err != nil {
