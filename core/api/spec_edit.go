@@ -134,7 +134,8 @@ func checkUnused(view *state.View, before, after *core.ClusterSpec) error {
 			for _, name := range job.Spec.Reservations() {
 				own := func(r core.Reservation) bool { return r.Name == name }
 				from, to := slices.IndexFunc(before.Reservations, own), slices.IndexFunc(after.Reservations, own)
-				if from >= 0 && to < 0 {
+				exited := job.State == core.JobCompleting && job.RequeuedBy == ""
+				if from >= 0 && to < 0 && !exited {
 					return core.Refuse(core.Conflict, "reservation_in_use", name, job.DisplayID())
 				}
 				if from >= 0 && job.State == core.JobPending && losesAccess(view.Rules(), job.Spec, &before.Reservations[from], &after.Reservations[to]) {
