@@ -11,25 +11,26 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// applyAutomationCommand dispatches the commands of automations and about node power; false for any other.
-func (e *entry) applyAutomationCommand(command core.Command) (core.Result, bool) {
+// applyAutomationCommand dispatches the commands of automations and about node power.
+func (e *entry) applyAutomationCommand(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.ApplyActions:
-		return nothing(e.applyActions(c)), true
+		return nothing(e.applyActions(c))
 	case core.FinishCalls:
 		e.finishCalls(c)
-		return nil, true
+		return nil
 	case core.ControlRuns:
-		return nothing(e.controlRuns(c)), true
+		return nothing(e.controlRuns(c))
 	case core.PowerNodes:
-		return nothing(e.powerNodes(c)), true
+		return nothing(e.powerNodes(c))
 	case core.RebootNodes:
-		return nothing(e.rebootNodes(c)), true
+		return nothing(e.rebootNodes(c))
 	case core.WantNodes:
 		e.wantNodes(c)
-		return nil, true
+		return nil
 	}
-	return nil, false
+	e.breaks("%T was decoded and cannot be applied", command)
+	return nil
 }
 
 // followAutomation gives a slot a position in the events when it is filled, and skips all that it has left pending

@@ -11,19 +11,19 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// applyFleetCommand dispatches the commands about certificates and node removal; false for any other.
-func (e *entry) applyFleetCommand(command core.Command) (core.Result, bool) {
+// applyFleetCommand dispatches the commands about certificates and node removal, and passes others on.
+func (e *entry) applyFleetCommand(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.RecordCertificate:
-		return nothing(e.recordCertificate(c)), true
+		return nothing(e.recordCertificate(c))
 	case core.EnrolAgent:
-		return nothing(e.enrolAgent(c)), true
+		return nothing(e.enrolAgent(c))
 	case core.RevokeCertificates:
-		return nothing(e.revokeCertificates(c.Revocations)), true
+		return nothing(e.revokeCertificates(c.Revocations))
 	case core.RemoveNodes:
-		return nothing(e.removeNodes(c)), true
+		return nothing(e.removeNodes(c))
 	}
-	return nil, false
+	return e.applyAutomationCommand(command)
 }
 
 // recordCertificate checks for revocation again, so that a renewal cannot overtake one.

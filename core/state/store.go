@@ -152,93 +152,76 @@ func (e *entry) apply(command core.Command) core.Result {
 	case core.Audited:
 		return e.applyAudited(c)
 	}
-	if result, known := e.applyControlCommand(command); known {
-		return result
-	}
-	if result, known := e.applyPluginCommand(command); known {
-		return result
-	}
-	if result, known := e.applyAccessCommand(command); known {
-		return result
-	}
-	if result, known := e.applyFleetCommand(command); known {
-		return result
-	}
-	if result, known := e.applyAutomationCommand(command); known {
-		return result
-	}
-	e.breaks("%T was decoded and cannot be applied", command)
-	return nil
+	return e.applyControlCommand(command)
 }
 
-// applyControlCommand dispatches the commands about a selection of jobs; false for any
-// other.
-func (e *entry) applyControlCommand(command core.Command) (core.Result, bool) {
+// applyControlCommand dispatches the commands about a selection of jobs, and passes others on.
+func (e *entry) applyControlCommand(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.CancelJobs:
-		return result(e.cancelJobs(c)), true
+		return result(e.cancelJobs(c))
 	case core.HoldJobs:
-		return result(e.holdJobs(c)), true
+		return result(e.holdJobs(c))
 	case core.ReleaseJobs:
-		return result(e.releaseJobs(c)), true
+		return result(e.releaseJobs(c))
 	case core.RequeueJobs:
-		return result(e.requeueJobs(c)), true
+		return result(e.requeueJobs(c))
 	case core.UpdateJobs:
-		return result(e.updateJobsWithState(c)), true
+		return result(e.updateJobsWithState(c))
 	case core.SuspendJobs:
-		return result(e.suspendJobs(c)), true
+		return result(e.suspendJobs(c))
 	case core.ResumeJobs:
-		return result(e.resumeJobs(c)), true
+		return result(e.resumeJobs(c))
 	}
-	return nil, false
+	return e.applyPluginCommand(command)
 }
 
-// applyPluginCommand dispatches the commands about plugins; false for any other.
-func (e *entry) applyPluginCommand(command core.Command) (core.Result, bool) {
+// applyPluginCommand dispatches the commands about plugins, and passes others on.
+func (e *entry) applyPluginCommand(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.BeginUpload:
-		return nothing(e.beginUpload(c)), true
+		return nothing(e.beginUpload(c))
 	case core.UploadPiece:
-		return nothing(e.uploadPiece(c)), true
+		return nothing(e.uploadPiece(c))
 	case core.InstallPlugin:
-		return result(e.installPlugin(c)), true
+		return result(e.installPlugin(c))
 	case core.RemovePlugin:
-		return nothing(e.removePlugin(c)), true
+		return nothing(e.removePlugin(c))
 	case core.ActivatePlugin:
-		return result(e.activatePlugin(c)), true
+		return result(e.activatePlugin(c))
 	case core.DeactivatePlugin:
-		return nothing(e.deactivatePlugin(c)), true
+		return nothing(e.deactivatePlugin(c))
 	case core.RollbackPlugin:
-		return result(e.rollbackPlugin(c)), true
+		return result(e.rollbackPlugin(c))
 	case core.ResetPlugin:
-		return nothing(e.resetPlugin(c)), true
+		return nothing(e.resetPlugin(c))
 	case core.SealSeeds:
-		return nothing(e.sealSeeds(c)), true
+		return nothing(e.sealSeeds(c))
 	case core.PutFeed:
-		return result(e.putFeed(c)), true
+		return result(e.putFeed(c))
 	case core.RemoveFeed:
-		return nothing(e.removeFeed(c)), true
+		return nothing(e.removeFeed(c))
 	case core.ClearPluginState:
 		e.clearState(c.Plugin)
-		return nil, true
+		return nil
 	}
-	return nil, false
+	return e.applyAccessCommand(command)
 }
 
-// applyAccessCommand dispatches the commands about who is let in; false for any other.
-func (e *entry) applyAccessCommand(command core.Command) (core.Result, bool) {
+// applyAccessCommand dispatches the commands about who is let in, and passes others on.
+func (e *entry) applyAccessCommand(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.CreateToken:
-		return nothing(e.createToken(c.Token)), true
+		return nothing(e.createToken(c.Token))
 	case core.RevokeToken:
-		return nothing(e.revokeToken(c)), true
+		return nothing(e.revokeToken(c))
 	case core.RedeemToken:
-		return result(e.redeemToken(c)), true
+		return result(e.redeemToken(c))
 	case core.RecordEvents:
 		e.recordEvents(c.Events)
-		return nil, true
+		return nil
 	}
-	return nil, false
+	return e.applyFleetCommand(command)
 }
 
 func result[R any](answer R, err error) core.Result {
