@@ -60,22 +60,17 @@ func healthChecks(t *testing.T, m *machine) {
 func luaScripts(t *testing.T, m *machine) {
 	const page = "plugins/lua.md"
 	m.configure(t)
-	for _, name := range []string{"hot_nodes", "temperature", "streak"} {
-		for _, file := range []string{name + ".lua", name + "_test.lua"} {
-			m.write(t, file, block(t, page, "-- "+file))
-		}
+	for _, file := range []string{"temperature.lua", "streak.lua", "streak_test.lua"} {
+		m.write(t, file, block(t, page, "-- "+file))
 	}
+	m.write(t, "wfp.lua", block(t, "plugins/rules.md", "rowel.rule"))
+	m.write(t, "wfp_test.lua", block(t, "plugins/rules.md", "a short job gains faster"))
+	m.sh(t, block(t, "plugins/rules.md", "rowel plugin rollback wfp"), "hello")
 	m.sh(t, "rowel plugin test\n"+block(t, page, "plugin new --lang lua")+"rowel plugin deactivate cap")
 
 	m.sh(t, block(t, page, "activate temperature.lua"))
 	m.deactivateLater(t, "temperature")
 	m.until(t, "rowel node show n1", "Check=temperature Verdict=fit", "celsius=")
-
-	m.sh(t, `echo '{"max_celsius": -1}' >hot.json; rowel plugin activate hot_nodes.lua --config hot.json`)
-	m.deactivateLater(t, "hot-nodes")
-	m.sh(t, asUser("sbatch --parsable -t 2:00:00 --wrap true >long"))
-	m.until(t, "rowel explain $(cat /home/ada/long)", "too hot")
-	m.sh(t, "scancel $(cat /home/ada/long)")
 
 	m.sh(t, block(t, page, "activate streak.lua"))
 	m.sh(t, asUser("for i in 1 2 3; do sbatch --wait -t 1 --wrap false || true; done"))
@@ -86,7 +81,8 @@ func luaScripts(t *testing.T, m *machine) {
 
 func operatingPlugins(t *testing.T, m *machine) {
 	const page = "plugins/operating.md"
-	m.sh(t, "minisign -G -W; cp /usr/lib/rowel/plugins/fifo.wasm strict.wasm")
+	// A shipped module needs no signature, so this one gets a custom section.
+	m.sh(t, `minisign -G -W; cp /usr/lib/rowel/plugins/fifo.wasm strict.wasm; printf '\0\2\1x' >>strict.wasm`)
 	key, err := m.run("tail -n 1 minisign.pub", "")
 	must(t, err)
 	m.configure(t, `plugins { trusted_keys = ["`+strings.TrimSpace(key)+`"] }`)

@@ -16,8 +16,7 @@ func shellCommand(name, script string) string {
 
 // sandboxErrors checks that the default sandbox is strict, and that troubleshooting.md quotes the errors that it causes.
 func sandboxErrors(t *testing.T, m *machine) {
-	m.sh(t, "install -d -o rowel /var/log/other; chmod 755 /home/ada; mv /usr/local/bin/scontrol .")
-	defer m.sh(t, "mv scontrol /usr/local/bin")
+	m.sh(t, "install -d -o rowel /var/log/other; chmod 755 /home/ada")
 	m.program(t, "/home/ada/export", "true")
 	m.program(t, "/tmp/export", "true")
 	m.configure(t, shellCommand("export", "false"))
@@ -28,7 +27,7 @@ func sandboxErrors(t *testing.T, m *machine) {
 		{"permission denied", `command "export" { argv = ["/home/ada/export"] }`},
 		{"If sudo", shellCommand("export", "sudo true")},
 		{"runs as root", "command \"export\" {\nargv = [\"/bin/true\"]\nuser = \"ada\"\n}"},
-		{"scontrol: not", shellCommand("export", "scontrol ping")},
+		{"scontrol: not", shellCommand("export", "PATH=/usr/bin; scontrol ping")},
 		{"no such file", `command "export" { argv = ["/tmp/export"] }`},
 	} {
 		m.configure(t, failure.command)
@@ -110,5 +109,5 @@ func powerThroughSudo(t *testing.T, m *machine) {
 	m.runJob(t, "")
 	m.until(t, "test -e /var/log/cloud/hung")
 	m.sh(t, "rowel plugin deactivate export")
-	m.until(t, "! pgrep -x 'suspend|sleep'")
+	m.until(t, "! pgrep -ax suspend && ! pgrep -axf 'sleep 600'")
 }
