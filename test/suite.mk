@@ -80,8 +80,8 @@ test-pairs: plugins ## unpack Slurm 24.11 and compare jobs, steps and listings w
 
 PLANT ?= core/cluster core/state core/api cmd/rowel/internal/importcmd/internal/move/queue
 
-test-planted: plugins ## plant 100 random faults in each package of PLANT, and list those that its tests miss
-	status=0; for package in $(PLANT); do go test -count=1 -timeout 0 -v ./test/planted -run Planted -package $$package $(TESTFLAGS) || status=1; done; exit $$status
+test-planted: plugins ## plant 300 random faults in each package of PLANT, and list those that its tests miss
+	status=0; for package in $(PLANT); do go test -count=1 -vet=off -timeout 0 -v ./test/planted -run Planted -package $$package $(TESTFLAGS) || status=1; done; exit $$status
 
 test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; requires root
 	$(WITH_SLURM) go test -count=1 -parallel 3 -timeout 30m -run '^TestMove$$' ./test/differential -move '*' $(TESTFLAGS)

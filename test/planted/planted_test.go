@@ -1,13 +1,15 @@
 // Package planted measures how many planted faults the tests of a package catch: make test-planted.
+//
+// The package is compiled once, with a switch for each fault. A first run of each test shows which faults it reaches,
+// so a fault is tried only against those tests, the quickest first.
 package planted
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -23,119 +25,107 @@ import (
 var (
 	directory = flag.String("package", "", "plant faults in this `directory` of the repository")
 	seed      = flag.Uint64("seed", 0, "of the sample; 0 draws one")
-	count     = flag.Int("faults", 100, "size of the sample")
+	count     = flag.Int("faults", 300, "size of the sample")
 )
 
-// wantedPercent of the sample must be caught. Some of the rest have no effect, which only reading can tell.
-const wantedPercent = 90
+// leastPercent of a sample must be caught. That is 90% of the faults with an effect: in core/state, more than a tenth
+// have none, which only reading can tell.
+const leastPercent = 80
 
-// fault replaces a range of a file's bytes.
-type fault struct {
-	at   token.Position
-	end  int
-	text string
+// binary is a package's tests with the switches.
+type binary struct {
+	instrumented
+	dir, path string
 }
 
-// faultsIn returns every fault that can be planted in a file: a condition, or a part of one, is dropped, or a bound moves.
-// The dropped code stays behind a constant, so that the file still compiles.
-func faultsIn(t *testing.T, path string, source []byte) (faults []fault) {
-	files := token.NewFileSet()
-	file, err := parser.ParseFile(files, path, source, parser.ParseComments)
-	if err != nil {
-		t.Fatal(err)
+func build(t *testing.T) *binary {
+	dir, err := filepath.Abs(filepath.Join("../..", *directory))
+	must(t, err)
+	work, replaced := t.TempDir(), map[string]string{}
+	b := &binary{dir: dir, path: filepath.Join(work, "test")}
+	replace := func(path string, source []byte) {
+		replaced[path] = filepath.Join(work, filepath.Base(path))
+		must(t, os.WriteFile(replaced[path], source, 0o600))
 	}
-	if ast.IsGenerated(file) {
-		return nil
+	paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))
+	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
+		source, err := os.ReadFile(path)
+		must(t, err)
+		replace(path, b.add(t, path, source))
 	}
-	wrap := func(e ast.Expr, format string) {
-		at, end := files.Position(e.Pos()), files.Position(e.End()).Offset
-		faults = append(faults, fault{at, end, fmt.Sprintf(format, source[at.Offset:end])})
+	if len(b.faults) == 0 {
+		t.Fatalf("%s has no conditions", *directory)
 	}
-	neutral := map[token.Token]string{token.LAND: "(true || %s)", token.LOR: "(false && (%s))"}
-	moved := map[token.Token]string{token.LSS: "<=", token.LEQ: "<", token.GTR: ">=", token.GEQ: ">"}
-	ast.Inspect(file, func(node ast.Node) bool {
-		if n, ok := node.(*ast.IfStmt); ok {
-			wrap(n.Cond, "(false && (%s))")
-		}
-		if n, ok := node.(*ast.BinaryExpr); ok && neutral[n.Op] != "" {
-			wrap(n.X, neutral[n.Op])
-			wrap(n.Y, neutral[n.Op])
-		} else if ok && moved[n.Op] != "" {
-			at := files.Position(n.OpPos)
-			faults = append(faults, fault{at, at.Offset + len(n.Op.String()), moved[n.Op]})
-		}
-		return true
-	})
-	return faults
-}
-
-func (f fault) in(source []byte) []byte {
-	return slices.Concat(source[:f.at.Offset], []byte(f.text), source[f.end:])
-}
-
-func TestKindsOfFaults(t *testing.T) {
-	const head = "package p\nfunc f() { "
-	source := []byte(head + "if a < b && c {} }")
-	var got []string
-	for _, f := range faultsIn(t, "p.go", source) {
-		got = append(got, strings.TrimSuffix(strings.TrimPrefix(string(f.in(source)), head+"if "), " {} }"))
-	}
-	if want := []string{"(false && (a < b && c))", "(true || a < b) && c", "a < b && (true || c)", "a <= b && c"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-// passes runs the package's tests with some files replaced.
-func passes(t *testing.T, replaced map[string]string, patience time.Duration) bool {
+	replace(filepath.Join(dir, "planted_switches.go"), fmt.Appendf(nil, switches, b.name, len(b.faults)+1))
 	overlay, _ := json.Marshal(map[string]any{"Replace": replaced})
-	path := filepath.Join(t.TempDir(), "overlay.json")
-	if err := os.WriteFile(path, overlay, 0o600); err != nil {
-		t.Fatal(err)
+	must(t, os.WriteFile(filepath.Join(work, "overlay.json"), overlay, 0o600))
+	out, err := exec.Command("go", "test", "-C", dir, "-vet=off", "-overlay", filepath.Join(work, "overlay.json"), "-c", "-o", b.path).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
 	}
-	out, err := exec.CommandContext(t.Context(), "go", "test", "-C", "../..", "-vet=off", "-count=1", "-failfast", "-overlay", path,
-		"-timeout", patience.String(), "./"+*directory).CombinedOutput()
-	if strings.Contains(string(out), "[build failed]") {
-		t.Fatalf("%s", out)
+	return b
+}
+
+// run bounds the time and the memory of the tests, because a fault may make a loop endless.
+func (b *binary) run(t *testing.T, limit time.Duration, variable string, args ...string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	defer cancel()
+	command := exec.CommandContext(ctx, "prlimit", append([]string{"--data=4000000000", b.path}, args...)...)
+	command.Dir, command.Env, command.WaitDelay = b.dir, append(os.Environ(), variable), time.Second
+	return command.CombinedOutput()
+}
+
+// trace is a test's run without a fault.
+type trace struct {
+	test    string
+	took    time.Duration
+	reached []byte // by the ID of the fault
+}
+
+func (b *binary) traces(t *testing.T) (all []trace) {
+	list, err := b.run(t, time.Minute, "PLANTED_FAULT=0", "-test.list", "^(Test|Fuzz)")
+	must(t, err)
+	marks := filepath.Join(t.TempDir(), "marks")
+	for test := range strings.FieldsSeq(string(list)) {
+		must(t, os.WriteFile(marks, make([]byte, len(b.faults)+1), 0o600))
+		began := time.Now()
+		if out, err := b.run(t, time.Hour, "PLANTED_MARKS="+marks, "-test.run", "^"+test+"$"); err != nil {
+			t.Fatalf("%s fails without a fault:\n%s", test, out)
+		}
+		reached, err := os.ReadFile(marks)
+		must(t, err)
+		all = append(all, trace{test, time.Since(began), reached})
 	}
-	return err == nil
+	slices.SortFunc(all, func(a, b trace) int { return cmp.Compare(a.took, b.took) })
+	return all
 }
 
 func TestPlantedFaultsAreCaught(t *testing.T) {
 	if *directory == "" {
 		testenv.Optional(t, "-package: run make test-planted")
 	}
-	root, _ := filepath.Abs("../..")
-	paths, _ := filepath.Glob(filepath.Join(root, *directory, "*.go"))
-	sources := map[string][]byte{}
-	var faults []fault
-	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
-		source, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		sources[path], faults = source, append(faults, faultsIn(t, path, source)...)
-	}
-	began := time.Now()
-	if len(faults) == 0 || !passes(t, nil, time.Hour) {
-		t.Fatalf("%s has no conditions, or its tests fail without a fault", *directory)
-	}
-	patience := 3*time.Since(began) + 10*time.Second
+	b := build(t)
+	traces := b.traces(t)
 	for *seed == 0 {
 		*seed = rand.Uint64N(1e6)
 	}
-	caught, sample := 0, rand.New(rand.NewPCG(*seed, 0)).Perm(len(faults))[:min(*count, len(faults))]
+	caught, sample := 0, rand.New(rand.NewPCG(*seed, 0)).Perm(len(b.faults))[:min(*count, len(b.faults))]
 	for _, i := range sample {
-		f, copied := faults[i], filepath.Join(t.TempDir(), "fault.go")
-		if err := os.WriteFile(copied, f.in(sources[f.at.Filename]), 0o600); err != nil {
-			t.Fatal(err)
+		fails := func(tr trace) bool {
+			if tr.reached[i+1] == 0 {
+				return false
+			}
+			_, err := b.run(t, 5*tr.took+10*time.Second, fmt.Sprint("PLANTED_FAULT=", i+1), "-test.failfast", "-test.run", "^"+tr.test+"$")
+			return err != nil
 		}
-		if passes(t, map[string]string{f.at.Filename: copied}, patience) {
-			t.Logf("survived: %s:%d:%d: %.120s", filepath.Base(f.at.Filename), f.at.Line, f.at.Column, f.text)
-		} else {
+		if slices.ContainsFunc(traces, fails) {
 			caught++
+		} else {
+			t.Log("survived:", b.faults[i])
 		}
 	}
-	if t.Logf("%s, seed %d: caught %d of %d", *directory, *seed, caught, len(sample)); 100*caught < wantedPercent*len(sample) {
-		t.Errorf("fewer than %d%% were caught: add tests for the survivors that have an effect", wantedPercent)
+	t.Logf("%s, seed %d: caught %d of %d", *directory, *seed, caught, len(sample))
+	if 100*caught < leastPercent*len(sample) {
+		t.Errorf("fewer than %d%% were caught: add tests for the survivors that have an effect", leastPercent)
 	}
 }
