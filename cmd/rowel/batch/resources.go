@@ -158,7 +158,7 @@ func (r *Request) setMemory(to *uint64, text string) error {
 
 // setPerTask reads "cpu=4,gres/gpu:a100=1". Slurm has taken colons and equals signs.
 func (r *Request) setPerTask(text string) error {
-	for item := range strings.SplitSeq(strings.ReplaceAll(text, "=", ":"), ",") {
+	for item := range strings.SplitSeq(strings.NewReplacer("=", ":", "gres:", "gres/").Replace(text), ",") {
 		kind, rest, _ := strings.Cut(item, ":")
 		var err error
 		switch kind {

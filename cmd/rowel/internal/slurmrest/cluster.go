@@ -37,14 +37,7 @@ func getPartitions(c *call) (any, error) {
 
 func getPings(c *call) (any, error) { return scontrol.Pings(c.Context(), c.client) }
 
-func getDatabasePings(c *call) (any, error) {
-	pings, err := scontrol.Pings(c.Context(), c.client)
-	for _, ping := range pings {
-		delete(ping, "mode")
-		delete(ping, "pinged")
-	}
-	return pings, err
-}
+func getDatabasePings(c *call) (any, error) { return scontrol.DatabasePings(c.Context(), c.client) }
 
 func getStatistics(c *call) (any, error) { return sdiag.Statistics(c.Context(), c.client, c.now) }
 

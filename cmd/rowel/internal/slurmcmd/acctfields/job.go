@@ -105,7 +105,7 @@ func (o *Options) resources() []definition {
 	nodes := func(r step) string { return view.Decimal(r.Step.NodeCount) }
 	return []definition{
 		{"AllocCPUS", 10, number, func(j job) string { return count(slurmfmt.Allocated(j).CPUs) }, cpus},
-		{"NCPUS", 10, number, func(j job) string { return view.Decimal(view.CPUCount(j)) }, cpus},
+		{"NCPUS", 10, number, func(j job) string { return count(slurmfmt.Allocated(j).CPUs) }, cpus},
 		{"ReqCPUS", 8, number, func(j job) string { return count(slurmfmt.Requested(j).CPUs) }, cpus},
 		{"AllocNodes", 10, number, func(j job) string { return strconv.Itoa(len(j.Placements)) }, nodes},
 		{"NNodes", 8, number, func(j job) string { return view.Decimal(view.NodeCount(j)) }, nodes},

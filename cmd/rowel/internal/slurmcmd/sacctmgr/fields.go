@@ -19,9 +19,6 @@ import (
 // Field is one column of sacctmgr. A field that an entity does not have is empty.
 type Field = columns.Field[row]
 
-// Fields returns the output fields of sacctmgr.
-func Fields() []Field { return fields(false) }
-
 // field defines a field by its name and aliases, separated by spaces. "NAME:TITLE" sets a title, with "+" for a space.
 func field(names string, width int, value func(row) string) Field {
 	list := strings.Fields(names)

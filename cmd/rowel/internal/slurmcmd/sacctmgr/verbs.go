@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 )
@@ -59,6 +60,8 @@ func (s *session) dispatch(verb string, args []string) error {
 		return err
 	case names(verb, "dump"):
 		return s.dump(args)
+	case names(verb, "ping"):
+		return scontrol.PingDatabase(s.Context)
 	case s.Bool("readonly"):
 		return s.usagef("%.80q is not allowed with --readonly", verb)
 	case names(verb, "load"):
@@ -75,7 +78,7 @@ func (s *session) dispatch(verb string, args []string) error {
 		return s.act(args, action{accounts, all, s.deleteAccounts}, action{users, all, s.deleteUsers},
 			action{qos, all, s.deleteQOS}, action{coordinators, all, s.deleteCoordinators})
 	}
-	return s.usagef("invalid keyword: %.80q; use show, add, modify, delete, dump or load", verb)
+	return s.usagef("invalid keyword: %.80q; use show, add, modify, delete, dump, load or ping", verb)
 }
 
 // act runs the action for the entity that the first word names.

@@ -106,7 +106,7 @@ func requests() []keyword {
 	return []keyword{
 		{"show", show},
 		{"update", update},
-		{"ping", ping},
+		{"ping", func(s *session, _ []string) error { return s.ping("Slurmctld", "openapi_ping_array_resp", Pings) }},
 		{"help", func(s *session, _ []string) error { return command.Execute(s.App, []string{"scontrol", "--help"}) }},
 		{"hold", control(onlyPending, "hold")},
 		{"uhold holdu", control(onlyPending, "hold", "--releasable")},

@@ -152,13 +152,25 @@ func (v *inventory) setPartitionNodes(p *core.Partition, a assignment) error {
 		p.Nodes, p.Select = "", ""
 		return nil
 	}
-	names, err := v.hosts(a.text())
 	listed, _ := core.ExpandHosts(p.Nodes) // the controller has validated it
-	names = a.changed(append(listed, nodeNames(v.partition(p.Name))...), names)
+	names, err := v.changedHosts(append(listed, nodeNames(v.partition(p.Name))...), a)
 	if p.Nodes, p.Select = foldHosts(names), ""; len(names) == 0 {
 		p.Select = noNodes
 	}
 	return err
+}
+
+// changedHosts applies Nodes=a, Nodes+=a, Nodes-=a or Nodes=+a,-b to a list.
+func (v *inventory) changedHosts(list []string, a assignment) ([]string, error) {
+	for part := range strings.SplitSeq(strings.NewReplacer(",+", " +", ",-", " -").Replace(a.value), " ") {
+		a.value, a.sign = part, strings.TrimSuffix(part, strings.TrimLeft(part, "+-"))
+		names, err := v.hosts(a.text())
+		if err != nil {
+			return nil, err
+		}
+		list = a.changed(list, names)
+	}
+	return list, nil
 }
 
 func foldHosts(names []string) string {

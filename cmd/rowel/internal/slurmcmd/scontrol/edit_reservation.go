@@ -332,6 +332,7 @@ func (b *booking) setDuration(a assignment) error {
 }
 
 func (b *booking) setFlags(a assignment) error {
+	repeats := false
 	for _, item := range a.items() {
 		flag, on := strings.ToUpper(strings.TrimLeft(item, "+-")), a.sign != "-" && item[0] != '-'
 		is := func(full string) bool { return len(flag) > 2 && strings.HasPrefix(full, flag) }
@@ -348,8 +349,10 @@ func (b *booking) setFlags(a assignment) error {
 			b.r.Magnetic = on
 		case is("ANY_NODES") || is("LICENSE_ONLY"):
 			b.anyNodes = on
+		case period != 0 && on && repeats:
+			return errors.New("a reservation takes only one of HOURLY, DAILY, WEEKLY, WEEKDAY and WEEKEND")
 		case period != 0 && on:
-			b.r.Repeat, b.r.Days = period, days
+			b.r.Repeat, b.r.Days, repeats = period, days, true
 		case period != 0:
 			if period == b.r.Repeat && days == b.r.Days {
 				b.r.Repeat, b.r.Days = 0, ""

@@ -14,9 +14,8 @@ func (b *booking) setNodes(a assignment) error {
 		b.r.Nodes = core.AllNodes
 		return nil
 	}
-	names, err := b.hosts(a.text())
-	b.named = a.text() != ""
-	b.r.Nodes = foldHosts(a.changed(b.nodesOf(b.r), names))
+	names, err := b.changedHosts(b.nodesOf(b.r), a)
+	b.r.Nodes, b.named = foldHosts(names), a.text() != ""
 	return err
 }
 

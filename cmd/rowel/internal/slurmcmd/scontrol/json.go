@@ -49,6 +49,16 @@ func Licenses(ctx context.Context, from *client.Client) ([]slurmfmt.Object, erro
 	return slurmfmt.Objects(licenses, licenseJSON), err
 }
 
+// DatabasePings is Pings with the members that slurmdbd's have.
+func DatabasePings(ctx context.Context, from *client.Client) ([]slurmfmt.Object, error) {
+	pings, err := Pings(ctx, from)
+	for _, ping := range pings {
+		delete(ping, "mode")
+		delete(ping, "pinged")
+	}
+	return pings, err
+}
+
 // Pings reports the leader as the primary controller and the others as backups.
 func Pings(ctx context.Context, from *client.Client) ([]slurmfmt.Object, error) {
 	start := time.Now()

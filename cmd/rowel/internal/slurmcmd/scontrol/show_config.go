@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/lite"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
@@ -198,20 +200,28 @@ func showConfigWithRowel(s *session) error {
 	return err
 }
 
-func ping(s *session, _ []string) error {
+// PingDatabase is "sacctmgr ping": each controller does slurmdbd's work.
+func PingDatabase(c *cli.Context) error {
+	return (&session{Context: c}).ping("slurmdbd", "openapi_slurmdbd_ping_resp", DatabasePings)
+}
+
+func (s *session) ping(daemon, schema string, list func(context.Context, *client.Client) ([]slurmfmt.Object, error)) error {
+	if !slurmcli.WantsDocument(s.Context) {
+		list = Pings
+	}
 	return s.connect(func(from *client.Client, cluster string) error {
-		pings, err := Pings(s.ctx(), from)
+		pings, err := list(s.ctx(), from)
 		if err != nil {
 			if core.KindOf(err).ExitCode() == core.ExitUnavailable && !slurmcli.WantsDocument(s.Context) {
-				fmt.Fprintln(s.App.Writer, "Slurmctld(primary) at (null) is DOWN")
+				fmt.Fprintln(s.App.Writer, daemon+"(primary) at (null) is DOWN")
 			}
 			return err
 		}
 		if slurmcli.WantsDocument(s.Context) {
-			return slurmcli.WriteDocument(s.Context, cluster, "openapi_ping_array_resp", slurmfmt.Object{"pings": pings})
+			return slurmcli.WriteDocument(s.Context, cluster, schema, slurmfmt.Object{"pings": pings})
 		}
 		for _, p := range pings {
-			err = cmp.Or(err, s.printf("Slurmctld(%s) at %s is %s\n", p["mode"], p["hostname"], p["pinged"]))
+			err = cmp.Or(err, s.printf("%s(%s) at %s is %s\n", daemon, p["mode"], p["hostname"], p["pinged"]))
 		}
 		return err
 	})
