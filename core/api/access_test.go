@@ -5,16 +5,21 @@ import (
 	"crypto/x509"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // bearing makes a client that knows nothing but a token.
@@ -194,4 +199,97 @@ func TestFloodOfDenialsIsFewEvents(t *testing.T) {
 			t.Errorf("%d events of %d denials", len(events), times)
 		}
 	})
+}
+
+func TestTokenLifetimeDefaultsByItsUse(t *testing.T) {
+	onLogin := with(asAlice, func(id *identity) { id.Node, id.NodeTrust = "login1", cluster.LoginNode })
+	for name, c := range map[string]struct {
+		caller identity
+		q      *wire.CreateTokenRequest
+		want   time.Duration
+	}{
+		"an API token":         {asAlice, &wire.CreateTokenRequest{}, tokenLife},
+		"with a lifetime":      {asAlice, &wire.CreateTokenRequest{LifeSeconds: 600}, 10 * time.Minute},
+		"through a login node": {onLogin, &wire.CreateTokenRequest{}, 2 * time.Hour},
+		"a join token":         {asAdmin, &wire.CreateTokenRequest{Role: "agent", Name: "n1"}, enrolmentLife},
+		"a reusable one":       {asAdmin, &wire.CreateTokenRequest{Role: "agent", Name: "n1", Reusable: true}, reusableLife},
+		"reusable with a lifetime": {
+			asAdmin, &wire.CreateTokenRequest{Role: "agent", Name: "n1", Reusable: true, LifeSeconds: 600}, 10 * time.Minute,
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t)
+			f.withCA()
+			f.config.LoginTokenLife = 2 * time.Hour
+			answer := valueOf(ask(c.caller, accessService{f.server}.CreateToken, c.q))
+			same(t, name, time.Until(answer.GetToken().GetExpiresAt().AsTime()), c.want)
+		})
+	}
+}
+
+func TestOnlyAdminsCreateTokensWithoutANameOrALimit(t *testing.T) {
+	f := newFixture(t)
+	s := accessService{f.server}
+	for range maxOwnTokens {
+		f.storeToken("eve", rpc.NewToken(rpc.NoPin+rpc.NoPin))
+	}
+	for name, c := range map[string]struct {
+		caller identity
+		token  core.Token
+		want   core.Code
+	}{
+		"a join token without TLS": {asAdmin, core.Token{Role: core.TokenAgent, Name: "n1"}, "join_needs_tls"},
+		"an unnamed operator": {
+			callerNamed("unknown", core.RoleOperator), core.Token{Role: "user", Name: "unknown"}, "token_needs_authentication",
+		},
+		"an unnamed admin":          {callerNamed("unknown", core.RoleAdmin), core.Token{Role: "user", Name: "bob"}, ""},
+		"an operator with too many": {callerNamed("eve", core.RoleOperator), core.Token{Role: "user", Name: "eve"}, "user_tokens_too_many"},
+		"an admin with as many":     {asAdmin, core.Token{Role: "user", Name: "eve"}, ""},
+	} {
+		coded(t, name, s.mayCreate(c.caller, &c.token), c.want)
+	}
+	same(t, "tokens listed for an admin",
+		len(valueOf(ask(callerNamed("ann", core.RoleAdmin), s.ListTokens, &wire.ListTokensRequest{})).Tokens), maxOwnTokens)
+	same(t, "for an operator", len(valueOf(ask(asOperator, s.ListTokens, &wire.ListTokensRequest{})).Tokens), 0)
+}
+
+func TestLoginTokenIsCappedAtTheCallersRole(t *testing.T) {
+	f := newFixture(t)
+	for most, want := range map[string]string{"": "user", "viewer": "viewer", "user": "user", "admin": "user"} {
+		token := core.Token{Most: most}
+		must(t, f.server.limitLoginToken(asAlice, &token, 0))
+		same(t, "asked for "+most, token.Most, want)
+	}
+}
+
+func TestAuditLogIsFilteredByUserTimeAndDenial(t *testing.T) {
+	f := newFixture(t)
+	f.must(core.RecordEvents{Events: []core.AuditEvent{
+		{User: "ann", At: time.Unix(10, 0)}, {User: "bob", At: time.Unix(20, 0), Denied: true}, {User: "cy", At: time.Unix(30, 0)},
+	}})
+	for want, q := range map[string]*wire.ListEventsRequest{
+		"ann bob cy": {}, "ann": {Users: []string{"ann"}}, "bob cy": {Since: wire.FromTime(time.Unix(20, 0))}, "bob": {Denied: true},
+	} {
+		var users []string
+		for _, event := range valueOf(ask(asAdmin, accessService{f.server}.ListEvents, q)).Events {
+			users = append(users, event.GetUser())
+		}
+		sameList(t, q.String(), slices.Sorted(slices.Values(users)), strings.Fields(want)...)
+	}
+}
+
+func TestForwardedAuditEventsAreValidatedAndBounded(t *testing.T) {
+	record := func(events []*wire.AuditEvent) error {
+		return errOf(ask(asAdmin, accessService{newFixture(t).server}.RecordEvents, &wire.RecordEventsRequest{Events: events}))
+	}
+	one := []*wire.AuditEvent{{User: "ann"}}
+	coded(t, "a full batch", record(slices.Repeat(one, maxWaitingEvents+1)), "")
+	coded(t, "one more", record(slices.Repeat(one, maxWaitingEvents+2)), "audit_events_too_many")
+	ofKind(t, "an invalid time", record([]*wire.AuditEvent{{At: &timestamppb.Timestamp{Nanos: -1}}}), core.Invalid)
+}
+
+func TestTokenThatIsNotStoredIsNotGivenOut(t *testing.T) {
+	f := newFixture(t)
+	f.refuse = refusing[core.CreateToken]
+	coded(t, "the request", errOf(ask(asAlice, accessService{f.server}.CreateToken, &wire.CreateTokenRequest{})), injected)
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"os/user"
 	"testing"
@@ -185,4 +186,27 @@ func TestPendingJobsKeepTheirGroupsDuringAnOutage(t *testing.T) {
 			t.Errorf("%s: the job has the groups %q: %v", fmt.Sprint(tc), got, err)
 		}
 	}
+}
+
+func TestAccountFromJobsCountsOnlyWhileItsUIDIsTheUsers(t *testing.T) {
+	f := newFixture(t)
+	f.pending()
+	f.pending(func(s *core.JobSpec) { s.User, s.UID = "7050", 7050 })
+	f.pending(func(s *core.JobSpec) { s.User, s.UID = "tenant", nobodyID })
+	remember(&f.server.accounts.byName, "alice", account{}, errNoSuchUser)
+	same(t, "the UID still has that name", f.server.accountNamed("alice").uid, ownerUID)
+	f.server.accounts.fail("7050", 7050, account{}, fs.ErrNotExist)
+	same(t, "a job named after its UID", f.server.accountOf(7050), account{name: "7050", uid: 7050, gid: noID})
+	f.server.accounts.fail("tenant", nobodyID, account{}, errNoSuchUser)
+	same(t, "a job that ran as nobody", f.server.accountNamed("tenant").uid, noID)
+}
+
+func TestLastKnownValueServesForExactlyAnHour(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var cache expiring[int, int]
+		valueOf(cache.get(1, time.Second, func() (int, error) { return 7, nil }))
+		time.Sleep(lastKnownLife)
+		got, _ := cache.get(1, time.Second, func() (int, error) { return 0, errInjected })
+		same(t, "the value", got, 7)
+	})
 }

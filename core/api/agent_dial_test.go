@@ -131,3 +131,14 @@ func TestDroppedHandshakeMeansOverload(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestAgentOverHTTP2HearsTheKindOfARefusal(t *testing.T) {
+	ofKind(t, "an invalid address", errOf(dialHTTP2(t.Context(), "no port", rpc.Options{})), core.Invalid)
+	f := newFixture(t)
+	f.config.Insecure = true
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	stream := valueOf(dialHTTP2(ctx, fakeController(t, f.handler().ServeHTTP).Listener.Addr().String(), rpc.Options{}))
+	_ = stream.Send(&wire.AgentMessage{}) // the refusal may come first
+	ofKind(t, "the refusal", errOf(stream.Receive()), core.Conflict)
+}

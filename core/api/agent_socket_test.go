@@ -252,3 +252,37 @@ func TestClientWithoutCredential(t *testing.T) {
 		}
 	}
 }
+
+func TestAgentSocketNeedsTheSocketsThatItWasAskedFor(t *testing.T) {
+	dir := t.TempDir()
+	file, public := filepath.Join(dir, "file"), filepath.Join(dir, "public")
+	must(t, os.WriteFile(file, nil, 0o600))
+	for name, c := range map[string]struct {
+		socket          AgentSocket
+		starts, listens bool
+	}{
+		"both sockets":              {AgentSocket{Spool: t.TempDir(), Path: public}, true, true},
+		"only that for jobs":        {AgentSocket{Spool: t.TempDir(), Path: public, JobsOnly: true}, true, false},
+		"a spool that is missing":   {AgentSocket{Spool: filepath.Join(dir, "none"), Path: public}, false, false},
+		"a path that is a file":     {AgentSocket{Spool: t.TempDir(), Path: file}, false, false},
+		"a path in a missing place": {AgentSocket{Path: filepath.Join(dir, "a", "b", "s")}, false, false},
+	} {
+		c.socket.Node, c.socket.Controllers, c.socket.Logger = "n1", []string{deadAddress(t)}, hclog.NewNullLogger()
+		stop, err := c.socket.Start()
+		same(t, name+" starts", err == nil, c.starts)
+		same(t, name+" listens", errOf(os.Stat(public)) == nil, c.listens)
+		if err == nil {
+			stop()
+		}
+	}
+}
+
+func TestSocketOfAnotherKindIsNotReplaced(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "s")
+	other := valueOf(net.ListenPacket("unixgram", path))
+	defer other.Close()
+	if listener, err := listenUnlessTaken(path); err == nil {
+		listener.Close()
+		t.Error("a datagram socket that is in use was replaced")
+	}
+}

@@ -7,7 +7,10 @@ import (
 	"sync"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -90,4 +93,25 @@ func TestRecordingIsNotForStrangers(t *testing.T) {
 	if core.KindOf(err) != core.Denied {
 		t.Errorf("who is not authenticated is told %v", err)
 	}
+}
+
+// oneCycle records a single call of a policy, and no automations.
+type oneCycle struct{ data *wire.RecordedData }
+
+func (c oneCycle) Follow(_ context.Context, each func(*wire.RecordedCycle) error) error {
+	return each(&wire.RecordedCycle{Data: c.data})
+}
+
+func TestCycleDataBeyondAChunkIsSentSeparately(t *testing.T) {
+	f := newFixture(t)
+	record := func(size int, p pipe, automation string) ([]*wire.RecordCyclesResponse, error) {
+		data := &wire.RecordedData{Request: make([]byte, size)}
+		data.Request = data.Request[proto.Size(data)-size:]
+		f.config.Cycles = oneCycle{data}
+		return download(asAdmin.context(), p, cycleService{f.server}.Record, &wire.RecordCyclesRequest{Automation: automation})
+	}
+	same(t, "messages for one chunk", len(valueOf(record(rpc.ChunkBytes, pipe{}, ""))), 1)
+	same(t, "for a byte more", len(valueOf(record(rpc.ChunkBytes+1, pipe{}, ""))), 3)
+	coded(t, "a client that is gone", errOf(record(rpc.ChunkBytes+1, pipe{failAt: 1}, "")), injected)
+	coded(t, "an automation", errOf(record(10, pipe{}, "mail")), "recording_unsupported")
 }

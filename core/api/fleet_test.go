@@ -185,3 +185,39 @@ func TestReusableTokenNeverTakesTheNameOfARunningAgent(t *testing.T) {
 		succeed("n1")
 	})
 }
+
+func TestAgentMayBeAliveWhileItCouldStillReconnect(t *testing.T) {
+	register := func(f *fixture) { f.register("n1") }
+	busy := func(f *fixture) { f.running() }
+	checkIn := func(f *fixture) { f.recordAgent("n1", time.Hour, ""); f.server.checkIns.note("n1", time.Now()) }
+	for name, c := range map[string]struct {
+		setUp func(*fixture)
+		later time.Duration
+		alive bool
+	}{
+		"an idle node":                {register, 0, false},
+		"a busy node":                 {busy, reconnectWindow - 1, true},
+		"a busy node that is silent":  {busy, reconnectWindow, false},
+		"before the leader is ready":  {func(f *fixture) { register(f); f.config.Fleet.Streams = &fakeStreams{} }, time.Hour, true},
+		"a login node":                {checkIn, 0, true},
+		"a login node that's removed": {func(f *fixture) { checkIn(f); f.must(core.RemoveNodes{Names: []string{"n1"}}) }, 0, false},
+		"one that is revoked": {func(f *fixture) {
+			checkIn(f)
+			f.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: "n1"}}})
+		}, 0, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := newFixture(t)
+			c.setUp(f)
+			time.Sleep(c.later)
+			same(t, name, f.server.agentAlive("n1"), c.alive)
+		})
+	}
+}
+
+func TestUnknownNodeIsNotConnected(t *testing.T) {
+	f, streams := newFixture(t), &fakeStreams{}
+	streams.connected.Store(true)
+	f.config.Fleet.Streams = streams
+	sameList(t, "unknown and known", []bool{f.server.connected(nil), f.server.connected(&core.Node{})}, false, true)
+}

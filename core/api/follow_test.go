@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -103,4 +104,85 @@ func TestDiscardedStreamHidesNoErrorOfTheOther(t *testing.T) {
 	if fmt.Sprint(err) != "incomplete" {
 		t.Errorf("error %v, want that of standard output", err)
 	}
+}
+
+func TestWaitEndsWithItsTimeoutItsCallerOrTheLeadership(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.showOthers(core.OthersHidden)
+		id, others := f.pending(), f.pending(ofBob)
+		wait := func(ctx context.Context, id core.JobID) (*wire.WaitResponse, error) {
+			return jobService{f.server}.wait(ctx, asAlice, &wire.WaitRequest{Ref: refTo(id), TimeoutSeconds: 10})
+		}
+		same(t, "done after the timeout", valueOf(wait(asAlice.context(), id)).Done, false)
+		coded(t, "a hidden job", errOf(wait(asAlice.context(), others)), "job_private")
+		coded(t, "an unknown job", f.server.lookAt(asAlice.context(), core.JobRef{ID: 99}), "job_not_found")
+		coded(t, "one that vanishes", errOf(f.server.until(t.Context(), core.JobRef{ID: 99}, over)), "job_not_found")
+		same(t, "a caller that is gone", errOf(wait(cancelled(asAlice.context()), id)), context.Canceled)
+		f.loseLeader()
+		coded(t, "a former leader", errOf(wait(asAlice.context(), id)), "no_longer_leader")
+	})
+}
+
+func (f *fixture) logs(caller identity, p pipe, q *wire.LogsRequest) (text string, _ error) {
+	chunks, err := download(caller.context(), p, jobService{f.server}.Logs, q)
+	for _, chunk := range chunks {
+		text += string(chunk.GetData())
+	}
+	return text, err
+}
+
+func TestOutputIsReadOfOneStartedJobOfTheCaller(t *testing.T) {
+	f := newFixture(t)
+	f.agents.stdout, f.agents.stderr = "out", "err"
+	ended, dropped := f.finished(), f.pending()
+	f.must(core.CancelJobs{JobSelection: selecting(dropped), By: "root"})
+	coded(t, "another user's", errOf(f.logs(asBob, pipe{}, &wire.LogsRequest{Ref: refTo(ended)})), "output_denied")
+	coded(t, "an unknown job", errOf(f.logs(asAlice, pipe{}, &wire.LogsRequest{Ref: refTo(99), Follow: true})), "job_not_found")
+	coded(t, "one that never ran", errOf(f.logs(asAlice, pipe{}, &wire.LogsRequest{Ref: refTo(dropped)})), "output_not_started")
+	coded(t, "following that", errOf(f.logs(asAlice, pipe{}, &wire.LogsRequest{Ref: refTo(dropped), Follow: true})), "")
+	q := &wire.LogsRequest{Ref: refTo(ended), Stream: wire.OutputStream_OUTPUT_STREAM_STDERR, StdoutOffset: 2, StderrOffset: 1}
+	same(t, "from an offset", valueOf(f.logs(asAlice, pipe{}, q)), "rr")
+	coded(t, "a client that is gone", errOf(f.logs(asAlice, pipe{failAt: 1}, q)), injected)
+	for range maxOutputReaders {
+		valueOf(f.server.limitReader(asAlice, f.view().Job(ended)))
+	}
+	coded(t, "one reader too many", errOf(f.logs(asAlice, pipe{}, q)), "output_readers_too_many")
+}
+
+func TestFollowingWaitsForEachAttemptOfAJob(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		id := f.pending()
+		f.config.Agents = &scriptedOutput{read: func(job *core.Job, _ wire.OutputStream) (string, error) {
+			if job.Attempt > 1 {
+				return "second", nil
+			}
+			f.must(core.RequeueJobs{JobSelection: selecting(id), By: "root"})
+			f.end(id, 1)
+			return "first ", core.Errorf(core.NotFound, "the attempt is gone")
+		}}
+		time.AfterFunc(time.Minute, func() { f.start(id) })
+		time.AfterFunc(2*time.Minute, func() { f.start(id) })
+		same(t, "the output", valueOf(f.logs(asAlice, pipe{}, &wire.LogsRequest{Ref: refTo(id), Follow: true, Stream: onlyStdout})),
+			"first second")
+		same(t, "a later attempt runs", valueOf(f.server.requeued(t.Context(), &core.Job{ID: id, Attempt: 1})), true)
+		f.loseLeader()
+		coded(t, "a former leader", errOf(f.server.requeued(t.Context(), f.view().Job(id))), "no_longer_leader")
+	})
+}
+
+func TestOutputOfAnArrayNeedsAnElementAndThatOfComponentsIsTheLeaders(t *testing.T) {
+	f := newFixture(t)
+	waiting, started, leader := f.pending(asArray), f.pending(asArray), f.queue(twoComponents()...)
+	for range 3 {
+		f.start(started)
+	}
+	one := func(id core.JobID) (*core.Job, error) {
+		return f.server.oneJob(t.Context(), f.view(), core.JobRef{ID: id})
+	}
+	coded(t, "a pending array", errOf(one(waiting)), "array_needs_element")
+	coded(t, "a running array", errOf(one(started)), "array_needs_element")
+	same(t, "the element to suggest", firstIndex(f.view().Job(waiting)), 4)
+	sameList(t, "components", []core.JobID{valueOf(one(leader)).ID, valueOf(one(leader + 1)).ID}, leader, leader)
 }

@@ -59,3 +59,8 @@ func TestFollowerBatchesEachCallersSubmissions(t *testing.T) {
 		all.mu.Unlock()
 	}
 }
+
+func TestQueuedSubmissionIsNotForwardedByANewLeader(t *testing.T) {
+	queued := &forwarder{server: newFixture(t).server}
+	coded(t, "the submission", errOf(ask(asAlice, queued.Submit, &wire.SubmitRequest{})), "leader_changed")
+}

@@ -2,10 +2,12 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -187,5 +189,86 @@ func TestLeaderChecksForwardedCredentialsAgain(t *testing.T) {
 		if err := c.ResetUsage(t.Context(), core.ResetUsage{}); core.KindOf(err) != core.Denied {
 			t.Errorf("%s through a follower that lags: %v", name, err)
 		}
+	}
+}
+
+func TestRecoveryCallsAreTheOnlyOnesBeforeCatchingUp(t *testing.T) {
+	f := newFixture(t)
+	f.config.SyncedAt = func() time.Time { return time.Time{} }
+	for call, want := range map[string]core.Code{
+		wireconnect.ClusterServiceStatusProcedure: "", wireconnect.MemberServiceListProcedure: "",
+		wireconnect.SnapshotServiceSaveProcedure: "", wireconnect.BackupServiceHistoryProcedure: "",
+		wireconnect.JobServiceListProcedure: "controller_not_caught_up",
+	} {
+		coded(t, call, errOf(f.server.judge(onSocket(0).context(), call, nil)), want)
+	}
+	same(t, "a leader is blamed", f.server.leaderless() != "", false)
+	f.loseLeader()
+	same(t, "a missing one is", f.server.leaderless() != "", true)
+}
+
+func TestStateIsStaleOnlyAfterMaxStaleness(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, synced := newFixture(t), time.Now()
+		f.config.SyncedAt = func() time.Time { return synced }
+		time.Sleep(MaxStaleness)
+		coded(t, "at the limit", errOf(f.server.staleness()), "")
+		time.Sleep(1)
+		coded(t, "beyond it", errOf(f.server.staleness()), "controller_stale")
+	})
+}
+
+func bearing(token string) http.Header {
+	return http.Header{rpc.TokenHeader: {rpc.TokenScheme + token}}
+}
+
+func TestStaleReplicaGivesOnlyDenialsThatNoStateReverses(t *testing.T) {
+	f := newFixture(t)
+	f.withCA()
+	f.config.SyncedAt = func() time.Time { return time.Now().Add(-time.Hour) }
+	unknown, void := rpc.NewToken(pki.Fingerprint(f.config.Credentials.Root())), rpc.NewToken(rpc.NoPin+rpc.NoPin)
+	f.storeToken("alice", void)
+	for token, want := range map[rpc.Token]core.Code{
+		unknown: "controller_stale", void: "token_predates_tls", f.issueToken("alice"): "controller_stale",
+	} {
+		coded(t, string(want),
+			errOf(f.server.judge(stranger.on(f.shows(pki.Holder{})), wireconnect.JobServiceListProcedure, bearing(token.String()))), want)
+	}
+	for id, want := range map[identity]bool{
+		{}: false, {ByToken: true}: true, {Node: "n1"}: true, {Certificate: core.Certificate{Serial: "01"}}: true,
+	} {
+		same(t, fmt.Sprintf("%+v is revocable", id), id.revocable(), want)
+	}
+}
+
+func TestRefusalWaitsForANewerStateOnlyIfThatCanCome(t *testing.T) {
+	const list, connecting, giveUp = wireconnect.JobServiceListProcedure, wireconnect.AgentServiceConnectProcedure, syncWait + syncCheck
+	denial, stale := core.Refuse(core.Denied, "not_authenticated"), staleError{errInjected}
+	for name, c := range map[string]struct {
+		call           string
+		err            error
+		leader, synced bool
+		wait           time.Duration
+		want           core.Code
+	}{
+		"a denial from a current state":    {list, denial, true, true, 0, ""},
+		"so, without a leader":             {list, denial, false, true, 0, ""},
+		"a denial from an older state":     {list, denial, true, false, giveUp, "credential_unverifiable"},
+		"so, with no leader to catch up":   {list, denial, false, false, 0, "credential_unverifiable"},
+		"a stale state":                    {list, stale, true, false, giveUp, ""},
+		"a stale state without a leader":   {list, stale, false, false, 0, injected},
+		"an agent waits for the election":  {connecting, stale, false, false, giveUp, ""},
+		"an error that no state can alter": {list, errInjected, true, false, 0, injected},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f, arrived := newFixture(t), time.Now()
+			f.leads.Store(c.leader)
+			if !c.synced {
+				f.config.SyncedAt = func() time.Time { return arrived.Add(-1) }
+			}
+			coded(t, name, errOf(f.server.settle(onSocket(0).context(), c.call, nil, arrived, asAlice, c.err)), c.want)
+			same(t, name+" waits", time.Since(arrived), c.wait)
+			same(t, name+" syncs for a caller that is gone", f.server.awaitSync(cancelled(t.Context()), time.Now()), c.synced)
+		})
 	}
 }

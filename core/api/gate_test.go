@@ -2,12 +2,16 @@ package api
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
@@ -15,6 +19,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -179,4 +184,80 @@ func TestStatusWarnsOfAnInsecureCluster(t *testing.T) {
 			t.Errorf("insecure = %v, and it warns of %q", insecure, status.GetWarnings())
 		}
 	}
+}
+
+// post sends a request through the gate, to a handler that reads it.
+func (f *fixture) post(conn *connection, path string, header http.Header, body io.Reader) *httptest.ResponseRecorder {
+	request, answer := httptest.NewRequestWithContext(stranger.on(conn), http.MethodPost, path, body), httptest.NewRecorder()
+	maps.Copy(request.Header, header)
+	request.Header.Set("Content-Type", "application/proto")
+	f.server.gate(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, err := io.ReadAll(r.Body); err != nil {
+			w.WriteHeader(http.StatusRequestEntityTooLarge)
+		}
+	})).ServeHTTP(answer, request)
+	return answer
+}
+
+func TestGateRefusesUnknownPathsBadKeysAndOversizedSubmissions(t *testing.T) {
+	const submit, cancel = wireconnect.JobServiceSubmitProcedure, wireconnect.JobServiceCancelProcedure
+	f := newFixture(t)
+	f.config.InFlightBytes = func() int64 { return 1 << 10 }
+	busy := httptest.NewRequest(http.MethodPost, "/", bytes.NewReader(make([]byte, 1<<20)))
+	defer f.server.submissions.Charge(busy, 1<<30)()
+	valueOf(io.ReadAll(busy.Body))
+	for name, c := range map[string]struct {
+		path   string
+		header http.Header
+		want   int
+	}{
+		"the echo":                    {echoPath, nil, http.StatusOK},
+		"an unknown path":             {"/rowel.v1.None/Call", nil, http.StatusNotFound},
+		"a short key":                 {cancel, http.Header{rpc.IdempotencyHeader: {"k"}}, http.StatusBadRequest},
+		"a submission while too busy": {submit, nil, http.StatusRequestEntityTooLarge},
+		"another call then":           {cancel, nil, http.StatusOK},
+	} {
+		same(t, name, f.post(onSocket(0).conn, c.path, c.header, bytes.NewReader(make([]byte, 1<<20))).Code, c.want)
+	}
+	f.config.Refuse = func(string) error { return errInjected }
+	coded(t, "a controller that serves nothing", errOf(f.admitted(onSocket(0), cancel)), injected)
+}
+
+func TestConnectionIsClosedOnceItsCertificateIsRefusedOrExpired(t *testing.T) {
+	f := newFixture(t)
+	s := f.withCA()
+	revoked, expired := f.presenting(s.leaf(pki.User, "bob", 0)), f.presenting(s.leaf(pki.User, "alice", 0))
+	f.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: revoked.judged.Load().cert.Serial}}})
+	expired.judged.Load().until = time.Now().Add(-time.Hour)
+	for conn, want := range map[*connection]string{revoked: "close", expired: "close", f.shows(pki.Holder{}): ""} {
+		for _, path := range []string{wireconnect.JobServiceListProcedure, echoPath} {
+			same(t, path, f.post(conn, path, nil, nil).Header().Get("Connection"), want)
+		}
+	}
+}
+
+func TestNodeIsRedirectedOnlyWhereAnotherControllerCanHelp(t *testing.T) {
+	f := newFixture(t)
+	f.withCA()
+	conn, header := f.claim("n1", "root", 0)
+	for kind, want := range map[core.Kind]bool{core.NotLeader: true, core.Unavailable: true, core.Denied: false} {
+		f.config.Refuse = func(string) error { return core.Errorf(kind, "refused") }
+		answer := f.post(conn, wireconnect.JobServiceListProcedure, header, nil)
+		sameList(t, kind.String(), []bool{answer.Code == http.StatusMisdirectedRequest, answer.Body.Len() == 0}, want, want)
+	}
+}
+
+func TestCallerWhoIsAcceptedOnASecondLookGetsTheirOwnLimits(t *testing.T) {
+	f := newFixture(t)
+	f.withCA()
+	token := rpc.NewToken(pki.Fingerprint(f.config.Credentials.Root()))
+	f.server.userLimits.Requests = 0
+	f.config.Leader = func() Leader {
+		if f.view().Token(token.ID) == nil {
+			f.storeToken("alice", token)
+		}
+		return Leader{Self: true, Name: "ctl-1"}
+	}
+	ofKind(t, "the call",
+		errOf(f.admitted(credential{f.shows(pki.Holder{}), bearing(token.String())}, wireconnect.JobServiceListProcedure)), core.Exhausted)
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -72,4 +73,78 @@ func TestImportIsRefusedWithoutRoomOrQuorum(t *testing.T) {
 			t.Errorf("got %v, want %s", err, code)
 		}
 	}
+}
+
+func TestImportsNeedAHistoryAndTheFeatureLevel(t *testing.T) {
+	f := newFixture(t)
+	s := &historyService{server: f.server}
+	expect := func(what string, want core.Code) {
+		t.Helper()
+		coded(t, "a plan "+what, errOf(ask(asAdmin, s.PlanImport, &wire.PlanImportRequest{})), want)
+		coded(t, "a batch "+what, errOf(ask(asAdmin, s.Import, &wire.ImportBatch{Id: make([]byte, 16)})), want)
+	}
+	expect("without a history", "history_import_unsupported")
+	coded(t, "a peer's request then", errOf(ask(asAdmin, s.ListBatches, &wire.ListBatchesRequest{})), "history_import_unsupported")
+	f.withHistoryFile()
+	f.atLevel(levelOfHistoryImport - 1)
+	expect("during an upgrade", "feature_level_too_low")
+	f.atLevel(levelOfHistoryImport)
+	expect("after it", "")
+	job := f.job(f.pending())
+	keys := []*wire.JobKey{history.KeyOf(job), {Id: uint64(job.ID), SubmittedUnixNano: 1}, {Id: 99, SubmittedUnixNano: 1}}
+	sameList(t, "jobs that have not moved here", valueOf(ask(asAdmin, s.PlanImport, &wire.PlanImportRequest{Keys: keys})).Missing, 1, 2)
+	must(t, f.config.Imports.History.Close())
+	same(t, "a peer is told of a closed file", errOf(ask(asAdmin, s.ListBatches, &wire.ListBatchesRequest{})) != nil, true)
+}
+
+func TestOnlyNewImportsMustLeaveATenthOfTheHistoryFree(t *testing.T) {
+	r, s, batch := importing(t, "")
+	config := r.server.config.Imports
+	config.LowSpace = func() bool { return true } // the check that follows, so that the size stays
+	size := valueOf(config.History.Size())
+	least := size
+	for least-least/10 < size {
+		least++
+	}
+	for name, c := range map[string]struct {
+		batch *wire.ImportBatch
+		limit int64
+		want  core.Code
+	}{
+		"just enough room": {batch, least, "history_import_disk_full"},
+		"a byte less":      {batch, least - 1, "history_import_too_large"},
+		"no jobs":          {&wire.ImportBatch{}, 1, "history_import_disk_full"},
+		"from a backup":    {&wire.ImportBatch{Jobs: batch.Jobs, BackupIndex: 1}, 1, "history_import_disk_full"},
+	} {
+		config.MaxSize = c.limit
+		coded(t, name, errOf(s.importBatch(t.Context(), c.batch)), c.want)
+	}
+}
+
+func TestImportIsAuditedOncePerUserAndInterval(t *testing.T) {
+	r, s, batch := importing(t, "")
+	peer := newFixture(t)
+	peer.config.Insecure = true
+	peer.withHistoryFile()
+	address := newFixture(t).followFake(peer.handler())
+	t.Cleanup(r.server.peers.close)
+	r.server.config.Imports.OtherVoters = func() []string { return []string{address} }
+	for _, name := range []string{"first", "second"} {
+		caller := identity{User: name, attempt: &attempt{}}
+		valueOf(s.importBatch(caller.context(), batch))
+		same(t, "the "+name+" import of a batch is audited", !caller.attempt.told.Load(), name == "first")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		var s historyService
+		for i, c := range []struct {
+			user    string
+			after   time.Duration
+			audited bool
+		}{{"ann", 0, true}, {"ann", importAuditInterval, false}, {"ann", 1, true}, {"bob", 0, true}} {
+			time.Sleep(c.after)
+			caller := identity{User: c.user, attempt: &attempt{}}
+			s.limitAudit(caller, true)
+			same(t, fmt.Sprint("batch ", i), !caller.attempt.told.Load(), c.audited)
+		}
+	})
 }

@@ -1,10 +1,13 @@
 package api
 
 import (
+	"context"
 	"slices"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestHistoryFindsEachLiveRecordOnce(t *testing.T) {
@@ -37,5 +40,84 @@ func TestHistoryFindsEachLiveRecordOnce(t *testing.T) {
 		if err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v (%v), want %v", name, got, err, c.want)
 		}
+	}
+}
+
+// pagedPast is a history that has more than it returns, and notes the limit that it was given.
+type pagedPast struct {
+	Past
+	limit *int
+}
+
+func (p pagedPast) Query(_ context.Context, filter history.Filter) ([]*core.Job, bool, error) {
+	*p.limit = filter.Limit
+	return []*core.Job{pastJob(51), pastJob(50)}, true, nil
+}
+
+func TestHistoryIsCutAtItsLimitOrPaged(t *testing.T) {
+	f := newFixture(t)
+	f.pending()
+	f.pending()
+	expect := func(q *wire.HistoryRequest, truncated bool, next uint64, ids ...core.JobID) {
+		t.Helper()
+		answer := valueOf(ask(asAlice, jobService{f.server}.History, q))
+		sameList(t, q.String(), idsOf(answer.Jobs), ids...)
+		same(t, q.String()+" is truncated", answer.Truncated, truncated)
+		same(t, q.String()+" goes on at", answer.GetNext().GetId(), next)
+	}
+	expect(&wire.HistoryRequest{Limit: 2}, false, 0, 2, 1)
+	expect(&wire.HistoryRequest{Limit: 1}, true, 0, 2)
+	var asked int
+	f.config.History = pagedPast{limit: &asked}
+	expect(&wire.HistoryRequest{Limit: 2, Paged: true}, false, 50, 2, 1, 51, 50)
+	expect(&wire.HistoryRequest{Limit: 1, Paged: true}, true, 50, 2, 51, 50)
+	same(t, "the size of a page", asked, defaultHistoryLimit)
+}
+
+func TestHistoryByUserOmitsRedactedJobs(t *testing.T) {
+	f := newFixture(t)
+	f.showOthers(core.OthersRedacted)
+	id := f.pending()
+	sameList(t, "all", idsOf(valueOf(ask(asBob, jobService{f.server}.History, &wire.HistoryRequest{})).Jobs), id)
+	sameList(t, "by user", idsOf(valueOf(ask(asBob, jobService{f.server}.History, &wire.HistoryRequest{Users: []string{"alice"}})).Jobs))
+}
+
+func TestErrorsOfTheHistoryReachTheCaller(t *testing.T) {
+	f := newFixture(t)
+	s := jobService{f.server}
+	f.config.History = brokenPast{pastJob(5, withTerms(core.Terms{HetSize: 2}))}
+	f.config.Ended = func(history.Mark, int) ([]*core.Job, history.Mark, error) { return nil, nil, errInjected }
+	coded(t, "no archive", errOf(ask(asAlice, s.History, &wire.HistoryRequest{Archive: true})), "archive_missing")
+	coded(t, "a query", errOf(ask(asAlice, s.History, &wire.HistoryRequest{})), injected)
+	coded(t, "a copy", errOf(ask(asAlice, s.Ended, &wire.EndedRequest{})), injected)
+	coded(t, "a report", errOf(ask(asAlice, s.Report, &wire.ReportRequest{})), injected)
+	coded(t, "a job", errOf(ask(asAlice, s.Get, &wire.GetJobRequest{Ref: refTo(5)})), injected)
+	coded(t, "an element", errOf(ask(asAlice, s.Get, &wire.GetJobRequest{Ref: &wire.JobRef{Id: 5, Index: new(uint32(1))}})), injected)
+}
+
+func TestElementsAndComponentsAreFoundInTheHistory(t *testing.T) {
+	f := newFixture(t)
+	element := func(id core.JobID, index uint32) *core.Job {
+		job := pastJob(id)
+		job.ArrayID, job.ArrayIndex = 20, index
+		return job
+	}
+	rest := element(20, 0)
+	rest.ArrayPending = valueOf(core.ParseArray("7-8")).Indices
+	f.past = []*core.Job{
+		pastJob(5), pastJob(11, withTerms(core.Terms{HetSize: 2, HetOffset: 1})), pastJob(10, withTerms(core.Terms{HetSize: 2})),
+		rest, element(21, 1), element(22, 2),
+	}
+	zero, one, two := new(uint32(0)), new(uint32(1)), new(uint32(2))
+	for ref, want := range map[core.JobRef][]core.JobID{
+		{ID: 5}: {5}, {ID: 5, Offset: zero}: nil, {ID: 5, Index: zero}: nil,
+		{ID: 10}: {10, 11}, {ID: 10, Offset: one}: {11}, {ID: 10, Index: zero}: nil, {ID: 11, Offset: one}: nil,
+		{ID: 20, Index: two}: {22}, {ID: 20, Index: zero}: nil,
+	} {
+		var got []core.JobID
+		for _, job := range valueOf(f.server.inHistory(t.Context(), ref)) {
+			got = append(got, job.ID)
+		}
+		sameList(t, ref.String(), got, want...)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -141,5 +142,24 @@ func FuzzDelegatedHeader(f *testing.F) {
 		if token, user := rpc.ParseDelegated(value); !strings.HasSuffix(value, token) || user != "" && !strings.HasPrefix(value, "for ") {
 			t.Errorf("%q: token %q, user %q", value, token, user)
 		}
+	})
+}
+
+func TestActingForOthersNeedsAStoredTokenAndEndsWithIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, token := newFixture(t), rpc.NewToken(rpc.NoPin+rpc.NoPin)
+		f.storeToken("root", token)
+		coded(t, "an ID token", errOf(f.server.impersonate(identity{User: "root"}, "alice")), "impersonation_denied")
+		remember(&f.server.accounts.byName, "toor", account{name: "toor"}, nil)
+		coded(t, "root's token for UID 0", errOf(f.server.impersonate(identity{User: "root", TokenID: token.ID}, "toor")), "")
+		same(t, "a read-only token acts for", f.server.formerRight(&core.Token{Role: "user", Name: "rowel", Most: "viewer"}),
+			core.ActsForSelf)
+		same(t, "warnings", len(f.server.rootTokenWarnings(asAdmin)), 1)
+		time.Sleep(time.Hour)
+		same(t, "after its expiry", len(f.server.rootTokenWarnings(asAdmin)), 0)
+		f.atLevel(core.ActsForLevel - 1)
+		older := core.Token{Role: "user", Name: "alice"}
+		must(t, f.server.grantActsFor(asAlice, &older, ""))
+		same(t, "the right stored during an upgrade", older.ActsFor, "")
 	})
 }

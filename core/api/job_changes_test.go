@@ -1,8 +1,11 @@
 package api
 
 import (
+	"fmt"
 	"testing"
 	"time"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 func TestCursorsNeverHideAChange(t *testing.T) {
@@ -45,5 +48,20 @@ func TestCursorsNeverHideAChange(t *testing.T) {
 			}
 			cursor = next
 		}
+	}
+}
+
+func TestTimeChangesTheJobListOnlyIfPrioritiesMove(t *testing.T) {
+	for _, c := range []struct {
+		age         uint32
+		jobs, moves bool
+	}{{1, true, true}, {0, true, false}, {1, false, false}} {
+		f := newFixture(t)
+		f.respecify(func(s *core.ClusterSpec) { s.Priority.Age = c.age })
+		if c.jobs {
+			f.pending()
+		}
+		now := time.Now()
+		same(t, fmt.Sprint(c), forecastDigest(f.view(), nil, now) != forecastDigest(f.view(), nil, now.Add(priorityPeriod)), c.moves)
 	}
 }

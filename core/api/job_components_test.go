@@ -26,3 +26,23 @@ func TestHeterogeneousJobNeedsANodeForEachComponent(t *testing.T) {
 		t.Errorf("the leader's ID lists %+v, %v", listed, err)
 	}
 }
+
+func TestComponentsAreCountedTogetherOnlyInOnePartition(t *testing.T) {
+	f := newFixture(t)
+	f.register("n1")
+	finish := func(jobs []core.Submission) ([]string, error) {
+		return f.drafterAs(asAlice).finishComponents(jobs, nil)
+	}
+	same(t, "notes for two components on one node", len(valueOf(finish(twoComponents()))), 1)
+	same(t, "with partition lists", len(valueOf(finish(twoComponents(withTerms(core.Terms{Partitions: "a,b"}))))), 0)
+	alone := twoComponents()
+	alone[0].Spec.Nodes, alone[1].Spec.Partition = 2, "other"
+	same(t, "for one that is checked by itself", len(valueOf(finish(alone))), 0)
+	f.respecify(func(s *core.ClusterSpec) { s.Jobs.RefuseInfeasible = new(true) })
+	ofKind(t, "where such jobs are refused", errOf(f.drafterAs(asAlice).admit(t.Context(), twoComponents())), core.Invalid)
+	f.register("n2")
+	same(t, "on two nodes", len(valueOf(finish(twoComponents()))), 0)
+	three := append(twoComponents(), jobWith())
+	core.JoinComponents(three)
+	ofKind(t, "three there", errOf(finish(three)), core.Invalid)
+}

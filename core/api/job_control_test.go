@@ -2,10 +2,12 @@ package api
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestRequestAboutManyJobsIsAppliedInParts(t *testing.T) {
@@ -41,4 +43,65 @@ func TestRequestAboutManyJobsIsAppliedInParts(t *testing.T) {
 	if len(cancelled.Errors) > 0 || view.Job(1).ModifyIndex <= view.Job(jobs).ModifyIndex {
 		t.Errorf("%d outcomes for a filter, or the oldest job was not cancelled last", len(cancelled.Errors))
 	}
+}
+
+func controls(f *fixture, caller identity, jobs *wire.JobSelection) map[string]error {
+	s := jobService{f.server}
+	return map[string]error{
+		"cancel":  errOf(ask(caller, s.Cancel, &wire.CancelRequest{Refs: jobs.Refs, Filter: jobs.Filter})),
+		"hold":    errOf(ask(caller, s.Hold, &wire.HoldRequest{Jobs: jobs})),
+		"release": errOf(ask(caller, s.Release, &wire.ReleaseRequest{Jobs: jobs})),
+		"requeue": errOf(ask(caller, s.Requeue, &wire.RequeueRequest{Jobs: jobs})),
+		"suspend": errOf(ask(caller, s.Suspend, &wire.SuspendJobsRequest{Jobs: jobs})),
+		"resume":  errOf(ask(caller, s.Resume, &wire.ResumeJobsRequest{Jobs: jobs})),
+		"update":  errOf(ask(caller, s.Update, &wire.UpdateRequest{Jobs: jobs, Changes: &wire.JobChanges{Name: new("x")}})),
+	}
+}
+
+func TestControlOfJobsFailsWithTheLogOrAnInvalidSelection(t *testing.T) {
+	f := newFixture(t)
+	f.refuse = func(core.Command) error { return errInjected }
+	for name, err := range controls(f, asAlice, refsTo(f.pending())) {
+		coded(t, name, err, injected)
+	}
+	invalid := &wire.JobSelection{Filter: &wire.JobFilter{States: []wire.JobState{99}}}
+	want, errs := errOf(wire.ToJobSelection(invalid)), controls(f, asAlice, invalid)
+	errs["signal"] = errOf(ask(asAlice, jobService{f.server}.Signal, &wire.SignalJobsRequest{Jobs: invalid}))
+	for name, err := range errs {
+		coded(t, name+" of an unknown state", err, core.CodeOf(want))
+	}
+	changes := &wire.JobChanges{TimeLimitSeconds: new(uint64(math.MaxUint64))}
+	coded(t, "invalid changes", errOf(ask(asAlice, jobService{f.server}.Update, &wire.UpdateRequest{Jobs: refsTo(1), Changes: changes})),
+		core.CodeOf(errOf(wire.ToJobChanges(changes))))
+}
+
+func TestHoldIsAnOperatorsOnlyIfAnOperatorWantsThat(t *testing.T) {
+	for _, c := range []struct {
+		caller        identity
+		option        bool // releasable for a hold, held for a requeue
+		hold, requeue core.Hold
+	}{
+		{asAlice, false, core.HeldByUser, core.NotHeld},
+		{asAlice, true, core.HeldByUser, core.HeldByUser},
+		{asOperator, false, core.HeldByOperator, core.NotHeld},
+		{asOperator, true, core.HeldByUser, core.HeldByOperator},
+	} {
+		f := newFixture(t)
+		valueOf(ask(c.caller, jobService{f.server}.Hold, &wire.HoldRequest{Jobs: refsTo(f.pending()), Releasable: c.option}))
+		valueOf(ask(c.caller, jobService{f.server}.Requeue, &wire.RequeueRequest{Jobs: refsTo(f.running()), Hold: c.option}))
+		got := []core.Hold{f.proposed[0].(core.HoldJobs).Hold, f.proposed[1].(core.RequeueJobs).Hold}
+		sameList(t, fmt.Sprint(c.caller.User, " ", c.option), got, c.hold, c.requeue)
+	}
+}
+
+func TestFailureAfterTheFirstPartLeavesTheOutcomeUnknown(t *testing.T) {
+	f := newFixture(t)
+	f.queue(slices.Repeat([]core.Submission{jobWith()}, core.MaxSubmissions)...)
+	f.pending()
+	f.refuse = func(core.Command) error {
+		f.refuse = refusing[core.ReleaseJobs]
+		return nil
+	}
+	q := &wire.ReleaseRequest{Jobs: &wire.JobSelection{Filter: &wire.JobFilter{Users: []string{"alice"}}}}
+	coded(t, "the release", errOf(ask(asAlice, jobService{f.server}.Release, q)), "applied_in_part")
 }

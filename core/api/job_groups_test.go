@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/user"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
 )
 
 func TestPartitionsAdmitJobsByUnixGroup(t *testing.T) {
@@ -112,4 +114,89 @@ func TestPartitionsAreHiddenFromUsersOnly(t *testing.T) {
 	if shown := withoutHidden([]*core.Job{{Spec: &core.JobSpec{Partition: "secret"}}, listed}, hidden); len(shown) != 1 || shown[0] != listed {
 		t.Errorf("shown: %v", shown)
 	}
+}
+
+func TestGroupsAreUnavailableUnlessTheUserNeverHadAnAccount(t *testing.T) {
+	known := account{name: "alice", uid: ownerUID}
+	for name, c := range map[string]struct {
+		byName, byUID account
+		err           error
+		want          core.Code
+	}{
+		"no account":               {account{}, account{}, errNoSuchUser, ""},
+		"the name has another UID": {account{name: "alice", uid: otherUID}, account{}, errNoSuchUser, ""},
+		"the name was known":       {known, account{}, errNoSuchUser, "account_unavailable"},
+		"the UID was known":        {account{}, known, errNoSuchUser, "account_unavailable"},
+		"a slow name service":      {account{}, account{}, errLookupSlow, "account_unavailable"},
+	} {
+		s := newFixture(t).server
+		s.accounts.fail("alice", ownerUID, c.byUID, c.err)
+		remember(&s.accounts.byName, "alice", c.byName, c.err)
+		coded(t, name, errOf(s.inOwnGroup(new(jobWith().Spec))), c.want)
+	}
+}
+
+// withLab adds a partition for the group lab, whose ID is 500.
+func (f *fixture) withLab() {
+	remember(&f.server.accounts.gids, "lab", "500", nil)
+	f.respecify(func(s *core.ClusterSpec) {
+		s.Partitions = append(s.Partitions, core.Partition{Name: "lab", Allow: core.Access{Groups: []string{"lab"}}})
+	})
+}
+
+func TestJobIsInItsOwnGroupAndInThoseOfItsUser(t *testing.T) {
+	f := newFixture(t)
+	f.withLab()
+	remember(&f.server.accounts.groups, otherUID, []string{"500"}, nil)
+	for _, c := range []struct {
+		uid, gid uint32
+		want     string
+	}{{ownerUID, 1, ""}, {ownerUID, 500, "lab"}, {otherUID, 1, "lab"}} {
+		same(t, fmt.Sprint(c), f.server.groupsOf(f.view(), &core.JobSpec{UID: c.uid, GID: c.gid}), c.want)
+	}
+	remember(&f.server.accounts.gids, "lab", "", errLookupSlow)
+	coded(t, "a group that cannot be looked up", f.server.checkGroups(f.view(), new(jobWith().Spec)), "account_unavailable")
+}
+
+func TestUpdateRefreshesGroupsOnlyIfItMovesTheJob(t *testing.T) {
+	plain, f, x := newFixture(t), newFixture(t), new("x")
+	f.withLab()
+	for changes, moves := range map[core.JobChanges]bool{
+		{Partition: x}: true, {Reservation: x}: true, {Account: x}: true, {QOS: x}: true, {Name: x}: false,
+	} {
+		plain.server.refreshGroups(plain.view(), new(jobWith().Spec), &changes)
+		same(t, "refreshed where no group is named", changes.Groups != nil, false)
+		f.server.refreshGroups(f.view(), new(jobWith().Spec), &changes)
+		same(t, fmt.Sprintf("%+v", changes), changes.Groups != nil, moves)
+	}
+}
+
+func TestGroupsAreUpdatedOnlyWhereTheyHaveChangedAndMatter(t *testing.T) {
+	f := newFixture(t)
+	f.withLab()
+	inLab := func(s *core.JobSpec) { s.Partition, s.Terms = "lab", &core.Terms{Groups: "lab"} }
+	f.pending(withTerms(core.Terms{Groups: "lab"}))
+	f.pending(inLab, func(s *core.JobSpec) { s.GID = 500 })
+	left := f.pending(inLab)
+	f.refuse = refusing[core.UpdateJobs]
+	coded(t, "a log that fails", f.server.updateGroups(t.Context(), f.view()), injected)
+	f.refuse = nil
+	must(t, f.server.updateGroups(t.Context(), f.view()))
+	same(t, "commands", len(f.proposed), 1)
+	sameList(t, "jobs", f.proposed[0].(core.UpdateJobs).Refs, core.JobRef{ID: left})
+}
+
+func TestOnlyStrictModeReportsAnUpdatedJobThatIsKeptOut(t *testing.T) {
+	f := newFixture(t)
+	f.withLab()
+	keptOut := func(partition string, in core.JobState) error {
+		spec := jobWith(func(s *core.JobSpec) { s.Partition = partition }).Spec
+		return f.server.keptOut(f.view(), &state.UpdatePreview{Jobs: []core.Job{{Spec: &spec, State: in}}})
+	}
+	coded(t, "by default", keptOut("lab", core.JobPending), "")
+	f.respecify(func(s *core.ClusterSpec) { s.Slurm.Strict = true })
+	coded(t, "in strict mode", keptOut("lab", core.JobPending), "updated_but_kept_out")
+	coded(t, "a finished job", keptOut("lab", core.JobFailed), "")
+	coded(t, "a partition that is gone", keptOut("gone", core.JobPending), "")
+	coded(t, "no job", f.server.keptOut(f.view(), &state.UpdatePreview{}), "")
 }

@@ -1,11 +1,14 @@
 package api
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestStrictModeWidensNodeRanges(t *testing.T) {
@@ -73,5 +76,69 @@ func TestKeysOverrideTheModeOfASubmission(t *testing.T) {
 				t.Errorf("strict %v, partition %q: an infeasible job gives %v", strict, partition, err)
 			}
 		}
+	}
+}
+
+func TestNormalizedJobHasOneFormForEachRequest(t *testing.T) {
+	line := func(n int) jobChange {
+		return func(s *core.JobSpec) { s.Origin = &core.Origin{Host: "h", Line: strings.Repeat("x", n)} }
+	}
+	memory, nothing := func(s *core.JobSpec) { s.MemoryMiB = 1 }, func(*core.JobSpec) {}
+	perGPU := func(gres core.Gres, mib uint64) jobChange {
+		return func(s *core.JobSpec) { s.Gres, s.Terms = gres, &core.Terms{MemPerGPU: mib} }
+	}
+	layout := func(l core.CPULayout) jobChange { return withTerms(core.Terms{Layout: l}) }
+	idle, single := layout(core.CPULayout{IdleThreadMemory: true}), layout(core.CPULayout{ThreadsPerCore: 1})
+	const now = wire.FeatureLevel
+	for name, c := range map[string]struct {
+		level      uint32
+		option     string
+		sent, want jobChange // nil: as sent
+	}{
+		"a command line at the limit": {now, "", line(core.MaxCommandLineBytes), nil},
+		"a longer one":                {now, "", line(core.MaxCommandLineBytes + 1), line(0)},
+		"--mem=0":                     {now, "mem", nothing, withTerms(core.Terms{AllMemory: true})},
+		"--mem-per-cpu=0":             {now, "mem-per-cpu", nothing, withTerms(core.Terms{AllMemory: true})},
+		"--mem=1":                     {now, "mem", memory, nil},
+		"memory per GPU":              {now, "", perGPU("gpu:1", 5), nil},
+		"without GPUs":                {now, "", perGPU("", 5), perGPU("", 0)},
+		"idle threads":                {levelOfIdleThreadMemory, "", idle, nil},
+		"before their level":          {levelOfIdleThreadMemory - 1, "", idle, layout(core.CPULayout{})},
+		"one thread":                  {levelOfCPULayout, "", single, nil},
+		"before layouts":              {levelOfCPULayout - 1, "", single, withTerms(core.Terms{Constraint: core.LabelThreads + "=1"})},
+		"another layout then":         {levelOfCPULayout - 1, "", layout(core.CPULayout{Sockets: 2}), nil},
+		"no terms then":               {levelOfCPULayout - 1, "", nothing, nil},
+	} {
+		f := newFixture(t)
+		f.atLevel(c.level)
+		job, want := jobWith(c.sent), jobWith(c.sent)
+		if c.want != nil {
+			want = jobWith(c.want)
+		}
+		job.Options = []string{c.option}
+		f.drafterAs(asAlice).normalizeJob(&job)
+		same(t, name, job.Spec, want.Spec)
+	}
+}
+
+func TestMinimumTimeIsRoundedAndANegativeLimitIsNot(t *testing.T) {
+	f := newFixture(t)
+	f.respecify(func(s *core.ClusterSpec) { s.Jobs.SlurmTimeLimits = new(true) })
+	job := jobWith(withTerms(core.Terms{MinTime: time.Second}))
+	job.Options, job.Spec.TimeLimit = []string{}, -time.Second
+	f.drafterAs(asAlice).normalizeJob(&job)
+	sameList(t, "times", []time.Duration{job.Spec.Terms.MinTime, job.Spec.TimeLimit}, time.Minute, -time.Second)
+}
+
+func TestNodeRangeKeepsTheShareOfANodeOnlyForItsOwnTasks(t *testing.T) {
+	for _, c := range []struct {
+		most, perNode, tasks uint32
+		spread               bool
+		cpus                 uint32
+	}{{2, 2, 4, false, 0}, {3, 2, 4, true, 2}, {3, 1, 2, true, 0}, {3, 2, 3, true, 0}} {
+		job := jobWith(withTerms(core.Terms{TasksPerNode: c.perNode}))
+		job.Options, job.Spec.Nodes, job.Spec.MaxNodes, job.Spec.Tasks = []string{"nodes"}, 2, c.most, c.tasks
+		preferMostNodes(&job)
+		same(t, fmt.Sprint(c), *job.Spec.Terms, core.Terms{TasksPerNode: c.perNode, Spread: c.spread, CPUsPerNode: c.cpus})
 	}
 }

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"context"
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -29,4 +31,24 @@ func TestSignalsAreSentToWhatRuns(t *testing.T) {
 	if diff := cmp.Diff([]string{"10 to job 1", "9 to job 1"}, r.agents.signals); diff != "" {
 		t.Error(diff)
 	}
+}
+
+// deafAgents cannot deliver signals.
+type deafAgents struct{ Agents }
+
+func (deafAgents) Signal(*core.Job, int32, wire.SignalScope) error { return errInjected }
+
+func (deafAgents) PostStep(context.Context, *wire.StepMessage, uint32) error { return errInjected }
+
+func TestSignalMustExistAndCountsOnlyIfDelivered(t *testing.T) {
+	f := newFixture(t)
+	jobs := refsTo(f.running())
+	send := func(signal int32) *wire.ControlResponse {
+		return valueOf(ask(asAlice, jobService{f.server}.Signal, &wire.SignalJobsRequest{Jobs: jobs, Signal: signal}))
+	}
+	for signal, want := range map[int32]core.Code{0: "signal_invalid", 1: "", maxSignal: "", maxSignal + 1: "signal_invalid"} {
+		sameList(t, fmt.Sprint(signal), outcomeCodes(send(signal)), want)
+	}
+	f.config.Agents = deafAgents{}
+	same(t, "signalled without an agent", send(1).Changed, 0)
 }

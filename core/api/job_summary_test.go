@@ -91,3 +91,30 @@ func TestJobSummariesTellAMaintenanceFromOtherUnavailableNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyPlainPendingJobsShareATemplate(t *testing.T) {
+	for name, change := range map[string]func(*core.Job){
+		"plain":     func(*core.Job) {},
+		"cancelled": func(j *core.Job) { j.State = core.JobCancelled },
+		"an array":  func(j *core.Job) { j.ArrayID = 1 },
+		"placed":    func(j *core.Job) { j.Placements = make([]core.Placement, 1) },
+		"preempted": func(j *core.Job) { j.SetPause(core.Pause{PreemptedBy: 2}) },
+		"started":   func(j *core.Job) { j.StartedAt = time.Unix(1, 0) },
+		"ended":     func(j *core.Job) { j.EndedAt = time.Unix(1, 0) },
+	} {
+		same(t, name, new(summaryKey).set(new(with(core.Job{Spec: &core.JobSpec{}, State: core.JobPending}, change))), name == "plain")
+	}
+}
+
+func TestSummaryHasPartitionListsPresentPrioritiesAndEachNameOnce(t *testing.T) {
+	f := newFixture(t)
+	job := &core.Job{ID: 1, State: core.JobPending, Spec: new(jobWith(withTerms(core.Terms{Partitions: "a,b"})).Spec)}
+	f.respecify(func(s *core.ClusterSpec) { s.Priority.Age = 1000 })
+	order := f.view().Priorities(time.Now())
+	answer := summarize(sight{asAlice, f.view().Rules()}, order, []*core.Job{job, job})
+	same(t, "partitions", valueOf(wire.ToJob(answer.Jobs[0])).Spec.On().Partitions, "a,b")
+	sameList(t, "names", answer.Rows.NameTable, "sleep")
+	sameList(t, "unknown submission times", answer.Rows.SubmittedDeltas, 0, 0)
+	stale := with(*f.job(f.pending()), func(j *core.Job) { j.SubmittedAt = time.Unix(1, 0) })
+	sameList(t, "priorities", summarize(sight{asAlice, f.view().Rules()}, order, []*core.Job{&stale}).Rows.Priorities, order.Of(&stale))
+}

@@ -1,9 +1,11 @@
 package api
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/pki"
 )
 
 func TestOutputReadersAreLimitedForEachUser(t *testing.T) {
@@ -44,5 +46,42 @@ func TestStepQueriesAreLimitedForEachUser(t *testing.T) {
 	}
 	if _, err := s.limitStepQuery(identity{User: "bob"}); err != nil {
 		t.Errorf("another user: %v", err)
+	}
+}
+
+func TestConnectionsCountAgainstTheirUserOrTheirNodesAgent(t *testing.T) {
+	onNode := func(name string) identity { return identity{User: name, Role: core.RoleUser, Node: "n1"} }
+	for name, c := range map[string]struct {
+		first, second identity
+		controller    bool // is at the other end
+		stays         bool // the second connection
+	}{
+		"one user":            {asAlice, asAlice, false, false},
+		"two users":           {asAlice, asBob, false, true},
+		"an operator":         {asOperator, asOperator, false, true},
+		"two users on a node": {onNode("alice"), onNode("bob"), false, false},
+		"through controllers": {asAlice, asAlice, true, true},
+	} {
+		s, guest := newFixture(t).server, guests(t)
+		s.userLimits.Connections = 1
+		first, second := guest(), guest()
+		if c.controller {
+			second.judged.Store(&verdict{holder: pki.Holder{Role: pki.Controller}})
+		}
+		coded(t, name+" at first", errOf(s.limit(c.first, first)), "")
+		coded(t, name+" again on that connection", errOf(s.limit(c.first, first)), "")
+		coded(t, name+" without a connection", errOf(s.limit(c.first, nil)), "")
+		_, err := s.limit(c.second, second)
+		sameList(t, name, []bool{first.known.Load(), err == nil, second.known.Load()}, true, c.stays, c.stays)
+	}
+}
+
+func TestOperatorsHaveNoRateLimitAndRejectedClaimsTheirOwn(t *testing.T) {
+	s := newFixture(t).server
+	s.userLimits.Requests = 0
+	for caller, limited := range map[identity]bool{
+		asOperator: false, asAlice: true, {User: "alice"}: true, {User: "alice", Node: "n1"}: false,
+	} {
+		same(t, fmt.Sprintf("%+v", caller), errOf(s.limit(caller, nil)) != nil, limited)
 	}
 }

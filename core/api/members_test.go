@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // fakeMembers is a cluster of servers that does as it is told.
@@ -150,4 +152,100 @@ func removeWhoStops(t *testing.T, through bool) {
 	if err := client.RemoveMember(t.Context(), "ctl-1"); core.KindOf(err) != core.NotFound {
 		t.Errorf("removing once more gives %v", err)
 	}
+}
+
+// failingMembers is a cluster whose changes fail, although they may take effect.
+type failingMembers struct {
+	list    []*wire.MemberStatus
+	changes int
+	during  func()
+}
+
+func (m *failingMembers) Members() []*wire.MemberStatus { return m.list }
+
+func (m *failingMembers) Promote(context.Context, string) error {
+	m.changes++
+	if m.during != nil {
+		m.during()
+	}
+	return errInjected
+}
+
+func (m *failingMembers) Demote(ctx context.Context, name string) error { return m.Promote(ctx, name) }
+
+func (m *failingMembers) Remove(ctx context.Context, name string) error { return m.Promote(ctx, name) }
+
+func (m *failingMembers) Add(ctx context.Context, address string) (*wire.MemberStatus, error) {
+	return nil, m.Promote(ctx, address)
+}
+
+func (m *failingMembers) Transfer(ctx context.Context, name string) (string, error) {
+	return "", m.Promote(ctx, name)
+}
+
+func TestMemberIsNamedByNameIDOrAddress(t *testing.T) {
+	f := newFixture(t)
+	f.config.Members = &failingMembers{list: []*wire.MemberStatus{{}, {Name: "a", ServerId: "a#1", RaftAddress: "a:1"}}}
+	for name, found := range map[string]bool{"a": true, "a#1": true, "a:1": true, "b": false, "": false} {
+		same(t, name, f.server.member(name) != nil, found)
+	}
+	f.loseLeader()
+	for stale, want := range map[bool]core.Code{true: "", false: "no_leader"} {
+		coded(t, "the list", errOf(ask(asAlice, memberService{f.server}.List, &wire.ListMembersRequest{Stale: stale})), want)
+	}
+}
+
+func TestRetryOfAChangeOfMembersSucceedsOnlyIfTheFirstAttemptCausedIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		appears           int // in which attempt the member does; 0: before the first
+		changes, receipts int
+		want              core.Code
+	}{
+		"it was a member already":   {0, 2, 0, injected},
+		"the first attempt added":   {1, 1, 2, ""},
+		"it appears during a retry": {2, 2, 2, ""},
+		"it never does":             {-1, 2, 1, injected},
+	} {
+		f, members := newFixture(t), &failingMembers{}
+		f.config.Members, members.during = members, func() {
+			if members.changes == c.appears {
+				members.list = []*wire.MemberStatus{{RaftAddress: "a:1"}}
+			}
+		}
+		members.during()
+		add := func() error {
+			return errOf(ask(asAdmin.keyed(wireconnect.MemberServiceAddProcedure), memberService{f.server}.Add,
+				&wire.AddMemberRequest{RaftAddress: "a:1"}))
+		}
+		coded(t, name+" at first", add(), injected)
+		coded(t, name, add(), c.want)
+		sameList(t, name+": changes and receipts", []int{members.changes, len(f.proposed)}, c.changes, c.receipts)
+	}
+}
+
+func TestRetryOfARemovalOrTransferRecognizesItsEffect(t *testing.T) {
+	for _, c := range []struct {
+		to, leader string
+		want       core.Code
+	}{{"", "ctl-1", injected}, {"", "ctl-2", ""}, {"ctl-2", "ctl-2", ""}, {"ctl-2", "ctl-3", injected}} {
+		f := newFixture(t)
+		f.config.Members = &failingMembers{list: []*wire.MemberStatus{{Name: "ctl-2"}}}
+		transfer := func() error {
+			caller := asAdmin.keyed(wireconnect.MemberServiceTransferProcedure)
+			_, err := ask(caller, memberService{f.server}.Transfer, &wire.TransferLeadershipRequest{Server: c.to})
+			same(t, "the audit log has a target", caller.attempt.target != "", c.to != "")
+			return err
+		}
+		coded(t, "the first attempt", transfer(), injected)
+		f.config.Name = c.leader
+		coded(t, fmt.Sprint(c), transfer(), c.want)
+	}
+	f, members := newFixture(t), &failingMembers{list: []*wire.MemberStatus{{Name: "a"}}}
+	f.config.Members, members.during = members, func() { members.list = nil }
+	for _, want := range []core.Code{injected, ""} {
+		caller := asAdmin.keyed(wireconnect.MemberServiceRemoveProcedure)
+		coded(t, "a removal", errOf(ask(caller, memberService{f.server}.Remove, &wire.RemoveMemberRequest{Server: "a"})), want)
+	}
+	coded(t, "a change without a key", errOf(ask(asAdmin, memberService{f.server}.Promote, &wire.PromoteMemberRequest{Server: "a"})),
+		injected)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -267,4 +268,32 @@ func FuzzNodeCaller(f *testing.F) {
 			t.Errorf("node n1, which runs only alice's job, authenticated %+v", id)
 		}
 	})
+}
+
+func TestClaimMustBeWellFormedAndFromAnAgentOrALocalAdmin(t *testing.T) {
+	f := newFixture(t)
+	const root = `{"node":"n1","uid":0}`
+	coded(t, "malformed", errOf(f.server.nodeUser(identity{agent: "n1"}, "{")), "header_invalid")
+	coded(t, "from a remote admin", errOf(f.server.nodeUser(asAdmin, root)), "forwarder_not_agent")
+	coded(t, "from a local one", errOf(f.server.nodeUser(identity{local: true, Role: core.RoleAdmin}, root)), "")
+	ofKind(t, "without a node", errOf(f.server.nodeUser(identity{controller: true}, `{"uid":0}`)), core.Invalid)
+	refused, _ := f.server.nodeUser(identity{agent: "n1"}, `{"uid":7002}`)
+	same(t, "a refused user without a name", refused.User, "uid 7002")
+	coded(t, "a name that is known only by its UID", errOf(f.server.unverifiedUser(rpc.NodeCaller{UID: otherUID, User: "bob"})), "")
+	job := f.job(f.running())
+	sameList(t, "root and a user on a job's node",
+		[]bool{identity{Node: "n1", NodeRoot: true}.onOwnNode(job), identity{Node: "n1"}.onOwnNode(job)}, true, false)
+}
+
+func TestFollowerLeavesOnlyClaimsOfNodesToTheLeader(t *testing.T) {
+	const list, cancel = wireconnect.JobServiceListProcedure, wireconnect.JobServiceCancelProcedure
+	f := newFixture(t)
+	f.loseLeader()
+	onNode, claim := identity{Node: "n1", NodeTrust: cluster.ComputeNode}, http.Header{rpc.NodeCallerHeader: {"{}"}}
+	anywhere := http.Header{rpc.NodeCallerHeader: {"{}"}, rpc.AnyReplicaHeader: {"true"}}
+	coded(t, "a claim", f.server.requireLeader(list, onNode, claim, nil), "not_leader")
+	coded(t, "one that was refused early", f.server.requireLeader(list, stranger, claim, errInjected), injected)
+	coded(t, "one that a controller forwards", f.server.requireLeader(list, onNode, nil, nil), "")
+	coded(t, "a read on any replica", f.server.requireLeader(list, onNode, anywhere, nil), "")
+	coded(t, "a write there", f.server.requireLeader(cancel, onNode, anywhere, nil), "no_leader_for_node")
 }

@@ -337,3 +337,18 @@ func TestOnlyOperatorsActivatePlugins(t *testing.T) {
 		}
 	}
 }
+
+func TestPluginIsShownWithTheSlotsThatItHasOrHad(t *testing.T) {
+	f := newFixture(t)
+	f.activate(core.PluginAdmission, "gone")
+	f.must(core.DeactivatePlugin{Name: "gone"})
+	f.activate(core.PluginAdmission, "active")
+	f.install(core.PluginAdmission, "idle")
+	for name, slots := range map[string]int{"gone": 1, "active": 1, "idle": 0} {
+		answer := valueOf(ask(asAlice, pluginService{f.server}.Show, &wire.ShowPluginRequest{Name: name}))
+		sameList(t, name, []int{len(answer.Plugins), len(answer.Slots)}, 1, slots)
+	}
+	q := &wire.FetchPluginRequest{Plugin: wire.FromPluginRef(core.PluginRef{Name: "idle", Version: "1.0.0"})}
+	coded(t, "a download by a client that is gone", errOf(download(t.Context(), pipe{failAt: 1}, pluginService{f.server}.Fetch, q)),
+		injected)
+}

@@ -25,6 +25,7 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 var update = flag.Bool("update", false, "write docs/rights.md anew")
@@ -350,4 +351,28 @@ func rightsTable(t *testing.T) string {
 		table += row + " " + strings.Join(rows[row], ", ") + " |\n"
 	}
 	return table
+}
+
+func TestAuthorizationNamesWhatIsMissing(t *testing.T) {
+	const list, drain = wireconnect.JobServiceListProcedure, wireconnect.NodeServiceDrainProcedure
+	const feed = wireconnect.DataServicePutFeedProcedure
+	unverified := func(name string) identity {
+		return identity{User: name, UID: 7050, Role: core.RoleUser, unverified: true}
+	}
+	s := newFixture(t).server
+	for name, c := range map[string]struct {
+		call   string
+		caller identity
+		want   core.Code
+	}{
+		"a nameless user reads":        {list, unverified("7050"), ""},
+		"a nameless user drains":       {drain, unverified("7050"), "account_unavailable"},
+		"a named one does":             {drain, unverified("dan"), "role_required"},
+		"nobody writes a feed":         {feed, stranger, "authentication_required"},
+		"a user does":                  {feed, asAlice, "feed_writer_needed"},
+		"an agent lists jobs":          {list, identity{agent: "n1"}, "call_not_for_agents"},
+		"a controller's flag, no role": {list, identity{controller: true}, "role_required"},
+	} {
+		coded(t, name, s.authorize(c.call, c.caller), c.want)
+	}
 }

@@ -110,3 +110,27 @@ func TestCommandLinesAreAsPrivateAsOutput(t *testing.T) {
 		t.Error("the owner does not get the command line")
 	}
 }
+
+func TestUsageIsCountedForOneselfCoordinatorsAndOperators(t *testing.T) {
+	f := newFixture(t)
+	same(t, "by default", f.server.sightOf(asBob.context()).counted("alice", "physics"), true)
+	f.showOthers(core.OthersRedacted)
+	job := pastJob(1)
+	for caller, want := range map[identity]bool{asAlice: true, asBob: false, asCarol: true, asOperator: true} {
+		v := f.server.sightOf(caller.context())
+		sameList(t, caller.User+" counts, owns, and counts sums",
+			[]bool{v.counted("alice", "physics"), v.owns(job), v.counted("", "physics")}, want, want, true)
+	}
+	same(t, "two users without an account",
+		f.server.sightOf(stranger.context()).owns(pastJob(1, func(s *core.JobSpec) { s.UID = noID })), false)
+}
+
+func TestReadOnlyTokenOfTheOwnerSeesNoCommandLine(t *testing.T) {
+	f := newFixture(t)
+	job := pastJob(1, func(s *core.JobSpec) { s.Origin = &core.Origin{Line: "secret"} })
+	job.SetPause(core.Pause{Next: core.NextAttempt{Spec: job.Spec}})
+	for role, want := range map[core.Role]string{core.RoleUser: "secret", core.RoleViewer: ""} {
+		record := f.server.sightOf(with(asAlice, func(id *identity) { id.Role = role }).context()).record(job)
+		sameList(t, role.String(), []string{record.Spec.CommandLine, record.NextSpec.CommandLine}, want, want)
+	}
+}

@@ -7,9 +7,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/iotest"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // save returns what a client saves, and how often it began.
@@ -118,5 +120,26 @@ func TestRestoreRefusesBeforeAnythingChanges(t *testing.T) {
 	r.foreign, r.full = true, nil
 	if _, err := r.local().RestoreSnapshot(t.Context(), saved, RestoreOptions{Foreign: true}, nil); err != nil {
 		t.Errorf("another cluster's, on purpose: %v", err)
+	}
+}
+
+func TestSnapshotIsSentWholeOrEndsWithAnError(t *testing.T) {
+	f := newFixture(t)
+	for name, c := range map[string]struct {
+		snapshots        cannedSnapshots
+		failAt, messages int
+		want             core.Code
+	}{
+		"an empty one":     {cannedSnapshots{content: strings.NewReader("")}, 0, 1, ""},
+		"a short one":      {cannedSnapshots{content: io.MultiReader(strings.NewReader("x"))}, 0, 2, ""},
+		"none is taken":    {cannedSnapshots{content: strings.NewReader(""), err: errInjected}, 0, 0, injected},
+		"it is unreadable": {cannedSnapshots{content: iotest.ErrReader(errInjected)}, 0, 1, "snapshot_unreadable"},
+		"its size is lost": {cannedSnapshots{content: strings.NewReader("x")}, 1, 0, injected},
+		"its data is":      {cannedSnapshots{content: strings.NewReader("x")}, 2, 1, injected},
+	} {
+		f.config.Snapshots = c.snapshots
+		messages, err := download(asAdmin.context(), pipe{failAt: c.failAt}, snapshotService{f.server}.Save, &wire.SaveSnapshotRequest{})
+		coded(t, name, err, c.want)
+		same(t, name, len(messages), c.messages)
 	}
 }

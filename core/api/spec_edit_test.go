@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -119,5 +120,98 @@ func TestEditOfAnOlderClientKeepsNewerKeys(t *testing.T) {
 		if err != nil || got.Tier != 3 || (got.Jobs.MaxFailedStarts != nil) != (level == 0) {
 			t.Errorf("client of level %d: %+v, %v", level, got.Partition, err)
 		}
+	}
+}
+
+func (f *fixture) editRequest(change func(*core.ClusterSpec)) *wire.EditSpecRequest {
+	before, after := f.spec(), with(f.spec(), change)
+	_, seen := f.view().Spec()
+	return &wire.EditSpecRequest{Edit: valueOf(wire.FromSpecEdit(new(before.EditTo(&after)))), Seen: seen, FeatureLevel: wire.FeatureLevel}
+}
+
+func (f *fixture) edit(caller identity, change func(*core.ClusterSpec)) (*wire.EditSpecResponse, error) {
+	return ask(caller, specEditService{f.server}.Edit, f.editRequest(change))
+}
+
+func TestEditIsProposedOnlyIfCurrentValidAndPermitted(t *testing.T) {
+	f := newFixture(t)
+	s, shares := specEditService{f.server}, func(s *core.ClusterSpec) { s.Accounts[0].Shares++ }
+	outdated, unlisted := f.editRequest(shares), f.editRequest(shares)
+	outdated.Seen++
+	unlisted.Edit.Keys = nil
+	same(t, "planned on another version", valueOf(ask(asAdmin, s.Edit, outdated)).Outdated, true)
+	coded(t, "a block without its key", errOf(ask(asAdmin, s.Edit, unlisted)), "edit_order_invalid")
+	ofKind(t, "malformed blocks", errOf(ask(asAdmin, s.Edit, &wire.EditSpecRequest{Edit: &wire.SpecEdit{Blocks: []byte("{")}})),
+		core.Invalid)
+	coded(t, "no change", errOf(f.edit(asAdmin, func(*core.ClusterSpec) {})), "")
+	coded(t, "by a user", errOf(f.edit(asAlice, shares)), "edit_denied")
+	same(t, "commands", len(f.proposed), 0)
+	conflict := core.Refuse(core.Conflict, injected)
+	f.refuse = func(core.Command) error { return conflict }
+	coded(t, "a conflict of another kind", errOf(f.edit(asAdmin, shares)), injected)
+	f.refuse = func(core.Command) error { f.respecify(shares); return conflict }
+	same(t, "overtaken by another edit", valueOf(f.edit(asAdmin, shares)).Outdated, true)
+	ofKind(t, "an invalid usage", errOf(ask(asAdmin, s.ResetUsage, &wire.ResetUsageRequest{Seconds: "="})), core.Invalid)
+	same(t, "notes of a reload without a file", len(valueOf(ask(asAdmin, s.Reload, &wire.ReloadRequest{})).Notes), 1)
+}
+
+func TestOnlyTheFirstAndTheLastUserAreNoted(t *testing.T) {
+	f := newFixture(t)
+	add := func(name string) func(*core.ClusterSpec) {
+		return func(s *core.ClusterSpec) { s.Users = append(s.Users, member(name, "physics")) }
+	}
+	remove := func(s *core.ClusterSpec) { s.Users = s.Users[1:] }
+	for i, c := range []struct {
+		change func(*core.ClusterSpec)
+		notes  int
+	}{
+		{func(s *core.ClusterSpec) { s.Accounts[0].Shares++ }, 0},
+		{add("alice"), 1},
+		{func(s *core.ClusterSpec) { s.Users[0].Accounts[0].Shares++ }, 0},
+		{add("bob"), 0},
+		{remove, 0},
+		{remove, 1},
+	} {
+		same(t, fmt.Sprint("edit ", i), len(valueOf(f.edit(asAdmin, c.change)).Notes), c.notes)
+	}
+}
+
+func TestEditTakesNothingThatAnUnfinishedJobUses(t *testing.T) {
+	type spec = *core.ClusterSpec
+	give := func(s spec) { s.Reservations[0].Users = []string{"bob"} }
+	for name, c := range map[string]struct {
+		started bool
+		first   func(spec) // a change that is made without the check
+		change  func(spec)
+		want    core.Code
+	}{
+		"its membership":         {false, nil, func(s spec) { s.Users = s.Users[1:] }, "association_in_use"},
+		"shares of it":           {true, nil, func(s spec) { s.Users[0].Accounts[0].Shares++ }, ""},
+		"another user":           {true, nil, func(s spec) { s.Users = s.Users[:1] }, ""},
+		"its reservation":        {false, nil, func(s spec) { s.Reservations = s.Reservations[1:] }, "reservation_in_use"},
+		"another reservation":    {false, nil, func(s spec) { s.Reservations = s.Reservations[:1] }, ""},
+		"a longer reservation":   {false, nil, func(s spec) { s.Reservations[0].End = s.Reservations[0].End.Add(time.Hour) }, ""},
+		"its access":             {false, nil, give, "reservation_access_in_use"},
+		"once it runs":           {true, nil, give, ""},
+		"for a group it may own": {false, nil, func(s spec) { give(s); s.Reservations[0].Groups = []string{"lab"} }, ""},
+		"access that it lacks":   {false, give, func(s spec) { s.Reservations[0].End = s.Reservations[0].End.Add(time.Hour) }, ""},
+	} {
+		f, now := newFixture(t), time.Now().UTC().Truncate(time.Second)
+		f.respecify(func(s spec) {
+			s.Users = []core.User{member("alice", "physics"), member("bob", "physics")}
+			for i, name := range []string{"a", "b"} {
+				s.Reservations = append(s.Reservations, core.Reservation{
+					Name: name, Nodes: fmt.Sprint("n", i+1), Start: now, End: now.Add(time.Hour), Users: []string{"alice"},
+				})
+			}
+		})
+		id := f.pending(withTerms(core.Terms{Reservation: "a"}), func(s *core.JobSpec) { s.TimeLimit = time.Minute })
+		if c.started {
+			f.start(id)
+		}
+		if c.first != nil {
+			f.respecify(c.first)
+		}
+		coded(t, name, errOf(f.edit(asAdmin, c.change)), c.want)
 	}
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestSpecIsReplacedOnlyWhereItWasPlanned(t *testing.T) {
@@ -77,5 +79,64 @@ func TestLimitsSayWhatIsTaken(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("who submits is counted, whatever the job says:\n%s", diff)
+	}
+}
+
+func TestSpecificationIsReadInTheRequestedParts(t *testing.T) {
+	f := newFixture(t)
+	f.respecify(func(s *core.ClusterSpec) { *s = delegatedSpec() })
+	valueOf(f.edit(asAdmin, func(s *core.ClusterSpec) { s.Accounts[1].Shares = 2 }))
+	for q, want := range map[*wire.GetSpecRequest][3]int{ // users, accounts and edited blocks
+		{}: {3, 3, 0}, {WithEdited: true}: {3, 3, 1}, {OnlySlurm: true}: {0, 0, 0},
+		{OnlyUsers: true}: {1, 3, 0}, {OnlyUsers: true, OnlyAccounts: true}: {1, 2, 0},
+	} {
+		q.FeatureLevel = wire.FeatureLevel
+		answer := valueOf(ask(asAlice, specService{f.server}.Get, q))
+		spec := valueOf(wire.ToClusterSpec(answer.Spec))
+		same(t, q.String(), [3]int{len(spec.Users), len(spec.Accounts), len(answer.Edited)}, want)
+	}
+}
+
+func TestReplacementIsCheckedLikeItsDryRun(t *testing.T) {
+	f := newFixture(t)
+	replace := func(dryRun bool, change func(*core.ClusterSpec)) error {
+		_, seen := f.view().Spec()
+		q := &wire.ReplaceSpecRequest{
+			Spec: valueOf(wire.FromClusterSpec(new(with(f.spec(), change)))), Seen: seen, DryRun: dryRun, FeatureLevel: wire.FeatureLevel,
+		}
+		return errOf(ask(asAdmin, specService{f.server}.Replace, q))
+	}
+	var prepared []core.ActivatePlugin
+	f.config.Plugins = preparing{commands: &prepared}
+	f.install(core.PluginPolicy, "fifo")
+	f.install(core.PluginPolicy, "bad")
+	use := func(name string) []core.PluginUse { return []core.PluginUse{{Name: name, Version: "1.0.0"}} }
+	coded(t, "a new partition with a policy", replace(true, func(s *core.ClusterSpec) {
+		s.Partitions = append(s.Partitions, core.Partition{Name: "new", Plugins: use("fifo")})
+	}), "")
+	same(t, "it is tried in the partition", prepared[0].Partition, "")
+	ofKind(t, "a cluster's policy that fails", replace(true, func(s *core.ClusterSpec) { s.Plugins = use("bad") }), core.Conflict)
+	coded(t, "too many node names", replace(true, func(s *core.ClusterSpec) {
+		s.Nodes = slices.Repeat([]core.NodeSpec{{Nodes: "n[1-60000]"}}, 40)
+	}), "specification_nodes_too_many")
+	coded(t, "malformed text", errOf(ask(asAdmin, specService{f.server}.Replace, &wire.ReplaceSpecRequest{Spec: []byte("{")})),
+		core.CodeOf(errOf(wire.ToClusterSpec([]byte("{")))))
+	f.refuse = refusing[core.ReplaceSpec]
+	coded(t, "a log that fails", replace(false, func(s *core.ClusterSpec) { s.Accounts[0].Shares = 2 }), injected)
+	f.atLevel(6)
+	ofKind(t, "a key of a later level", replace(true, func(s *core.ClusterSpec) { s.QOS = []core.QOS{{Name: "free", Free: true}} }),
+		core.Conflict)
+}
+
+func TestCoordinatorSeesTheLimitsOfTheUsersOfTheirAccount(t *testing.T) {
+	f := newFixture(t)
+	f.respecify(func(s *core.ClusterSpec) {
+		bounds := core.Bounds{Jobs: new(uint32(5))}
+		s.Rights.OthersJobs, s.Accounts[0].Limits.PerUser = core.OthersHidden, bounds
+		s.Users = []core.User{{Name: "alice", Accounts: []core.Membership{{Account: "physics", Limits: core.Limits{Group: bounds}}}}}
+	})
+	f.running()
+	for caller, want := range map[identity]int{asCarol: 2, asBob: 0} {
+		same(t, caller.User, len(valueOf(ask(caller, specService{f.server}.Limits, &wire.LimitsRequest{})).Limits), want)
 	}
 }

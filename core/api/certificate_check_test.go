@@ -1,0 +1,76 @@
+package api
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/pki"
+)
+
+// presenting returns a connection on which a certificate was accepted, for another hour.
+func (f *fixture) presenting(cert *x509.Certificate) *connection {
+	conn := f.shows(valueOf(pki.HolderOf(cert)))
+	judged := conn.judged.Load()
+	judged.chain, judged.cert = []*x509.Certificate{cert}, pki.Describe(cert)
+	return conn
+}
+
+func (s *site) leaf(role pki.Role, name string, age time.Duration) *x509.Certificate {
+	cert, _ := s.aged(role, name, age)
+	return cert
+}
+
+func (id identity) on(conn *connection) context.Context {
+	return context.WithValue(id.context(), connectionKey{}, conn)
+}
+
+func TestRevocationCountsForEveryCertificateOfTheCA(t *testing.T) {
+	f := newFixture(t)
+	s, foreign := f.withCA(), newSite(t)
+	invalid := core.Refuse(core.Denied, "not_authenticated")
+	for name, c := range map[string]struct {
+		by               *site
+		err              error
+		expired, revoked bool
+		want             core.Code
+	}{
+		"valid":                         {s, nil, false, false, ""},
+		"expired since it was shown":    {s, nil, true, false, "certificate_expired"},
+		"so, and of a former CA":        {foreign, nil, true, false, "certificate_expired"},
+		"accepted and revoked":          {foreign, nil, false, true, "certificate_revoked"},
+		"invalid, ours and revoked":     {s, invalid, true, true, "certificate_revoked"},
+		"invalid, foreign, on the list": {foreign, invalid, false, true, "not_authenticated"},
+	} {
+		conn := f.presenting(c.by.leaf(pki.Agent, "n1", 0))
+		judged := conn.judged.Load()
+		judged.err = c.err
+		if c.expired {
+			judged.until = time.Now().Add(-time.Hour)
+		}
+		if c.revoked {
+			f.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: judged.cert.Serial}}})
+		}
+		_, err := f.server.certificateHolder(conn)
+		coded(t, name, err, c.want)
+		same(t, name+" closes the connection", conn.wasRefused(), core.KindOf(err) == core.Denied)
+	}
+}
+
+func TestRefusalsAreLoggedOnceAMinuteUpToALimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log refusalLog
+		sameList(t, "one client twice", []bool{log.first("a"), log.first("a")}, true, false)
+		for i := 1; i <= maxLoggedRefusals; i++ {
+			same(t, fmt.Sprint("client ", i), log.first(fmt.Sprint(i)), i < maxLoggedRefusals)
+		}
+		time.Sleep(time.Minute)
+		same(t, "after a minute", log.first("a"), false)
+		time.Sleep(1)
+		same(t, "in the next minute", log.first("a"), true)
+	})
+}

@@ -1,0 +1,46 @@
+package api
+
+import (
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func TestScriptOfAFinishedJobIsKeptOnlyAsConfigured(t *testing.T) {
+	f := newFixture(t)
+	s := &historyService{server: f.server}
+	job := jobWith()
+	job.Payload = core.Payload{Script: []byte("#!/bin/sh\n"), Environment: []string{"A=1"}}
+	waits, ended := f.queue(job), f.run(job)
+	f.end(ended, 1)
+	expect := func(what string, caller identity, q *wire.ScriptRequest, want ...bool) {
+		t.Helper()
+		answer := valueOf(ask(caller, s.Script, q))
+		sameList(t, what, []bool{len(answer.Script) > 0, len(answer.Environment) > 0}, want...)
+	}
+	expect("a pending job, for its coordinator", asCarol, &wire.ScriptRequest{Ref: refTo(waits)}, true, true)
+	expect("a finished job", asAlice, &wire.ScriptRequest{Ref: refTo(ended)}, false, false)
+	f.respecify(func(s *core.ClusterSpec) { s.Jobs.StoreScripts, s.Jobs.StoreEnvironments = true, true })
+	f.withHistoryFile()
+	expect("where both are stored", asAlice, &wire.ScriptRequest{Ref: refTo(ended)}, true, true)
+	f.past = []*core.Job{pastJob(waits), pastJob(50)}
+	expect("a former job with the same ID", asAlice,
+		&wire.ScriptRequest{Ref: refTo(waits), SubmittedAt: wire.FromTime(f.past[0].SubmittedAt)}, false, false)
+	coded(t, "an unknown job", errOf(ask(asAlice, s.Script, &wire.ScriptRequest{Ref: refTo(99)})), "job_not_found")
+	f.past[1].Spec.User = "carol"
+	coded(t, "the owner's name with another UID", errOf(ask(asCarol, s.Script, &wire.ScriptRequest{Ref: refTo(50)})), "script_denied")
+	must(t, f.config.Imports.History.Close())
+	expect("a pending job needs no history", asAlice, &wire.ScriptRequest{Ref: refTo(waits)}, true, true)
+	same(t, "a finished one fails with it", errOf(ask(asAlice, s.Script, &wire.ScriptRequest{Ref: refTo(ended)})) != nil, true)
+}
+
+func TestScriptOfAComponentIsThatOfItsOwnRecord(t *testing.T) {
+	f := newFixture(t)
+	s := &historyService{server: f.server}
+	f.past = []*core.Job{pastJob(50)}
+	same(t, "a forgotten job's script", len(valueOf(ask(asAlice, s.Script, &wire.ScriptRequest{Ref: refTo(50)})).Script), 0)
+	leader := f.queue(twoComponents()...)
+	q := &wire.ScriptRequest{Ref: &wire.JobRef{Id: uint64(leader), Offset: new(uint32(1))}}
+	same(t, "the component", valueOf(s.jobOf(t.Context(), f.view(), q)).ID, leader+1)
+}

@@ -1,0 +1,33 @@
+package api
+
+import (
+	"testing"
+	"testing/iotest"
+)
+
+func TestPeerConnectionIsSharedUntilTheCertificateChanges(t *testing.T) {
+	var peers peerClients
+	defer peers.close()
+	s := newSite(t)
+	old, renewed := s.credentials("ctl-1"), s.credentials("ctl-1")
+	first := valueOf(peers.conn("ctl-2:1", old))
+	sameList(t, "shared", []bool{valueOf(peers.conn("ctl-2:1", old)) == first, valueOf(peers.conn("ctl-2:1", renewed)) == first}, true,
+		false)
+}
+
+func TestProbeNeedsTheNamedControllerAndNewConnections(t *testing.T) {
+	f, peer := newFixture(t), newFixture(t)
+	server := fakeController(t, peer.handler().ServeHTTP)
+	t.Cleanup(f.server.peers.close)
+	reached := func(name, address string) bool { return f.server.ProbePeer(t.Context(), name, address, 10) == nil }
+	address := server.Listener.Addr().String()
+	same(t, "an invalid address", reached("ctl-1", "no port"), false)
+	same(t, "a dead one", reached("ctl-1", deadAddress(t)), false)
+	same(t, "the controller", reached("ctl-1", address), true)
+	same(t, "another one", reached("ctl-2", address), false)
+}
+
+func TestEchoAnswersOnlyACompleteRequest(t *testing.T) {
+	f := newFixture(t)
+	same(t, "the controller's name", f.post(onSocket(0).conn, echoPath, nil, iotest.ErrReader(errInjected)).Header().Get(echoHeader), "")
+}
