@@ -6,7 +6,7 @@ import "github.com/rowelhq/rowel/core"
 func (e *entry) cancelJobs(c core.CancelJobs) (core.Controlled, error) {
 	by := shorten(c.By, core.MaxNameBytes)
 	return e.controlJobs(c.JobSelection, by, control{
-		refuse: refuseNothing,
+		refuse: func(*core.Job) error { return nil },
 		whole:  func(job *core.Job) bool { return job.State == core.JobPending },
 		change: func(job *core.Job) bool { return e.cancel(job, by) },
 	})

@@ -154,8 +154,6 @@ func oneOf[T comparable](list []T) func(T) bool {
 	return func(value T) bool { return len(list) == 0 || set[value] }
 }
 
-func refuseNothing(*core.Job) error { return nil }
-
 func always(*core.Job) bool { return true }
 
 func refusePart(job *core.Job) error {

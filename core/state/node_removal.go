@@ -20,7 +20,7 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 			return core.Refuse(core.NotFound, "node_not_found", name)
 		case node != nil && node.Jobs > 0 && !c.Force:
 			return core.Refuse(core.Conflict, "node_has_jobs", name, node.Jobs)
-		case node != nil && node.RegisteredAt.IsZero() && e.level >= levelOfCloudRules:
+		case node != nil && node.RegisteredAt.IsZero() && e.rules.IsCloud(name) && e.level >= levelOfCloudRules:
 			return core.Refuse(core.Conflict, "node_declared", name)
 		}
 	}

@@ -85,7 +85,8 @@ func (e *entry) requestDown(name string, c *core.PowerNodes) {
 // drainOnRequest is drainNode for an operator. To resume a node also withdraws an order to power it down, and ends the
 // wait for a step whose command has ended.
 func (e *entry) drainOnRequest(c core.DrainNode) error {
-	if err := e.drainNode(c); err != nil || c.Drain || e.level < core.OperatorActionsLevel {
+	unregistered := e.node(c.Name) == nil && e.level >= levelOfCloudRules // level 6 creates an empty record
+	if err := e.drainNode(c); err != nil || c.Drain || unregistered || e.level < core.OperatorActionsLevel {
 		return err
 	}
 	node := e.editNode(c.Name)

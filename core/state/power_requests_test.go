@@ -120,3 +120,16 @@ func TestResumeEndsTheWaitForAPowerStep(t *testing.T) {
 	r.accepted(resume)
 	want(t, "order while it powers up", r.power().Request, "")
 }
+
+func TestResumeOfAnImportedDrainCreatesNoNode(t *testing.T) {
+	for level, created := range map[uint32]bool{6: true, 7: false} {
+		r := atLevel(level, newReplica(t))
+		r.accepted(core.DrainNode{Name: "n9", Drain: true, Since: start})
+		r.accepted(core.DrainNode{Name: "n9"})
+		want(t, "the drain is left", r.View().HasPendingDrain("n9"), false)
+		want(t, "a record of the node", r.View().Node("n9") != nil, created)
+		if created {
+			want(t, "its removal after an upgrade", atLevel(7, r).code(core.RemoveNodes{Names: []string{"n9"}}), "")
+		}
+	}
+}
