@@ -70,7 +70,7 @@ func TestRefusalsAreLoggedOnceAMinuteUpToALimit(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		same(t, "after a minute", log.first("a"), false)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		same(t, "in the next minute", log.first("a"), true)
 	})
 }

@@ -213,7 +213,7 @@ func TestStateIsStaleOnlyAfterMaxStaleness(t *testing.T) {
 		f.config.SyncedAt = func() time.Time { return synced }
 		time.Sleep(MaxStaleness)
 		coded(t, "at the limit", errOf(f.server.staleness()), "")
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		coded(t, "beyond it", errOf(f.server.staleness()), "controller_stale")
 	})
 }
