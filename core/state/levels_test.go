@@ -12,7 +12,6 @@ import (
 
 // A log of a released level must give that release's state, so each rule begins exactly at its level.
 func TestEachRuleBeginsAtItsLevel(t *testing.T) {
-	forget := func(r *replica) { r.apply(core.Forget{EndedBefore: r.now.Add(time.Second), HistoryIndex: r.index}) }
 	lostHet := func(r *replica, changes ...func(*core.JobSpec)) core.JobID {
 		r.addNode("n0", 4, 0)
 		leader := r.runHet(changes...)
@@ -35,7 +34,7 @@ func TestEachRuleBeginsAtItsLevel(t *testing.T) {
 		}},
 		"an array remembers a forgotten failure": {levelOfArrayOutcomes, func(r *replica) bool {
 			r.report(r.mustStart(r.submit(job(array(t, "1-2")))[0], "n1"), core.JobFailed)
-			forget(r)
+			r.forgetAll()
 			return r.View().Job(1).ArrayFailed
 		}},
 		"a release restarts the age": {levelOfReleaseTimes, func(r *replica) bool {
@@ -88,7 +87,7 @@ func TestEachRuleBeginsAtItsLevel(t *testing.T) {
 		"a lost attempt outlasts the retention": {ResultsLevel, func(r *replica) bool {
 			r.runAs(requeueable)
 			r.markDown("n1")
-			forget(r)
+			r.forgetAll()
 			return len(attempts(r)) == 1
 		}},
 		"suspensions count in whole seconds": {core.BudgetLevel, func(r *replica) bool {
@@ -126,13 +125,37 @@ func TestEachRuleBeginsAtItsLevel(t *testing.T) {
 			r.markDown("n0")
 			return r.View().Job(1).State == core.JobNodeFail
 		}},
+		"a lost node decides the end of a stopped script": {ResultsLevel, func(r *replica) bool {
+			e := r.staged()
+			stopped := &core.Job{Spec: new(job()), State: core.JobCompleting, Reason: core.ReasonNodeDown}
+			end, _ := e.judgeReport(stopped, ending{JobReport: core.JobReport{State: core.JobFailed}})
+			return end.State == core.JobNodeFail
+		}},
+		"the ID of a command counts restores": {levelOfRestoredWork, func(r *replica) bool {
+			e := r.staged()
+			before := e.callID(0)
+			e.restores++
+			return e.callID(0) != before
+		}},
+		"a restore tells automations of the jobs that it ends": {levelOfRestoredWork, func(r *replica) bool {
+			r.automate("watcher")
+			saved := snapshot(t, r.Store)
+			r.runAs()
+			r.restoreState(saved, false)
+			return len(waitingEnds(r.View(), "watcher")) > 0
+		}},
+		"a resumed drain creates no node": {levelOfCloudRules, func(r *replica) bool {
+			r.accepted(core.DrainNode{Name: "later", Drain: true, Since: start})
+			r.accepted(core.DrainNode{Name: "later"})
+			return r.View().Node("later") == nil
+		}},
 		"components follow a late result": {EndsLevel, func(r *replica) bool {
 			r.report(lostHet(r), core.JobCompleted)
 			return r.View().Job(2).State == core.JobCompleted
 		}},
 		"their attempts outlast the retention": {EndsLevel, func(r *replica) bool {
 			lostHet(r, requeueable)
-			forget(r)
+			r.forgetAll()
 			return len(attempts(r)) == 3
 		}},
 		"a job that is cancelled after a restore gets an unused attempt": {EndsLevel, func(r *replica) bool {

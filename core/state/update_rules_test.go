@@ -116,9 +116,7 @@ func TestReservedCoresAreCountedWithinOnePlan(t *testing.T) {
 
 func TestKeptRecordsAreBounded(t *testing.T) {
 	r := withNodes(newReplica(t))
-	r.index++
-	e := newEntry(r.View(), r.index, r.now, &hasher{off: true}, r.codec)
-	e.setLevel(r.level)
+	e := r.staged()
 	count := func(table string) (n int) {
 		records, err := e.txn.Get(table, indexID)
 		for must(err); records.Next() != nil; {
