@@ -10,33 +10,29 @@ func shareLeadersPayload(jobs []core.Submission) {
 }
 
 // finishComponents drops the payloads that shareLeadersPayload added. It refuses a heterogeneous job, or adds a warning
-// to notes, if a partition has too few nodes to give each of its components its own.
-func (d drafter) finishComponents(jobs []core.Submission, notes []string) ([]string, error) {
-	nodes := map[string]uint32{} // of the current job, by partition
+// to notes, if a partition has too few nodes for all the components that can use no others.
+func (d drafter) finishComponents(jobs []core.Submission, notes []string) (_ []string, err error) {
+	rules, warned := d.view.Rules(), -1
 	for i := range jobs {
-		spec := &jobs[i].Spec
-		if spec.On().HetOffset == 0 {
-			clear(nodes)
-		} else {
+		spec, leader, count := &jobs[i].Spec, i-int(jobs[i].Spec.On().HetOffset), uint32(0)
+		if i != leader {
 			jobs[i].Payload = core.Payload{}
 		}
-		if spec.On().HetSize == 0 || spec.On().Partitions != "" {
+		for _, other := range jobs[leader:][:spec.On().HetSize] {
+			if other.Spec.On().Partitions == "" && rules.Covers(spec.Partition, other.Spec.Partition) {
+				count += other.Spec.Nodes
+			}
+		}
+		if count <= spec.Nodes || spec.On().Partitions != "" || leader == warned {
 			continue
 		}
-		if nodes[spec.Partition] += spec.Nodes; nodes[spec.Partition] == spec.Nodes {
-			continue
-		}
-		count := nodes[spec.Partition]
 		together := core.JobSpec{Name: spec.Name, Partition: spec.Partition, Nodes: count, Tasks: count, CPUsPerTask: 1}
-		why := d.view.Rules().WhyInfeasible(together, d.view.Nodes())
-		if why == (core.Message{}) {
-			continue
+		if why := rules.WhyInfeasible(together, d.view.Nodes()); why != (core.Message{}) {
+			warned = leader
+			if notes, err = noteInfeasible(d.view, spec, core.NewMessage("in_components", why), notes); err != nil {
+				return nil, err
+			}
 		}
-		var err error
-		if notes, err = noteInfeasible(d.view, spec, core.NewMessage("in_components", why), notes); err != nil {
-			return nil, err
-		}
-		nodes[spec.Partition] = 0
 	}
 	return notes, nil
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -27,7 +28,7 @@ func TestHeterogeneousJobNeedsANodeForEachComponent(t *testing.T) {
 	}
 }
 
-func TestComponentsAreCountedTogetherOnlyInOnePartition(t *testing.T) {
+func TestComponentsAreCountedTogetherOnlyOnTheSameNodes(t *testing.T) {
 	f := newFixture(t)
 	f.register("n1")
 	finish := func(jobs []core.Submission) ([]string, error) {
@@ -38,6 +39,17 @@ func TestComponentsAreCountedTogetherOnlyInOnePartition(t *testing.T) {
 	alone := twoComponents()
 	alone[0].Spec.Nodes, alone[1].Spec.Partition = 2, "other"
 	same(t, "for one that is checked by itself", len(valueOf(finish(alone))), 0)
+	f.respecify(func(s *core.ClusterSpec) {
+		s.Partitions = append(s.Partitions, core.Partition{Name: "first", Nodes: "n1"}, core.Partition{Name: "same", Nodes: "n1"},
+			core.Partition{Name: "later", Nodes: "n9"})
+	})
+	for partitions, notes := range map[[2]string]int{
+		{"first", core.DefaultPartition}: 1, {core.DefaultPartition, "first"}: 1, {"first", "same"}: 1, {"first", "later"}: 0,
+	} {
+		jobs := twoComponents()
+		jobs[0].Spec.Partition, jobs[1].Spec.Partition = partitions[0], partitions[1]
+		same(t, fmt.Sprint("in ", partitions), len(valueOf(finish(jobs))), notes)
+	}
 	f.respecify(func(s *core.ClusterSpec) { s.Jobs.RefuseInfeasible = new(true) })
 	ofKind(t, "where such jobs are refused", errOf(f.drafterAs(asAlice).admit(t.Context(), twoComponents())), core.Invalid)
 	f.register("n2")

@@ -86,6 +86,12 @@ func (r *Rules) Has(p *Partition, node *core.Node) bool {
 	return p.Select != "" && p.test.Match(r.Features(node))
 }
 
+// Covers reports whether the definitions of two partitions show that the first has all nodes of the second.
+func (r *Rules) Covers(outer, inner string) bool {
+	p, q := r.partitions[outer], r.partitions[inner]
+	return p != nil && q != nil && (p.Nodes == "" && p.Select == "" || p.Nodes == q.Nodes && p.Select == q.Select)
+}
+
 // Features returns what jobs can ask for of a node with a constraint: its agent's labels,
 // each as NAME=VALUE or, without a value, NAME, and what the specification adds.
 func (r *Rules) Features(node *core.Node) []string {

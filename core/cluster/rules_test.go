@@ -180,3 +180,20 @@ func TestCoordinatorsMayChangeJobsOfAccountsBelow(t *testing.T) {
 		t.Error("the wrong ones coordinate")
 	}
 }
+
+func TestPartitionCoversOneWithTheSameDefinitionOrHasAllNodes(t *testing.T) {
+	r := rulesOf(t, core.ClusterSpec{Partitions: []core.Partition{
+		{Name: "all", Default: true},
+		{Name: "a", Nodes: "n1"},
+		{Name: "same", Nodes: "n1"},
+		{Name: "b", Nodes: "n2"},
+		{Name: "gpu", Select: "gpu"},
+		{Name: "both", Nodes: "n1", Select: "gpu"},
+	}})
+	for pair, covers := range map[[2]string]bool{
+		{"all", "a"}: true, {"a", "same"}: true, {"gpu", "gpu"}: true,
+		{"a", "all"}: false, {"a", "b"}: false, {"gpu", "a"}: false, {"a", "both"}: false, {"none", "a"}: false, {"all", "none"}: false,
+	} {
+		expect(t, pair[0]+" covers "+pair[1], r.Covers(pair[0], pair[1]), covers)
+	}
+}

@@ -118,9 +118,6 @@ func (e *entry) extendEnd(by *actor, a *core.Action, job *core.Job) error {
 
 // releaseSeenEnds releases the ends of which a call has been told, unless it has asked for more time.
 func (e *entry) releaseSeenEnds(c core.ApplyActions) {
-	if e.level < core.OperatorActionsLevel {
-		return
-	}
 	var seen []core.AutomationEvent
 	for batch := range eventsFrom(e.txn, c.From) {
 		if batch.First >= c.To {
