@@ -43,6 +43,29 @@ func (o outcome) heterogeneous(name string) bool {
 	return found
 }
 
+// hasComponent reports whether any component of a job passes a test.
+func (o outcome) hasComponent(name string, passes func(job) bool) bool {
+	for other, j := range o.Jobs {
+		if leaderOf(other) == leaderOf(name) && passes(j) {
+			return true
+		}
+	}
+	return false
+}
+
+// passesComponent reports whether only Rowel has started a job, while a component of another waits that passes a test.
+func (d *difference) passesComponent(passes func(name string, j job) bool) bool {
+	if d.rowel.Jobs[d.job].State != "RUNNING" || !slices.Contains([]string{"Priority", "Resources", "None"}, d.slurm.Jobs[d.job].Reason) {
+		return false
+	}
+	for name, j := range d.rowel.Jobs {
+		if d.field == "state" && j.State == "PENDING" && d.rowel.heterogeneous(name) && passes(name, j) {
+			return true
+		}
+	}
+	return false
+}
+
 // heterogeneousRound is a round in which most jobs have components.
 func (g *generator) heterogeneousRound() []step {
 	queued := []step{g.submission("submit", g.pinned()), g.heterogeneous("submit")}

@@ -3,6 +3,7 @@ package differential
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -91,10 +92,55 @@ var intended = []exception{
 	},
 	{
 		"limits of components",
-		"A limit per job applies to each component, as Slurm's current manual says. Slurm 22.05 applies it to their sum.",
+		"A limit per job applies to each component, and a QOS's limits to the components that have it. Slurm applies them to the sum of all.",
 		func(s *scenario, d *difference) bool {
+			limits, mixed := strings.Join(s.Accounting, " "), d.asks("--qos=fast") && d.asks("--qos=normal")
 			return d.field == "refusal" && len(d.components) > 1 && strings.Contains(d.slurm.Refusal, "accounting/QOS policy") &&
-				strings.Contains(strings.Join(s.Accounting, " "), "MaxTRESPerJob")
+				(strings.Contains(limits, "MaxTRESPerJob") || mixed && ofQOS.MatchString(limits))
+		},
+	},
+	{
+		"blocked components",
+		"A heterogeneous job that waits for a limit or a reservation keeps no other job waiting. Slurm reserves nodes for its components.",
+		func(_ *scenario, d *difference) bool {
+			return d.passesComponent(func(_ string, j job) bool { return j.limited() || strings.HasPrefix(j.Reason, "ReqNodeNotAvail") })
+		},
+	},
+	{
+		"rank of components",
+		"A heterogeneous job has the place in the queue of its last component. Slurm reserves nodes for each at its own place.",
+		func(s *scenario, d *difference) bool {
+			return d.passesComponent(func(name string, j job) bool {
+				return s.isAhead(d.rowel, d.job, name) && d.rowel.hasComponent(name, func(other job) bool { return other.Partition != j.Partition })
+			})
+		},
+	},
+	{
+		"sharing components",
+		"A heterogeneous job shares CPUs only if all its components may, in one partition. In Slurm each decides for itself.",
+		func(s *scenario, d *difference) bool {
+			return s.shares() && d.field == "state" && d.rowel.heterogeneous(d.job) && d.slurm.Jobs[d.job].State == "RUNNING" &&
+				d.slurm.hasComponent(d.job, func(j job) bool { return j.Partition == "high" })
+		},
+	},
+	{
+		"ended component",
+		"A heterogeneous job can be preempted after one of its components has ended. Slurm leaves it running.",
+		func(_ *scenario, d *difference) bool {
+			for name, j := range d.slurm.Jobs {
+				if j.State == "CANCELLED" && d.rowel.Jobs[name].Requeued && d.slurm.Jobs[leaderOf(name)].State == "RUNNING" {
+					return d.field == "state"
+				}
+			}
+			return false
+		},
+	},
+	{
+		"bill of an exclusive component",
+		"An exclusive component is billed for all GPUs of its nodes, as any exclusive job is. Slurm bills those that it requests.",
+		func(s *scenario, d *difference) bool {
+			return d.field == "billing" && d.rowel.heterogeneous(d.job) && d.exclusive(s) &&
+				d.slurm.Jobs[d.job].amount("billing") < d.rowel.Jobs[d.job].amount("billing")
 		},
 	},
 	{
@@ -109,7 +155,7 @@ var intended = []exception{
 			}
 			impossible := says("counts whole nodes") || says("needs its own nodes") || says("components together")
 			return d.field == "refusal" && d.rowel.Refusal != "" && j.State == "PENDING" &&
-				(!queued || says("maximum time limit") || len(d.components) > 1 && impossible)
+				(!queued || says("maximum time limit") || impossible)
 		},
 	},
 	{
@@ -149,6 +195,35 @@ var intended = []exception{
 		},
 	},
 	{
+		"tasks for memory",
+		"`--mem` above the maximum per CPU adds only the CPUs that each node needs. Slurm gives all tasks equally many, and requires " +
+			"of each node the average of the fewest nodes, so that a job may wait or be refused.",
+		func(s *scenario, d *difference) bool {
+			words := d.submitted(s)
+			if !s.sets("MaxMemPerCPU") || valueOf(words, "--ntasks=") == "" || !slices.Contains([]string{"3000", "10000"}, valueOf(words, "--mem=")) {
+				return false
+			}
+			slurm, rowel := d.slurm.Jobs[d.job], d.rowel.Jobs[d.job]
+			return d.rowel.Refusal == "" && (strings.Contains(d.slurm.Refusal, "node configuration") ||
+				slurm.Reason == "Resources" && rowel.State == "RUNNING" || d.field == "cpu" && slurm.amount("cpu") > rowel.amount("cpu"))
+		},
+	},
+	{
+		"CPUs of uneven GPUs",
+		"If `--gpus` do not divide evenly among a job's nodes, each gets the CPUs per GPU of its own. Slurm may add more.",
+		func(s *scenario, d *difference) bool {
+			return d.field == "cpu" && s.sets("DefCpuPerGPU") && d.asks("--nodes=2 --gpus=3") &&
+				d.slurm.Jobs[d.job].amount("cpu") > d.rowel.Jobs[d.job].amount("cpu")
+		},
+	},
+	{
+		"end of a reservation",
+		"A job that would outlast its reservation shows the time limit that it really has. Slurm shows the requested one.",
+		func(_ *scenario, d *difference) bool {
+			return d.field == "time limit" && d.asks("--reservation") && d.rowel.Jobs[d.job].limit() < d.slurm.Jobs[d.job].limit()
+		},
+	},
+	{
 		"all memory under a maximum",
 		"With a maximum of memory per CPU, `--mem=0` takes whole nodes. Slurm derives a CPU count from the partition's " +
 			"first node, which a larger node's memory would exceed.",
@@ -165,6 +240,15 @@ var intended = []exception{
 			slurm := d.slurm.Jobs[d.job]
 			return s.shares() && d.field == "state" && d.rowel.Jobs[d.job].State == "RUNNING" &&
 				(slurm.Reason == "Resources" || preempted(slurm))
+		},
+	},
+	{
+		"preemption before sharing",
+		"A job that could either preempt or share CPUs preempts, and so gets CPUs of its own. Slurm shares.",
+		func(s *scenario, d *difference) bool {
+			victim, played := d.rowel.Jobs[d.job], d.slurm.Jobs[d.played.Job]
+			return s.shares() && d.field == "state" && (victim.Requeued || victim.State == "PREEMPTED") &&
+				d.slurm.Jobs[d.job].State == "RUNNING" && played.State == "RUNNING" && played.Partition == victim.Partition
 		},
 	},
 	{
@@ -206,6 +290,8 @@ var intended = []exception{
 	},
 }
 
+var ofQOS = regexp.MustCompile(`qos \w+ set \w*TRES`)
+
 func (s *scenario) sets(word string) bool {
 	return strings.Contains(strings.Join(s.Settings, " "), word)
 }
@@ -227,6 +313,16 @@ func (d *difference) exclusive(s *scenario) bool {
 func (d *difference) probed() bool { return d.played.Verb == "probe" && d.job == d.played.Job }
 
 func (d *difference) asks(word string) bool { return strings.Contains(d.played.String(), word) }
+
+// submitted returns the options of the job that differs, which an earlier step may have submitted.
+func (d *difference) submitted(s *scenario) []string {
+	for _, c := range componentsOf(s.Rounds[d.round]) {
+		if c.submits() && c.Job == d.job {
+			return c.Words
+		}
+	}
+	return nil
+}
 
 func TestManualListsIntendedDifferences(t *testing.T) {
 	manual := strings.Join(strings.Fields(readFile(t, "../../docs/slurm.md")), " ")

@@ -359,7 +359,12 @@ func (p *player) finalStates() (states map[string]string, err error) {
 				states[name] = state
 			}
 		}
-		return len(states) == len(p.all)
+		for name := range p.all { // Slurm loses the records of some components that never started
+			if states[name] == "" && (!p.slurm || name == leaderOf(name)) {
+				return false
+			}
+		}
+		return true
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%w; sacct prints:\n%s", err, out)
