@@ -28,9 +28,9 @@ var (
 	count     = flag.Int("faults", 300, "size of the sample")
 )
 
-// leastPercent of a sample must be caught. That is 90% of the faults with an effect: in core/state, more than a tenth
-// have none, which only reading can tell.
-const leastPercent = 80
+// leastPercent of a sample must be caught. That is 90% of the faults with an effect: in core/state, about 8% have none,
+// which only reading can tell.
+const leastPercent = 83
 
 // binary is a package's tests with the switches.
 type binary struct {
