@@ -60,7 +60,7 @@ lint: plugins ## run gofumpt, go vet and staticcheck
 proto: ## generate core/wire and docs/api.md from the .proto files, and the RowelJob CRD
 	$(RUN_BUF) generate
 	go run $(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go
-	go generate ./core/internal/jobgen
+	go generate ./core/internal/wiregen ./core/internal/jobgen
 	cd kubernetes && go run $(CONTROLLER) object crd:maxDescLen=200 paths=./api/... output:crd:dir=../deploy/kubernetes/operator
 	@# The generated schema admits exponents and integers that Go cannot decode.
 	sed -i -e 's/(\[eE\].*\$$$$/([eE][-+]?[0-9]{1,2}))?$$/' -e 's/^\( *\)format: int32$$/&\n\1maximum: 2147483647/' \

@@ -42,36 +42,3 @@ func ToClusterSpec(text []byte) (core.ClusterSpec, error) {
 	}
 	return spec, nil
 }
-
-// FromSpecEdit returns the message of an edit.
-func FromSpecEdit(edit *core.SpecEdit) (m *SpecEdit, err error) {
-	m = &SpecEdit{}
-	for _, key := range edit.Keys {
-		m.Keys = append(m.Keys, &BlockKey{Kind: key.Kind, Name: key.Name})
-	}
-	m.Blocks, err = FromClusterSpec(&edit.Blocks)
-	return m, err
-}
-
-// ToSpecEdit returns the edit in m.
-func ToSpecEdit(m *SpecEdit) (edit core.SpecEdit, err error) {
-	for _, key := range m.GetKeys() {
-		edit.Keys = append(edit.Keys, toBlockKey(key))
-	}
-	edit.Blocks, err = ToClusterSpec(m.GetBlocks())
-	return edit, err
-}
-
-func toBlockKey(m *BlockKey) core.BlockKey {
-	return core.BlockKey{Kind: m.GetKind(), Name: m.GetName()}
-}
-
-// FromEditedBlock returns the message of b.
-func FromEditedBlock(b core.EditedBlock) *EditedBlock {
-	return &EditedBlock{Key: &BlockKey{Kind: b.Kind, Name: b.Name}, By: b.By, TimeUnixNano: toUnixNano(b.At)}
-}
-
-// ToEditedBlock returns the value in m.
-func ToEditedBlock(m *EditedBlock) core.EditedBlock {
-	return core.EditedBlock{BlockKey: toBlockKey(m.GetKey()), By: m.GetBy(), At: fromUnixNano(m.GetTimeUnixNano())}
-}

@@ -11,6 +11,8 @@ import (
 // encoding makes equal values equal bytes: maps are written in key order.
 var encoding = proto.MarshalOptions{Deterministic: true}
 
+var errNoReceiptKey = core.Errorf(core.Invalid, "a command asks for a receipt without a key")
+
 // EncodeCommand returns the bytes of a command for the log. It refuses, as Invalid,
 // whatever DecodeCommand would not take back, so that nothing a proposer does can stop
 // the replicas: text that is not UTF-8, a fraction of a second, a state without a name.
@@ -43,69 +45,19 @@ func fromCommand(command core.Command) (*Command, error) {
 			m.Event = FromAuditEvent(&c.Event)
 		}
 		return m, err
-	case core.SubmitJobs:
-		m, err := fromSubmitJobs(c)
-		return &Command{Kind: &Command_SubmitJobs{m}}, err
-	case core.ApplyPlan:
-		return &Command{Kind: &Command_ApplyPlan{fromApplyPlan(c)}}, nil
-	case core.ReportJobs:
-		m, err := fromReportJobs(c)
-		return &Command{Kind: &Command_ReportJobs{m}}, err
-	case core.ReportUsage:
-		return &Command{Kind: &Command_ReportUsage{fromReportUsage(c)}}, nil
-	case core.RecordSteps:
-		m := &RecordSteps{Steps: FromSteps(c.Steps), HistoryIndex: c.HistoryIndex}
-		_, err := ToSteps(m.Steps)
-		return &Command{Kind: &Command_RecordSteps{m}}, err
-	case core.RegisterNode:
-		return &Command{Kind: &Command_RegisterNode{FromRegisterNode(c)}}, nil
-	case core.DrainNode:
-		return &Command{Kind: &Command_DrainNode{fromDrainNode(c)}}, nil
-	case core.MarkNodes:
-		return &Command{Kind: &Command_MarkNodes{fromMarkNodes(c)}}, nil
-	case core.JudgeNodes:
-		return &Command{Kind: &Command_JudgeNodes{fromJudgeNodes(c)}}, nil
-	case core.ClaimNodes:
-		return &Command{Kind: &Command_ClaimNodes{&ClaimNodes{Check: c.Check, Nodes: c.Nodes}}}, nil
-	case core.Forget:
-		m, err := fromForget(c)
-		return &Command{Kind: &Command_Forget{m}}, err
-	case core.RestoreState:
-		m := &RestoreState{Upload: c.Upload, Foreign: c.Foreign, By: c.By, NextJob: uint64(c.NextJob), HistoryBytes: c.HistoryBytes}
-		return &Command{Kind: &Command_RestoreState{m}}, nil
-	case core.AnnounceMember:
-		return &Command{Kind: &Command_AnnounceMember{&AnnounceMember{Member: FromMember(c.Member)}}}, nil
-	case core.MoveJobs:
-		return &Command{Kind: &Command_MoveJobs{FromMoveJobs(c)}}, nil
-	case core.ImportUsage:
-		return &Command{Kind: &Command_ImportUsage{FromImportUsage(c)}}, nil
-	case core.ResetUsage:
-		return &Command{Kind: &Command_ResetUsage{&ResetUsage{
-			Account: c.Account, User: c.User, Partition: c.Partition, Qos: c.QOS, Seconds: string(c.Seconds),
-		}}}, nil
-	case core.EditSpec:
-		edit, err := FromSpecEdit(&c.SpecEdit)
-		return &Command{Kind: &Command_EditSpec{&EditSpec{Edit: edit, Seen: c.Seen, By: c.By}}}, err
-	case core.ReplaceSpec:
-		spec, err := FromClusterSpec(&c.Spec)
-		return &Command{Kind: &Command_ReplaceSpec{&ReplaceSpec{Spec: spec, Seen: c.Seen, By: c.By, Bills: c.Bills}}}, err
 	}
-	if m, err := fromControlCommand(command); m != nil || err != nil {
-		return m, err
+	kind, err := fromCommandKind(command)
+	if err != nil {
+		return nil, err
 	}
-	if m, err := fromPluginCommand(command); m != nil || err != nil {
-		return m, err
+	if kind == nil {
+		return nil, core.Errorf(core.Internal, "encode command: %T has no message", command)
 	}
-	if m, err := fromAutomationCommand(command); m != nil {
-		return m, err
+	m := &Command{Kind: kind}
+	if c, ok := command.(core.ApplyActions); ok {
+		m.Drafts, err = fromDrafts(c.Actions)
 	}
-	if m := fromFleetCommand(command); m != nil {
-		return m, nil
-	}
-	if m := fromAccessCommand(command); m != nil {
-		return m, nil
-	}
-	return nil, core.Errorf(core.Internal, "encode command: %T has no message", command)
+	return m, err
 }
 
 // DecodeCommand returns the command in data. A command, or a field of one, that this
@@ -141,73 +93,14 @@ func DecodeCommand(data []byte) (core.Command, error) {
 }
 
 func toCommand(message *Command) (core.Command, error) {
-	switch kind := message.GetKind().(type) {
-	case *Command_SubmitJobs:
-		return toSubmitJobs(kind.SubmitJobs)
-	case *Command_ApplyPlan:
-		return toApplyPlan(kind.ApplyPlan)
-	case *Command_ReportJobs:
-		return toReportJobs(kind.ReportJobs)
-	case *Command_ReportUsage:
-		return toReportUsage(kind.ReportUsage), nil
-	case *Command_RecordSteps:
-		steps, err := ToSteps(kind.RecordSteps.GetSteps())
-		return core.RecordSteps{Steps: steps, HistoryIndex: kind.RecordSteps.GetHistoryIndex()}, err
-	case *Command_RegisterNode:
-		return ToRegisterNode(kind.RegisterNode), nil
-	case *Command_DrainNode:
-		return toDrainNode(kind.DrainNode), nil
-	case *Command_MarkNodes:
-		return toMarkNodes(kind.MarkNodes), nil
-	case *Command_JudgeNodes:
-		return toJudgeNodes(kind.JudgeNodes), nil
-	case *Command_ClaimNodes:
-		return core.ClaimNodes{Check: kind.ClaimNodes.GetCheck(), Nodes: kind.ClaimNodes.GetNodes()}, nil
-	case *Command_Forget:
-		return toForget(kind.Forget)
-	case *Command_RestoreState:
-		m := kind.RestoreState
-		return core.RestoreState{
-			Upload: m.GetUpload(), Foreign: m.GetForeign(), By: m.GetBy(), NextJob: core.JobID(m.GetNextJob()),
-			HistoryBytes: m.GetHistoryBytes(),
-		}, nil
-	case *Command_AnnounceMember:
-		return core.AnnounceMember{Member: ToMember(kind.AnnounceMember.GetMember())}, nil
-	case *Command_MoveJobs:
-		return ToMoveJobs(kind.MoveJobs)
-	case *Command_ImportUsage:
-		return ToImportUsage(kind.ImportUsage), nil
-	case *Command_ResetUsage:
-		m := kind.ResetUsage
-		return core.ResetUsage{
-			Account: m.GetAccount(), User: m.GetUser(), Partition: m.GetPartition(), QOS: m.GetQos(), Seconds: core.Budget(m.GetSeconds()),
-		}, nil
-	case *Command_EditSpec:
-		edit, err := ToSpecEdit(kind.EditSpec.GetEdit())
-		return core.EditSpec{SpecEdit: edit, Seen: kind.EditSpec.GetSeen(), By: kind.EditSpec.GetBy()}, err
-	case *Command_ReplaceSpec:
-		spec, err := ToClusterSpec(kind.ReplaceSpec.GetSpec())
-		m := kind.ReplaceSpec
-		return core.ReplaceSpec{Spec: spec, Seen: m.GetSeen(), By: m.GetBy(), Bills: m.GetBills()}, err
+	command, err := toCommandKind(message.GetKind())
+	if command == nil && err == nil {
+		return nil, &UnknownFieldError{Message: message.ProtoReflect().Descriptor().FullName()}
 	}
-	if command, err := toControlCommand(message); err != nil {
-		return nil, err
-	} else if command != nil {
-		return command, nil
+	if c, ok := command.(core.ApplyActions); ok {
+		err = setDrafts(c.Actions, message.GetDrafts())
 	}
-	if command, err := toPluginCommand(message); command != nil || err != nil {
-		return command, err
-	}
-	if command := toFleetCommand(message); command != nil {
-		return command, nil
-	}
-	if command, err := toAutomationCommand(message); command != nil {
-		return command, err
-	}
-	if command, err := toAccessCommand(message); command != nil || err != nil {
-		return command, err
-	}
-	return nil, &UnknownFieldError{Message: message.ProtoReflect().Descriptor().FullName()}
+	return command, err
 }
 
 // CommandName returns what kind of command is in data, as log.proto calls it:

@@ -12,8 +12,8 @@ type JobBuffer struct {
 // From is FromJob. The message must not be changed, and is valid until the next call.
 func (b *JobBuffer) From(j *core.Job) *Job {
 	if j.Spec != b.source {
-		b.source = j.Spec
-		setSpec(&b.spec, j.Spec)
+		b.source, b.spec = j.Spec, JobSpec{}
+		encodeJobSpec(&b.spec, j.Spec)
 	}
 	return setJob(&b.job, j, &b.spec)
 }

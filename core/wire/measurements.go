@@ -14,12 +14,7 @@ func FromMeasurements(measured *core.Measurements, now time.Time) *Measurements 
 		return nil
 	}
 	m := &Measurements{Age: durationpb.New(now.Sub(measured.At))}
-	for _, j := range measured.Jobs {
-		m.Jobs = append(m.Jobs, &JobMeasurement{
-			Job: uint64(j.Job), Attempt: j.Attempt, CpuMilliseconds: j.CPUTime.Milliseconds(), MemoryBytes: j.MemoryBytes,
-			Gpu: fromGPUUsage(j.GPU),
-		})
-	}
+	encodeMeasurements(m, measured)
 	return m
 }
 
@@ -29,34 +24,26 @@ func ToMeasurements(m *Measurements, now time.Time) *core.Measurements {
 		return nil
 	}
 	measured := &core.Measurements{At: now.Add(-m.GetAge().AsDuration())}
-	for _, j := range m.GetJobs() {
-		measured.Jobs = append(measured.Jobs, core.JobMeasurement{
-			Job: core.JobID(j.GetJob()), Attempt: j.GetAttempt(),
-			CPUTime: time.Duration(j.GetCpuMilliseconds()) * time.Millisecond, MemoryBytes: j.GetMemoryBytes(),
-			GPU: toGPUUsage(j.GetGpu()),
-		})
-	}
+	decodeMeasurements(measured, m)
 	return measured
 }
 
-func fromCheckValues(values *core.CheckValues) *CheckValues {
-	if values == nil {
-		return nil
+// FromCheckReports returns the messages of what checks said, as of now.
+func FromCheckReports(reports []core.CheckReport, now time.Time) []*CheckReport {
+	messages := make([]*CheckReport, len(reports))
+	for i, r := range reports {
+		messages[i] = &CheckReport{Age: durationpb.New(now.Sub(r.At)), Took: durationpb.New(r.Took)}
+		encodeCheckReport(messages[i], &r)
 	}
-	m := &CheckValues{Node: values.Node}
-	for _, j := range values.Jobs {
-		m.Jobs = append(m.Jobs, &JobValues{Job: uint64(j.Job), Attempt: j.Attempt, Values: j.Values})
-	}
-	return m
+	return messages
 }
 
-func toCheckValues(m *CheckValues) *core.CheckValues {
-	if m == nil {
-		return nil
+// ToCheckReports returns what checks said, by the clock that says now.
+func ToCheckReports(messages []*CheckReport, now time.Time) []core.CheckReport {
+	var reports []core.CheckReport
+	for i, m := range messages {
+		reports = append(reports, core.CheckReport{At: now.Add(-m.GetAge().AsDuration()), Took: m.GetTook().AsDuration()})
+		decodeCheckReport(&reports[i], m)
 	}
-	values := &core.CheckValues{Node: m.GetNode()}
-	for _, j := range m.GetJobs() {
-		values.Jobs = append(values.Jobs, core.JobValues{Job: core.JobID(j.GetJob()), Attempt: j.GetAttempt(), Values: j.GetValues()})
-	}
-	return values
+	return reports
 }

@@ -17,7 +17,11 @@ func FromMessage(m core.Message) *CodedMessage {
 	for i := range arguments {
 		arguments[i] = ValidText(arguments[i])
 	}
-	return &CodedMessage{Code: string(m.Code()), Arguments: arguments, Causes: convertAll(causes, FromMessage)}
+	coded := &CodedMessage{Code: string(m.Code()), Arguments: arguments}
+	for _, cause := range causes {
+		coded.Causes = append(coded.Causes, FromMessage(cause))
+	}
+	return coded
 }
 
 // ToMessage returns the message in m.
@@ -37,13 +41,26 @@ func toMessage(m *CodedMessage, depth int) core.Message {
 	return core.NewMessage(core.Code(m.GetCode()), operands...)
 }
 
-// toSentence returns a text and its code. The log and snapshots have only the code, and the text is this release's.
-func toSentence(text string, coded *CodedMessage) (string, core.Message) {
-	m := ToMessage(coded)
+// sentence returns a text, or else this release's for the code. The log and snapshots have only the code.
+func sentence(text string, coded core.Message) string {
 	if text == "" {
-		text = m.String()
+		return coded.String()
 	}
-	return text, m
+	return text
+}
+
+func afterDecodeAuditEvent(v *core.AuditEvent, _ *AuditEvent) {
+	v.Refused = sentence(v.Refused, v.Coded)
+}
+
+func afterDecodeAutomationEvent(v *core.AutomationEvent, _ *AutomationEvent) {
+	v.Reason = sentence(v.Reason, v.Coded)
+}
+
+func afterEncodeAutomationEvent(m *AutomationEvent, _ *core.AutomationEvent) {
+	if m.Coded != nil {
+		m.Reason = ""
+	}
 }
 
 // FromRefusal returns the code of an error, as clients get it.
@@ -61,7 +78,8 @@ func FromOutcome(err error) *CancelOutcome {
 
 // ToOutcome returns the error in m, or nil.
 func ToOutcome(m *CancelOutcome) error {
-	text, message := toSentence(m.GetError(), m.GetCoded())
+	message := ToMessage(m.GetCoded())
+	text := sentence(m.GetError(), message)
 	if text == "" {
 		return nil
 	}

@@ -68,3 +68,10 @@ func restoreRepeatedVariables(jobs []core.Submission, runs []*RepeatedVariables)
 	}
 	return len(runs) == 0
 }
+
+func afterDecodeSubmitJobs(v *core.SubmitJobs, m *SubmitJobs) error {
+	if !restoreRepeatedVariables(v.Jobs, m.RepeatedVariables) {
+		return core.Errorf(core.Invalid, "decode command: its repeated variables do not fit its jobs")
+	}
+	return nil
+}

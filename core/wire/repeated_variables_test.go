@@ -66,9 +66,10 @@ func FuzzRunsOfVariables(f *testing.F) {
 		f.Add(s[0], s[1], s[2])
 	}
 	f.Fuzz(func(t *testing.T, job, first, count uint32) {
-		m, _ := fromSubmitJobs(withEnvironments("a,b,c,d\ne"))
+		command, _ := fromCommand(withEnvironments("a,b,c,d\ne"))
+		m := command.GetSubmitJobs()
 		m.RepeatedVariables = []*RepeatedVariables{{Job: 1, Count: 1}, {Job: job, First: first, Count: count}}
-		_, err := toSubmitJobs(m)
+		_, err := toCommand(command)
 		if fits := job == 1 && (first == 1 || first == 2) && count <= 4-first; fits != (err == nil) {
 			t.Errorf("%v: %v", m.RepeatedVariables, err)
 		}

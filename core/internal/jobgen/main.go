@@ -1,4 +1,4 @@
-// Command jobgen generates the code that copies a job's fields between core, protobuf and admission rules. It parses
+// Command jobgen generates the code that copies a job's fields between core and admission rules. It parses
 // their structs instead of importing them, so it also runs while the generated files do not compile.
 package main
 
@@ -61,13 +61,11 @@ func generate(readFile func(string) ([]byte, error)) (map[string][]byte, error) 
 	spec, terms := load("core/job.go", "JobSpec", "spec"), load("core/terms.go", "Terms", "terms")
 	layout := load("core/cpu_layout.go", "CPULayout", "terms.Layout")
 	submission := load("sdk/abi/submission.go", "Submission", "job")
-	specMessage, termsMessage := load("core/wire/types.pb.go", "JobSpec", "m"), load("core/wire/types.pb.go", "Terms", "m")
-	problems = append(problems,
-		matchWire(spec, specMessage), matchWire(terms, termsMessage), matchABI(slices.Concat(spec, terms, layout), submission))
+	problems = append(problems, matchABI(slices.Concat(spec, terms, layout), submission))
 	if err := errors.Join(problems...); err != nil {
 		return nil, err
 	}
-	data := map[string]any{"Messages": map[string]any{"JobSpec": spec, "Terms": terms}, "Submission": submission}
+	data := map[string]any{"Submission": submission}
 	files := map[string][]byte{}
 	all := template.Must(template.New("").Funcs(template.FuncMap{"convert": convert}).Parse(templates))
 	for _, file := range all.Templates() {
@@ -122,22 +120,6 @@ func parseStruct(readFile func(string) ([]byte, error), path, name, variable str
 		return fields, nil
 	}
 	return nil, fmt.Errorf("%s declares no %s", path, name)
-}
-
-// matchWire sets Other in core's fields.
-func matchWire(fields, message []*field) (err error) {
-	for _, f := range fields {
-		for _, m := range message {
-			if unit, ok := strings.CutPrefix(strings.ToLower(m.Name), strings.ToLower(f.Name)); ok &&
-				(unit == "" || unit == "mib" || unit == "seconds") {
-				f.Other = m
-			}
-		}
-		if f.Other == nil && !slices.Contains(wireByHand, f.Path) {
-			err = errors.Join(err, fmt.Errorf("%s has no protobuf field: add it to core/wire/types.proto and run make proto", f.Path))
-		}
-	}
-	return err
 }
 
 // matchABI sets Other and Amendable in the fields of abi.Submission.

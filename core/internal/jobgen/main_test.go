@@ -21,7 +21,6 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 
 func TestFieldWithoutCounterpartIsRefused(t *testing.T) {
 	for _, c := range []struct{ file, after, want string }{
-		{"core/terms.go", "type Terms struct {", "terms.New has no protobuf field"},
 		{"core/job.go", "type JobSpec struct {", "spec.New has no field in abi.Submission"},
 		{"sdk/abi/submission.go", "type Submission struct {", "abi.Submission.New has no field in core"},
 		{"sdk/abi/submission.go", "type Submission struct {", "abi.Submission.New has the type float64"},

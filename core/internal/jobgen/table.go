@@ -1,7 +1,7 @@
 package main
 
-// A field of core.JobSpec or core.Terms has the same name in its protobuf message, apart from case and a unit, and the
-// same name in abi.Submission. This file lists the exceptions, and how each type is converted.
+// A field of core.JobSpec or core.Terms has the same name in abi.Submission. This file lists the exceptions,
+// and how each type is converted.
 
 // abiNames gives the name in abi.Submission of the fields that have another one in core.
 var abiNames = map[string]string{
@@ -21,9 +21,6 @@ var abiNames = map[string]string{
 }
 
 var (
-	// wireByHand are the fields that core/wire converts without generated code.
-	wireByHand = []string{"spec.Origin"}
-
 	// abiByHand are the fields that core/plugin converts without generated code, or hides from admission rules.
 	abiByHand = []string{
 		"spec.User", "spec.UID", "spec.GID", "spec.Array", "spec.Terms", "spec.Origin",
@@ -44,23 +41,16 @@ var (
 
 // conversion names the functions that convert a type. Without one, the value is copied.
 type conversion struct {
-	ToWire, FromWire string
-	ParseWire        string // instead of FromWire; it also returns an error
-	ToABI, Amend     string // Amend takes pointers to core's field and to the new value
-	ParseABI         string // instead of Amend; it returns the value and an error
+	ToABI, Amend string // Amend takes pointers to core's field and to the new value
+	ParseABI     string // instead of Amend; it returns the value and an error
 }
 
 // conversions has an entry for each type in core that is not copied as it is.
 var conversions = map[string]conversion{
-	"Gres":          {ToWire: "string", FromWire: "core.Gres", ToABI: "string", ParseABI: "core.ParseGres"},
+	"Gres":          {ToABI: "string", ParseABI: "core.ParseGres"},
 	"Hints":         {Amend: "replaceHints"},
-	"time.Duration": {ToWire: "fromTimeLimit", ParseWire: "toTimeLimit", ToABI: "seconds", Amend: "replaceSeconds"},
-	"time.Time":     {ToWire: "FromTime", ParseWire: "ToTime", ToABI: "unixMilli", ParseABI: "parseTime"},
-	"*ArraySpec":    {ToWire: "fromArray", ParseWire: "toArray"},
-	"*Terms":        {ToWire: "fromTerms", ParseWire: "toTerms"},
-	"*Unscaled":     {ToWire: "fromUnscaled", FromWire: "toUnscaled"},
-	"CPULayout":     {ToWire: "fromLayout", FromWire: "toLayout"},
-	"[]Dependency":  {ToWire: "fromDependencies", ParseWire: "toDependencies"},
+	"time.Duration": {ToABI: "seconds", Amend: "replaceSeconds"},
+	"time.Time":     {ToABI: "unixMilli", ParseABI: "parseTime"},
 }
 
 // abiTypes are the types that the SDK can decode and encode.
