@@ -18,7 +18,7 @@ TAGS = -tags=urfave_cli_no_docs
 override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(TAGS)
 
 .DELETE_ON_ERROR:
-.PHONY: build demo test test-all lint proto plugins clean help
+.PHONY: build demo test test-all lint proto proto-api plugins clean help
 
 # rowel uses the rowel-lite beside it only if that has the build ID linked in here.
 LITE_ID = $(MODULE)/cmd/rowel/internal/lite/redirect.buildID
@@ -57,9 +57,11 @@ lint: plugins ## run gofumpt, go vet and staticcheck
 	go -C kubernetes/test vet $(TAGS),kubelet ../...
 	cd kubernetes/test && go run $(STATICCHECK) $(TAGS),kubelet ../...
 
-proto: ## generate core/wire and docs/api.md from the .proto files, and the RowelJob CRD
+proto-api:
 	$(RUN_BUF) generate
 	go run $(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go
+
+proto: proto-api ## generate the messages, their conversions, the API's calls and docs/api.md from the .proto files, and the RowelJob CRD
 	go generate ./core/internal/wiregen ./core/internal/jobgen
 	cd kubernetes && go run $(CONTROLLER) object crd:maxDescLen=200 paths=./api/... output:crd:dir=../deploy/kubernetes/operator
 	@# The generated schema admits exponents and integers that Go cannot decode.

@@ -6,13 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 const (
@@ -23,14 +20,7 @@ const (
 	maxOwnTokens = 100 // that one user makes: core.MaxTokens are for all
 )
 
-// accessService answers rowel.v1.AccessService; see core/wire/access.proto for the contract.
-type accessService struct{ server *Server }
-
-// CreateToken makes a token.
-func (s accessService) CreateToken(ctx context.Context, request *connect.Request[wire.CreateTokenRequest]) (*connect.Response[wire.CreateTokenResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.AccessServiceClient.CreateToken, s.createToken)
-}
-
+// createToken makes a token.
 func (s accessService) createToken(ctx context.Context, id identity, q *wire.CreateTokenRequest) (*wire.CreateTokenResponse, error) {
 	token := core.Token{
 		Role: cmp.Or(q.GetRole(), core.TokenUser), Name: cmp.Or(q.GetName(), id.User), Most: q.GetMost(), Comment: q.GetComment(), CreatedBy: id.User,
@@ -136,16 +126,13 @@ func (s accessService) toldToken(t *core.Token) *wire.Token {
 	return m
 }
 
-// ListTokens lists tokens.
-func (s accessService) ListTokens(ctx context.Context, request *connect.Request[wire.ListTokensRequest]) (*connect.Response[wire.ListTokensResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.AccessServiceClient.ListTokens,
-		func(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
-			answer := &wire.ListTokensResponse{}
-			for _, token := range s.server.config.View().Tokens(ownAlone(callerOf(ctx))) {
-				answer.Tokens = append(answer.Tokens, s.toldToken(token))
-			}
-			return answer, nil
-		})
+// listTokens lists tokens.
+func (s accessService) listTokens(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
+	answer := &wire.ListTokensResponse{}
+	for _, token := range s.server.config.View().Tokens(ownAlone(callerOf(ctx))) {
+		answer.Tokens = append(answer.Tokens, s.toldToken(token))
+	}
+	return answer, nil
 }
 
 // ownAlone returns whose tokens somebody may touch, "" for everybody's.
@@ -156,13 +143,10 @@ func ownAlone(id identity) string {
 	return id.User
 }
 
-// RevokeToken makes a token worth nothing.
-func (s accessService) RevokeToken(ctx context.Context, request *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.AccessServiceClient.RevokeToken,
-		func(ctx context.Context, id identity, q *wire.RevokeTokenRequest) (*wire.RevokeTokenResponse, error) {
-			_, err := s.server.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: ownAlone(id), By: id.User})
-			return &wire.RevokeTokenResponse{}, err
-		})
+// revokeToken makes a token worth nothing.
+func (s accessService) revokeToken(ctx context.Context, id identity, q *wire.RevokeTokenRequest) (*wire.RevokeTokenResponse, error) {
+	_, err := s.server.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: ownAlone(id), By: id.User})
+	return &wire.RevokeTokenResponse{}, err
 }
 
 const (
@@ -170,25 +154,22 @@ const (
 	maxEvents     = core.MaxAuditEvents + core.MaxAuditDenials
 )
 
-// ListEvents tells who did what.
-func (s accessService) ListEvents(ctx context.Context, request *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.AccessServiceClient.ListEvents,
-		func(_ context.Context, q *wire.ListEventsRequest) (*wire.ListEventsResponse, error) {
-			since, limit := moment(q.GetSince()), int(q.GetLimit())
-			answer := &wire.ListEventsResponse{}
-			events := s.server.config.View().AuditEvents(min(cmp.Or(limit, defaultEvents), maxEvents), func(e *core.AuditEvent) bool {
-				return (len(q.GetUsers()) == 0 || slices.Contains(q.GetUsers(), e.User)) && !e.At.Before(since) && (e.Denied || !q.GetDenied())
-			})
-			for _, event := range events {
-				answer.Events = append(answer.Events, wire.FromAuditEvent(event))
-			}
-			return answer, nil
-		})
+// listEvents tells who did what.
+func (s accessService) listEvents(_ context.Context, q *wire.ListEventsRequest) (*wire.ListEventsResponse, error) {
+	since, limit := moment(q.GetSince()), int(q.GetLimit())
+	answer := &wire.ListEventsResponse{}
+	events := s.server.config.View().AuditEvents(min(cmp.Or(limit, defaultEvents), maxEvents), func(e *core.AuditEvent) bool {
+		return (len(q.GetUsers()) == 0 || slices.Contains(q.GetUsers(), e.User)) && !e.At.Before(since) && (e.Denied || !q.GetDenied())
+	})
+	for _, event := range events {
+		answer.Events = append(answer.Events, wire.FromAuditEvent(event))
+	}
+	return answer, nil
 }
 
-// RecordEvents takes what another controller has to tell.
-func (s accessService) RecordEvents(ctx context.Context, request *connect.Request[wire.RecordEventsRequest]) (*connect.Response[wire.RecordEventsResponse], error) {
-	events, err := wire.ToAuditEvents(request.Msg.GetEvents())
+// recordEvents takes what another controller has to tell.
+func (s accessService) recordEvents(ctx context.Context, q *wire.RecordEventsRequest) (*wire.RecordEventsResponse, error) {
+	events, err := wire.ToAuditEvents(q.GetEvents())
 	if err != nil {
 		return nil, err
 	}
@@ -196,5 +177,5 @@ func (s accessService) RecordEvents(ctx context.Context, request *connect.Reques
 		return nil, core.Refuse(core.Invalid, "audit_events_too_many", len(events), maxWaitingEvents+1)
 	}
 	_, err = s.server.config.Replica.Propose(ctx, core.RecordEvents{Events: events})
-	return connect.NewResponse(&wire.RecordEventsResponse{}), err
+	return &wire.RecordEventsResponse{}, err
 }

@@ -84,7 +84,7 @@ func dialHTTP2(ctx context.Context, address string, o rpc.Options) (agent.Stream
 		return nil, err
 	}
 	context.AfterFunc(ctx, conn.Close)
-	return &agentStream{conn.Agents().Connect(ctx)}, nil
+	return &agentStream{conn.AgentService().Connect(ctx)}, nil
 }
 
 type clientStream = connect.BidiStreamForClient[wire.AgentMessage, wire.ControllerMessage]

@@ -162,7 +162,7 @@ func TestAgentSocketPassesStreamsOnUntilTheyBreak(t *testing.T) {
 	conn, err := rpc.NewConn("unix:"+localsock.InSpool(spool), rpc.Options{})
 	must(t, err)
 	defer conn.Close()
-	stream, err := conn.Jobs().FollowSteps(t.Context(), connect.NewRequest(&wire.FollowStepsRequest{}))
+	stream, err := conn.JobService().FollowSteps(t.Context(), connect.NewRequest(&wire.FollowStepsRequest{}))
 	must(t, err)
 	defer stream.Close()
 	if !stream.Receive() {

@@ -17,10 +17,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// agentService answers rowel.v1.AgentService; see core/wire/agent.proto for the
-// contract.
-type agentService struct{ server *Server }
-
 // Connect serves one agent over HTTP/2 for as long as this replica leads.
 func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]) error {
 	if err := s.redirect(ctx); err != nil {

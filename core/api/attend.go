@@ -15,9 +15,6 @@ import (
 // unacknowledgedTimeout is how long the machine of an attending client may leave data unacknowledged.
 const unacknowledgedTimeout = 10 * time.Second
 
-// attachedJobService answers rowel.v1.AttachedJobService.
-type attachedJobService struct{ server *Server }
-
 // Attend keeps an attached job while its client is connected.
 func (s attachedJobService) Attend(
 	ctx context.Context, request *connect.Request[wire.AttendRequest], stream *connect.ServerStream[wire.AttendResponse],
@@ -25,10 +22,7 @@ func (s attachedJobService) Attend(
 	if conn, _ := ctx.Value(connectionKey{}).(*connection); conn != nil && conn.guest != nil {
 		rpc.LimitUnacknowledged(conn.guest, unacknowledgedTimeout) // unlike a ping, it tolerates a stopped process
 	}
-	if here, err := forwardStream(ctx, s.server, request, wireconnect.AttachedJobServiceClient.Attend, stream); !here {
-		return err
-	}
-	if err := s.server.config.Replica.Barrier(ctx); err != nil {
+	if here, err := readStream(ctx, s.server, false, request, wireconnect.AttachedJobServiceClient.Attend, stream); !here {
 		return err
 	}
 	job := s.server.config.View().Job(core.JobID(request.Msg.GetJob()))

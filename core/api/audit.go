@@ -297,6 +297,6 @@ func (s *Server) recordNow(ctx context.Context, events []core.AuditEvent) error 
 		_, err = s.config.Replica.Propose(ctx, core.RecordEvents{Events: events})
 		return err
 	}
-	_, err = leader.Access().RecordEvents(ctx, connect.NewRequest(&wire.RecordEventsRequest{Events: wire.FromAuditEvents(events)}))
+	_, err = leader.AccessService().RecordEvents(ctx, connect.NewRequest(&wire.RecordEventsRequest{Events: wire.FromAuditEvents(events)}))
 	return rpc.FromStatus(err)
 }

@@ -5,45 +5,28 @@ import (
 	"context"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// automationService answers rowel.v1.AutomationService; see core/wire/api.proto for the contract.
-type automationService struct{ server *Server }
-
-// Power orders nodes to be powered up or down.
-func (s automationService) Power(
-	ctx context.Context, request *connect.Request[wire.PowerNodesRequest],
-) (*connect.Response[wire.PowerNodesResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.AutomationServiceClient.Power,
-		func(ctx context.Context, id identity, q *wire.PowerNodesRequest) (*wire.PowerNodesResponse, error) {
-			if len(q.GetNames()) == 0 {
-				return nil, core.Refuse(core.Invalid, "node_missing")
-			}
-			if check := s.server.config.CheckPowerOrders; check != nil && q.GetRequest() != "" {
-				if err := check(); err != nil {
-					return nil, err
-				}
-			}
-			_, err := s.server.config.Replica.Propose(ctx, core.PowerNodes{
-				Names: q.GetNames(), Request: core.PowerRequest(q.GetRequest()), Addresses: q.GetAddresses(), Hostnames: q.GetHostnames(),
-				Reason: cmp.Or(q.GetReason(), "power down requested"), By: cmp.Or(id.User, "unknown"),
-			})
-			return &wire.PowerNodesResponse{}, err
-		})
+// power orders nodes to be powered up or down.
+func (s automationService) power(ctx context.Context, id identity, q *wire.PowerNodesRequest) (*wire.PowerNodesResponse, error) {
+	if len(q.GetNames()) == 0 {
+		return nil, core.Refuse(core.Invalid, "node_missing")
+	}
+	if check := s.server.config.CheckPowerOrders; check != nil && q.GetRequest() != "" {
+		if err := check(); err != nil {
+			return nil, err
+		}
+	}
+	_, err := s.server.config.Replica.Propose(ctx, core.PowerNodes{
+		Names: q.GetNames(), Request: core.PowerRequest(q.GetRequest()), Addresses: q.GetAddresses(), Hostnames: q.GetHostnames(),
+		Reason: cmp.Or(q.GetReason(), "power down requested"), By: cmp.Or(id.User, "unknown"),
+	})
+	return &wire.PowerNodesResponse{}, err
 }
 
-// ListRuns returns runs of commands. Only the leader knows which have begun.
-func (s automationService) ListRuns(
-	ctx context.Context, request *connect.Request[wire.ListRunsRequest],
-) (*connect.Response[wire.ListRunsResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.AutomationServiceClient.ListRuns, s.listRuns)
-}
-
+// listRuns returns runs of commands. Only the leader knows which have begun.
 func (s automationService) listRuns(_ context.Context, q *wire.ListRunsRequest) (*wire.ListRunsResponse, error) {
 	answer := &wire.ListRunsResponse{}
 	if s.server.config.Runs == nil {
@@ -77,19 +60,14 @@ func (s automationService) isInstalled(name string) bool {
 	return false
 }
 
-// ControlRuns skips or replays runs.
-func (s automationService) ControlRuns(
-	ctx context.Context, request *connect.Request[wire.ControlRunsRequest],
-) (*connect.Response[wire.ControlRunsResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.AutomationServiceClient.ControlRuns,
-		func(ctx context.Context, id identity, q *wire.ControlRunsRequest) (*wire.ControlRunsResponse, error) {
-			if len(q.GetIds()) == 0 {
-				return nil, core.Refuse(core.Invalid, "runs_missing")
-			}
-			if verb := q.GetVerb(); verb != core.SkipRuns && verb != core.ReplayRuns {
-				return nil, core.Refuse(core.Invalid, "action_unknown", verb)
-			}
-			_, err := s.server.config.Replica.Propose(ctx, core.ControlRuns{Verb: q.GetVerb(), IDs: q.GetIds(), By: id.User})
-			return &wire.ControlRunsResponse{}, err
-		})
+// controlRuns skips or replays runs.
+func (s automationService) controlRuns(ctx context.Context, id identity, q *wire.ControlRunsRequest) (*wire.ControlRunsResponse, error) {
+	if len(q.GetIds()) == 0 {
+		return nil, core.Refuse(core.Invalid, "runs_missing")
+	}
+	if verb := q.GetVerb(); verb != core.SkipRuns && verb != core.ReplayRuns {
+		return nil, core.Refuse(core.Invalid, "action_unknown", verb)
+	}
+	_, err := s.server.config.Replica.Propose(ctx, core.ControlRuns{Verb: q.GetVerb(), IDs: q.GetIds(), By: id.User})
+	return &wire.ControlRunsResponse{}, err
 }

@@ -16,9 +16,6 @@ import (
 // maxRestoreEffects keeps the answer of Preview within a message.
 const maxRestoreEffects = 20_000
 
-// backupService answers rowel.v1.BackupService.
-type backupService struct{ server *Server }
-
 // History sends the history that belongs to a snapshot.
 func (s backupService) History(
 	ctx context.Context, request *connect.Request[wire.BackupHistoryRequest], stream *connect.ServerStream[wire.ImportBatch],
@@ -60,7 +57,7 @@ func hasOwnJobs(batch *wire.ImportBatch) bool {
 
 // restoreOwn stores a batch of a backup on every controller, because none copies such records later. The leader is last,
 // so a batch that it has needs no other controller.
-func (s *historyService) restoreOwn(ctx context.Context, config *ImportConfig, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
+func (s historyService) restoreOwn(ctx context.Context, config *ImportConfig, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
 	view := s.server.config.View()
 	if view.Level() < state.EndsLevel {
 		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "restoring job history")

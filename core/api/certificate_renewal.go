@@ -22,9 +22,6 @@ const (
 // levelOfCertificates is the feature level from which the state holds certificates.
 const levelOfCertificates = 4
 
-// certificateService answers rowel.v1.CertificateService; see core/wire/certificate.proto for the contract.
-type certificateService struct{ server *Server }
-
 // Renew records the caller's certificate and renews it when that is due. A follower forwards the certificate in its
 // own name, because only it has seen the TLS handshake.
 func (s certificateService) Renew(
@@ -51,7 +48,7 @@ func (s certificateService) Renew(
 	}
 	ctx, release := s.server.whileLeading(ctx)
 	defer release()
-	response, err := leader.Certificates().Renew(ctx, connect.NewRequest(q))
+	response, err := leader.CertificateService().Renew(ctx, connect.NewRequest(q))
 	if err != nil {
 		return nil, fromLeader(ctx, err)
 	}

@@ -8,25 +8,16 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // maxRevocationsAtOnce keeps one log entry small.
 const maxRevocationsAtOnce = 4096
 
-// Revoke adds certificates to the revocation list.
-func (s certificateService) Revoke(
-	ctx context.Context, request *connect.Request[wire.RevokeCertificatesRequest],
-) (*connect.Response[wire.RevokeCertificatesResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.CertificateServiceClient.Revoke, s.revoke)
-}
-
+// revoke adds certificates to the revocation list.
 func (s certificateService) revoke(
 	ctx context.Context, id identity, q *wire.RevokeCertificatesRequest,
 ) (*wire.RevokeCertificatesResponse, error) {
@@ -162,18 +153,13 @@ func revokedText(revocations []core.Revocation) string {
 	return strings.Join(words, ", ")
 }
 
-// ListRevoked returns the unexpired entries of the revocation list.
-func (s certificateService) ListRevoked(
-	ctx context.Context, request *connect.Request[wire.ListRevokedRequest],
-) (*connect.Response[wire.ListRevokedResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.CertificateServiceClient.ListRevoked,
-		func(context.Context, *wire.ListRevokedRequest) (*wire.ListRevokedResponse, error) {
-			answer := &wire.ListRevokedResponse{}
-			for r := range s.server.config.View().Revocations() {
-				if r.ExpiresAt.After(time.Now()) {
-					answer.Revocations = append(answer.Revocations, wire.FromRevocation(r))
-				}
-			}
-			return answer, nil
-		})
+// listRevoked returns the unexpired entries of the revocation list.
+func (s certificateService) listRevoked(context.Context, *wire.ListRevokedRequest) (*wire.ListRevokedResponse, error) {
+	answer := &wire.ListRevokedResponse{}
+	for r := range s.server.config.View().Revocations() {
+		if r.ExpiresAt.After(time.Now()) {
+			answer.Revocations = append(answer.Revocations, wire.FromRevocation(r))
+		}
+	}
+	return answer, nil
 }

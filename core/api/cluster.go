@@ -9,10 +9,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// clusterService answers rowel.v1.ClusterService; see core/wire/api.proto for the
-// contract.
-type clusterService struct{ server *Server }
-
 // Status describes this controller and what it knows of the cluster.
 func (s clusterService) Status(ctx context.Context, request *connect.Request[wire.StatusRequest]) (*connect.Response[wire.StatusResponse], error) {
 	if request.Msg.GetCallerOnly() {

@@ -11,7 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Cycles is what the server asks of who follows policies' calls.
@@ -26,14 +25,8 @@ type automationCalls interface {
 	FollowAutomation(ctx context.Context, name string, each func(*wire.RecordedCycle) error) error
 }
 
-// cycleService answers rowel.v1.CycleService; see core/wire/cycle.proto for the contract.
-type cycleService struct{ server *Server }
-
-// Record sends the calls of the leader's policies, or of one automation.
-func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.RecordCyclesRequest], stream *connect.ServerStream[wire.RecordCyclesResponse]) error {
-	if here, err := forwardStream(ctx, s.server, request, wireconnect.CycleServiceClient.Record, stream); !here {
-		return err
-	}
+// record sends the calls of the leader's policies, or of one automation.
+func (s cycleService) record(ctx context.Context, q *wire.RecordCyclesRequest, stream *connect.ServerStream[wire.RecordCyclesResponse]) error {
 	ctx, release := s.server.whileLeading(ctx)
 	defer release()
 	send := func(cycle *wire.RecordedCycle) error {
@@ -42,7 +35,7 @@ func (s cycleService) Record(ctx context.Context, request *connect.Request[wire.
 		}
 		return stream.Send(&wire.RecordCyclesResponse{Cycle: cycle})
 	}
-	name := request.Msg.GetAutomation()
+	name := q.GetAutomation()
 	if name == "" {
 		s.server.log.Info("recording scheduling cycles", "user", callerOf(ctx).User)
 		return s.server.config.Cycles.Follow(ctx, send)

@@ -125,13 +125,9 @@ func (s dataService) GetFeed(ctx context.Context, request *connect.Request[wire.
 	if err := s.server.authorizeFeed(id, request.Msg.GetName()); err != nil && id.agent == "" {
 		return err
 	}
-	if !request.Msg.GetStale() && id.agent == "" {
-		if here, err := forwardStream(ctx, s.server, request, wireconnect.DataServiceClient.GetFeed, stream); !here {
-			return err
-		}
-		if err := s.server.config.Replica.Barrier(ctx); err != nil {
-			return err
-		}
+	stale := request.Msg.GetStale() || id.agent != ""
+	if here, err := readStream(ctx, s.server, stale, request, wireconnect.DataServiceClient.GetFeed, stream); !here {
+		return err
 	}
 	feed, err := s.server.config.View().Feed(request.Msg.GetName())
 	if err != nil {
@@ -160,40 +156,31 @@ func (s dataService) ListFeeds(ctx context.Context, request *connect.Request[wir
 		})
 }
 
-// RemoveFeed deletes a feed.
-func (s dataService) RemoveFeed(ctx context.Context, request *connect.Request[wire.RemoveFeedRequest]) (*connect.Response[wire.RemoveFeedResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.DataServiceClient.RemoveFeed,
-		func(ctx context.Context, id identity, q *wire.RemoveFeedRequest) (*wire.RemoveFeedResponse, error) {
-			if err := s.server.authorizeFeed(id, q.GetName()); err != nil {
-				return nil, err
-			}
-			_, err := s.server.config.Replica.Propose(ctx, core.RemoveFeed{Name: q.GetName()})
-			return &wire.RemoveFeedResponse{}, err
-		})
+// removeFeed deletes a feed.
+func (s dataService) removeFeed(ctx context.Context, id identity, q *wire.RemoveFeedRequest) (*wire.RemoveFeedResponse, error) {
+	if err := s.server.authorizeFeed(id, q.GetName()); err != nil {
+		return nil, err
+	}
+	_, err := s.server.config.Replica.Propose(ctx, core.RemoveFeed{Name: q.GetName()})
+	return &wire.RemoveFeedResponse{}, err
 }
 
-// GetState returns a plugin's state.
-func (s dataService) GetState(ctx context.Context, request *connect.Request[wire.GetStateRequest]) (*connect.Response[wire.GetStateResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.DataServiceClient.GetState,
-		func(_ context.Context, q *wire.GetStateRequest) (*wire.GetStateResponse, error) {
-			view := s.server.config.View()
-			return &wire.GetStateResponse{
-				State:   wire.FromPluginState(view.PluginState(q.GetPlugin())),
-				Entries: wire.FromStateEntries(slices.Collect(view.StateEntries(q.GetPlugin()))),
-			}, s.checkStateOwner(q.GetPlugin())
-		})
+// getState returns a plugin's state.
+func (s dataService) getState(_ context.Context, q *wire.GetStateRequest) (*wire.GetStateResponse, error) {
+	view := s.server.config.View()
+	return &wire.GetStateResponse{
+		State:   wire.FromPluginState(view.PluginState(q.GetPlugin())),
+		Entries: wire.FromStateEntries(slices.Collect(view.StateEntries(q.GetPlugin()))),
+	}, s.checkStateOwner(q.GetPlugin())
 }
 
-// ClearState deletes a plugin's state.
-func (s dataService) ClearState(ctx context.Context, request *connect.Request[wire.ClearStateRequest]) (*connect.Response[wire.ClearStateResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.DataServiceClient.ClearState,
-		func(ctx context.Context, _ identity, q *wire.ClearStateRequest) (*wire.ClearStateResponse, error) {
-			if err := s.checkStateOwner(q.GetPlugin()); err != nil {
-				return nil, err
-			}
-			_, err := s.server.config.Replica.Propose(ctx, core.ClearPluginState{Plugin: q.GetPlugin()})
-			return &wire.ClearStateResponse{}, err
-		})
+// clearState deletes a plugin's state.
+func (s dataService) clearState(ctx context.Context, _ identity, q *wire.ClearStateRequest) (*wire.ClearStateResponse, error) {
+	if err := s.checkStateOwner(q.GetPlugin()); err != nil {
+		return nil, err
+	}
+	_, err := s.server.config.Replica.Propose(ctx, core.ClearPluginState{Plugin: q.GetPlugin()})
+	return &wire.ClearStateResponse{}, err
 }
 
 // checkStateOwner tells a mistyped name from a plugin whose state is empty.

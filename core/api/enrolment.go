@@ -6,12 +6,9 @@ import (
 	"crypto/x509"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // maxHostListBytes limits the host list of a join token, in folded form.
@@ -42,11 +39,6 @@ func (s *Server) prepareJoinToken(token *core.Token) error {
 		return core.Refuse(core.Invalid, "host_list_too_long", len(token.Hosts), maxHostListBytes)
 	}
 	return nil
-}
-
-// Enrol exchanges a join token for a certificate.
-func (s accessService) Enrol(ctx context.Context, request *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.AccessServiceClient.Enrol, s.enrol)
 }
 
 // enrol checks everything before it uses the token, so that an unauthenticated client cannot write to the log.

@@ -17,11 +17,11 @@ import (
 // eventsEvery is the least time between two looks at the state for who follows events.
 const eventsEvery = 100 * time.Millisecond
 
-// Events tells what happened since a time, and on request goes on with what happens. It is
+// events tells what happened since a time, and on request goes on with what happens. It is
 // answered by the controller that was asked: each has the whole state.
-func (s clusterService) Events(ctx context.Context, request *connect.Request[wire.EventsRequest], stream *connect.ServerStream[wire.EventsResponse]) error {
+func (s clusterService) events(ctx context.Context, q *wire.EventsRequest, stream *connect.ServerStream[wire.EventsResponse]) error {
 	view, leader := s.server.config.View(), s.server.config.Leader()
-	after := moment(request.Msg.GetAfter())
+	after := moment(q.GetAfter())
 	sight := sight{callerOf(ctx), view.Rules()}
 	events := slices.DeleteFunc(sight.eventsOf(state.New().View(), view), func(e *wire.Event) bool { return !e.GetAt().AsTime().After(after) })
 	for first := true; ; first = false {
@@ -30,7 +30,7 @@ func (s clusterService) Events(ctx context.Context, request *connect.Request[wir
 				return err
 			}
 		}
-		if !request.Msg.GetFollow() {
+		if !q.GetFollow() {
 			return nil
 		}
 		select {

@@ -3,11 +3,8 @@ package api
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Forecast is what the server asks of the scheduler beside it.
@@ -20,49 +17,43 @@ type Forecast interface {
 	Expected() []core.ExpectedStart
 }
 
-// Explain says why a job waits.
-func (s jobService) Explain(ctx context.Context, request *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Explain,
-		func(ctx context.Context, _ identity, q *wire.ExplainRequest) (*wire.ExplainResponse, error) {
-			if err := s.server.config.Replica.Barrier(ctx); err != nil {
-				return nil, err
-			}
-			jobs, err := s.server.resolve(ctx, s.server.config.View(), wire.ToJobRef(q.GetRef()))
-			sight := s.server.sightOf(ctx)
-			if err == nil {
-				err = sight.look(jobs)
-			}
-			if err != nil {
-				return nil, err
-			}
-			for _, job := range jobs {
-				if job.State == core.JobPending {
-					explanation := s.server.config.Forecast.Explain(job)
-					answer := wire.FromExplanation(&explanation)
-					answer.Job = sight.record(explanation.Job)
-					if !sight.whole(job) {
-						answer.Job, answer.Message, answer.Coded = redacted(job), "", nil
-					}
-					return answer, nil
-				}
-			}
-			return nil, core.Refuse(core.Conflict, "not_pending", jobs[0].DisplayID(), jobs[0].State)
-		})
-}
-
-// Expected lists the starts that the last plan expects, and the estimates for further jobs if the Forecast has any.
-func (s jobService) Expected(ctx context.Context, request *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Expected,
-		func(ctx context.Context, _ identity, _ *wire.ExpectedRequest) (*wire.ExpectedResponse, error) {
-			answer, view, sight := &wire.ExpectedResponse{}, s.server.config.View(), s.server.sightOf(ctx)
-			for _, start := range s.server.expectedStarts() {
-				if job := view.Job(start.Job); job == nil || sight.look([]*core.Job{job}) != nil {
-					continue
-				}
-				answer.Starts = append(answer.Starts, wire.FromExpectedStart(start))
+// explain says why a job waits.
+func (s jobService) explain(ctx context.Context, _ identity, q *wire.ExplainRequest) (*wire.ExplainResponse, error) {
+	if err := s.server.config.Replica.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	jobs, err := s.server.resolve(ctx, s.server.config.View(), wire.ToJobRef(q.GetRef()))
+	sight := s.server.sightOf(ctx)
+	if err == nil {
+		err = sight.look(jobs)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, job := range jobs {
+		if job.State == core.JobPending {
+			explanation := s.server.config.Forecast.Explain(job)
+			answer := wire.FromExplanation(&explanation)
+			answer.Job = sight.record(explanation.Job)
+			if !sight.whole(job) {
+				answer.Job, answer.Message, answer.Coded = redacted(job), "", nil
 			}
 			return answer, nil
-		})
+		}
+	}
+	return nil, core.Refuse(core.Conflict, "not_pending", jobs[0].DisplayID(), jobs[0].State)
+}
+
+// expected lists the starts that the last plan expects, and the estimates for further jobs if the Forecast has any.
+func (s jobService) expected(ctx context.Context, _ identity, _ *wire.ExpectedRequest) (*wire.ExpectedResponse, error) {
+	answer, view, sight := &wire.ExpectedResponse{}, s.server.config.View(), s.server.sightOf(ctx)
+	for _, start := range s.server.expectedStarts() {
+		if job := view.Job(start.Job); job == nil || sight.look([]*core.Job{job}) != nil {
+			continue
+		}
+		answer.Starts = append(answer.Starts, wire.FromExpectedStart(start))
+	}
+	return answer, nil
 }
 
 func (s *Server) expectedStarts() []core.ExpectedStart {

@@ -13,17 +13,12 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // maxWait bounds one Wait call: a client asks again, perhaps of another controller.
 const maxWait = 60 * time.Second
 
-// Wait answers when a job is over.
-func (s jobService) Wait(ctx context.Context, request *connect.Request[wire.WaitRequest]) (*connect.Response[wire.WaitResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Wait, s.wait)
-}
-
+// wait answers when a job is over.
 func (s jobService) wait(ctx context.Context, _ identity, q *wire.WaitRequest) (*wire.WaitResponse, error) {
 	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
@@ -92,18 +87,8 @@ func all(jobs []*core.Job, reached func(*core.Job) bool) bool {
 	return true
 }
 
-// Logs streams a job's output.
-func (s jobService) Logs(ctx context.Context, request *connect.Request[wire.LogsRequest], stream *connect.ServerStream[wire.LogsResponse]) error {
-	if here, err := forwardStream(ctx, s.server, request, wireconnect.JobServiceClient.Logs, stream); !here {
-		return err
-	}
-	if err := s.server.config.Replica.Barrier(ctx); err != nil {
-		return err
-	}
-	return s.sendLogs(ctx, request.Msg, stream)
-}
-
-func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *connect.ServerStream[wire.LogsResponse]) error {
+// logs streams a job's output.
+func (s jobService) logs(ctx context.Context, q *wire.LogsRequest, stream *connect.ServerStream[wire.LogsResponse]) error {
 	ref := wire.ToJobRef(q.GetRef())
 	job, err := s.server.oneJob(ctx, s.server.config.View(), ref)
 	if err == nil {
@@ -139,7 +124,7 @@ func (s jobService) sendLogs(ctx context.Context, q *wire.LogsRequest, stream *c
 	}
 	again, unknown := s.server.requeued(ctx, job)
 	if again {
-		return s.sendLogs(ctx, q, stream)
+		return s.logs(ctx, q, stream)
 	}
 	return cmp.Or(unknown, err)
 }

@@ -62,12 +62,30 @@ func clientOf[C any](conn *rpc.Conn) C {
 
 // fieldOf is not generic, so that it is compiled once.
 func fieldOf(conn *rpc.Conn, kind reflect.Type) any {
-	for field, value := range reflect.ValueOf(conn).Elem().Fields() {
+	for field, value := range reflect.ValueOf(&conn.Clients).Elem().Fields() {
 		if field.Type == kind {
 			return value.Interface()
 		}
 	}
 	panic("rpc.Conn has no field of type " + kind.String())
+}
+
+func respond[A any](answer *A, err error) (*connect.Response[A], error) {
+	if err != nil {
+		return nil, err
+	}
+	return connect.NewResponse(answer), nil
+}
+
+// emptyIfUnknown makes a method answer with an empty message if the leader is too old to have it.
+func emptyIfUnknown[C, Q, A any](remote method[C, Q, A]) method[C, Q, A] {
+	return func(leader C, ctx context.Context, request *connect.Request[Q]) (*connect.Response[A], error) {
+		answer, err := remote(leader, ctx, request)
+		if connect.CodeOf(err) == connect.CodeUnimplemented {
+			return connect.NewResponse(new(A)), nil
+		}
+		return answer, err
+	}
 }
 
 // onLeader answers a call here if this replica leads, otherwise passes it on.
@@ -90,11 +108,7 @@ func onLeaderWithin[C, Q, A any](
 		return nil, err
 	}
 	if leader == nil {
-		answer, err := once(ctx, s, request.Msg, nil, func(ctx context.Context) (*A, error) { return here(ctx, id, request.Msg) })
-		if err != nil {
-			return nil, err
-		}
-		return connect.NewResponse(answer), nil
+		return respond(once(ctx, s, request.Msg, nil, func(ctx context.Context) (*A, error) { return here(ctx, id, request.Msg) }))
 	}
 	outgoing := connect.NewRequest(request.Msg)
 	s.carry(id, outgoing.Header())
@@ -114,11 +128,7 @@ func read[C, Q, A any](
 	here func(context.Context, *Q) (*A, error),
 ) (*connect.Response[A], error) {
 	if stale {
-		answer, err := here(ctx, request.Msg)
-		if err != nil {
-			return nil, err
-		}
-		return connect.NewResponse(answer), nil
+		return respond(here(ctx, request.Msg))
 	}
 	return onLeader(ctx, s, request, remote, func(ctx context.Context, _ identity, q *Q) (*A, error) {
 		if err := s.config.Replica.Barrier(ctx); err != nil {
@@ -158,6 +168,21 @@ func forwardStream[C, Q, A any](
 	return false, nil
 }
 
+// readStream is forwardStream with the rules of read.
+func readStream[C, Q, A any](
+	ctx context.Context, s *Server, stale bool, request *connect.Request[Q],
+	remote func(C, context.Context, *connect.Request[Q]) (*connect.ServerStreamForClient[A], error), to *connect.ServerStream[A],
+) (here bool, err error) {
+	if stale {
+		return true, nil
+	}
+	if here, err := forwardStream(ctx, s, request, remote, to); !here {
+		return false, err
+	}
+	err = s.config.Replica.Barrier(ctx)
+	return err == nil, err
+}
+
 // uploadOnLeader is onLeader for an upload that was received in full.
 func uploadOnLeader[C, H, Q, A any](
 	ctx context.Context, s *Server, from *connect.ClientStream[Q], upload rpc.Upload[H, Q, A], header *H, data []byte,
@@ -168,11 +193,7 @@ func uploadOnLeader[C, H, Q, A any](
 		return nil, err
 	}
 	if leader == nil {
-		answer, err := once(ctx, s, header, data, here)
-		if err != nil {
-			return nil, err
-		}
-		return connect.NewResponse(answer), nil
+		return respond(once(ctx, s, header, data, here))
 	}
 	ctx, release := s.whileLeading(withCallersKey(ctx))
 	defer release()

@@ -80,7 +80,7 @@ func forwardQueued[Q, A any](
 		return nil, cmp.Or(err, core.Refuse(core.Unavailable, "leader_changed"))
 	}
 	f.server.carry(f.caller, q.Header())
-	response, err := remote(leader.Jobs(), ctx, q)
+	response, err := remote(leader.JobService(), ctx, q)
 	if err != nil {
 		return nil, fromLeader(ctx, err)
 	}

@@ -28,12 +28,6 @@ const (
 	syncCheck = 10 * time.Millisecond
 )
 
-// isRecovery reports whether a call is needed to diagnose and repair a cluster without a quorum.
-func isRecovery(call string) bool {
-	return call == wireconnect.ClusterServiceStatusProcedure || call == wireconnect.MemberServiceListProcedure ||
-		call == wireconnect.SnapshotServiceSaveProcedure || call == wireconnect.BackupServiceHistoryProcedure
-}
-
 // staleness returns an Unavailable error if the state is too old to be trusted, and whether it ever was current.
 func (s *Server) staleness() (caughtUp bool, _ error) {
 	synced := s.config.SyncedAt()
@@ -62,7 +56,7 @@ func (s *Server) judge(ctx context.Context, call string, header http.Header) (id
 	caughtUp, stale := s.staleness() // first, so that the views below are at least this recent
 	id, err := s.identify(ctx, header)
 	if stale != nil && (err == nil || deniedByState(id, err)) {
-		if err != nil || id.revocable() || !caughtUp && !isRecovery(call) {
+		if err != nil || id.revocable() || !caughtUp && !rights[call].recovery {
 			return id, staleError{stale}
 		}
 		if id.RoleFromSpec {

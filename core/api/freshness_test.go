@@ -92,7 +92,7 @@ func TestReplicaThatHasNotCaughtUpServesOnlyLocalRecovery(t *testing.T) {
 				t.Errorf("%s with %s: %v", call, name, err)
 			}
 		}
-		if _, err := r.admitted(onSocket(0), call); isRecovery(call) != (err == nil) || err != nil && core.KindOf(err) != core.Unavailable {
+		if _, err := r.admitted(onSocket(0), call); rights[call].recovery != (err == nil) || err != nil && core.KindOf(err) != core.Unavailable {
 			t.Errorf("%s as root on the socket: %v", call, err)
 		}
 	}

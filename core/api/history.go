@@ -8,14 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 const (
@@ -24,11 +22,7 @@ const (
 	historyPage         = 25_000 // finished jobs
 )
 
-// History returns jobs of now and before.
-func (s jobService) History(ctx context.Context, request *connect.Request[wire.HistoryRequest]) (*connect.Response[wire.HistoryResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.History, s.history)
-}
-
+// history returns jobs of now and before.
 func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.HistoryResponse, error) {
 	limit := int(q.GetLimit())
 	if limit == 0 {
@@ -88,9 +82,9 @@ func newestSubmission(a, b *core.Job) int {
 // maxEnded bounds the jobs of one answer to a controller that copies the history.
 const maxEnded = 1000
 
-// Ended gives the history as this controller has it.
-func (s jobService) Ended(ctx context.Context, request *connect.Request[wire.EndedRequest]) (*connect.Response[wire.EndedResponse], error) {
-	jobs, last, err := s.server.config.Ended(request.Msg.GetAfter(), int(min(request.Msg.GetLimit(), maxEnded)))
+// ended gives the history as this controller has it.
+func (s jobService) ended(ctx context.Context, q *wire.EndedRequest) (*wire.EndedResponse, error) {
+	jobs, last, err := s.server.config.Ended(q.GetAfter(), int(min(q.GetLimit(), maxEnded)))
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +95,7 @@ func (s jobService) Ended(ctx context.Context, request *connect.Request[wire.End
 		}
 		answer.Jobs = append(answer.Jobs, sight.record(job))
 	}
-	return connect.NewResponse(answer), nil
+	return answer, nil
 }
 
 // live returns the jobs of the state that a filter takes: those that run or wait, and

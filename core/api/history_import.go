@@ -6,12 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // ImportConfig is what HistoryService needs.
@@ -35,13 +32,17 @@ const (
 
 type historyService struct {
 	server *Server
+	*importAudit
+}
 
+// importAudit is the last audit event of an import.
+type importAudit struct {
 	mu        sync.Mutex
 	audited   string // guarded by mu; the user of the last audit event
 	auditedAt time.Time
 }
 
-func (s *historyService) config() (*ImportConfig, error) {
+func (s historyService) config() (*ImportConfig, error) {
 	if s.server.config.Imports == nil {
 		return nil, core.Refuse(core.NotFound, "history_import_unsupported")
 	}
@@ -49,21 +50,15 @@ func (s *historyService) config() (*ImportConfig, error) {
 }
 
 // importConfig is config for the calls that need every controller to know imports.
-func (s *historyService) importConfig() (*ImportConfig, error) {
+func (s historyService) importConfig() (*ImportConfig, error) {
 	if s.server.config.View().Level() < levelOfHistoryImport {
 		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "imported job history")
 	}
 	return s.config()
 }
 
-// PlanImport says which jobs the leader lacks.
-func (s *historyService) PlanImport(
-	ctx context.Context, request *connect.Request[wire.PlanImportRequest],
-) (*connect.Response[wire.PlanImportResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.HistoryServiceClient.PlanImport, s.planImport)
-}
-
-func (s *historyService) planImport(_ context.Context, q *wire.PlanImportRequest) (*wire.PlanImportResponse, error) {
+// planImport says which jobs the leader lacks.
+func (s historyService) planImport(_ context.Context, q *wire.PlanImportRequest) (*wire.PlanImportResponse, error) {
 	config, err := s.importConfig()
 	if err != nil {
 		return nil, err
@@ -77,14 +72,8 @@ func (s *historyService) planImport(_ context.Context, q *wire.PlanImportRequest
 	return &wire.PlanImportResponse{Missing: missing, Imported: imported, MaxAgeSeconds: int64(config.MaxAge / time.Second)}, err
 }
 
-// Import stores a batch on the leader and on enough other voters for a majority. The rest copy it later.
-func (s *historyService) Import(
-	ctx context.Context, request *connect.Request[wire.ImportBatch],
-) (*connect.Response[wire.ImportResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.HistoryServiceClient.Import, s.importBatch)
-}
-
-func (s *historyService) importBatch(ctx context.Context, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
+// importBatch stores a batch on the leader and on enough other voters for a majority. The rest copy it later.
+func (s historyService) importBatch(ctx context.Context, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
 	config, err := s.importConfig()
 	if err != nil {
 		return nil, err
@@ -109,7 +98,7 @@ func (s *historyService) importBatch(ctx context.Context, batch *wire.ImportBatc
 	return answer, err
 }
 
-func (s *historyService) store(config *ImportConfig, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
+func (s historyService) store(config *ImportConfig, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
 	if config.LowSpace() {
 		return nil, core.Refuse(core.Conflict, "history_import_disk_full", s.server.config.Name)
 	}
@@ -122,7 +111,7 @@ func (s *historyService) store(config *ImportConfig, batch *wire.ImportBatch) (*
 }
 
 // replicate returns once a majority has the batch, this controller included.
-func (s *historyService) replicate(ctx context.Context, voters []string, batch *wire.ImportBatch) error {
+func (s historyService) replicate(ctx context.Context, voters []string, batch *wire.ImportBatch) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var sending sync.WaitGroup
 	defer sending.Wait()
@@ -146,7 +135,7 @@ func (s *historyService) replicate(ctx context.Context, voters []string, batch *
 }
 
 // limitAudit keeps the thousands of batches of an import from displacing the rest of the audit log.
-func (s *historyService) limitAudit(caller identity, changed bool) {
+func (s historyService) limitAudit(caller identity, changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if changed && (caller.User != s.audited || time.Since(s.auditedAt) > importAuditInterval) {

@@ -31,7 +31,7 @@ func askPeer[Q, A any](ctx context.Context, p historyPeer, call method[wireconne
 	}
 	ctx, cancel := context.WithTimeout(ctx, historyPeerTimeout)
 	defer cancel()
-	response, err := call(link.(*rpc.Conn).History(), ctx, connect.NewRequest(q))
+	response, err := call(link.(*rpc.Conn).HistoryService(), ctx, connect.NewRequest(q))
 	if err != nil {
 		return nil, err
 	}
@@ -68,41 +68,33 @@ func (p historyPeer) put(ctx context.Context, batch *wire.ImportBatch) error {
 }
 
 // answerPeer answers another controller from this one's history.
-func answerPeer[A any](s *historyService, do func(*ImportConfig) (*A, error)) (*connect.Response[A], error) {
+func answerPeer[A any](s historyService, do func(*ImportConfig) (*A, error)) (*A, error) {
 	config, err := s.config()
 	if err != nil {
 		return nil, err
 	}
-	answer, err := do(config)
-	if err != nil {
-		return nil, err
-	}
-	return connect.NewResponse(answer), nil
+	return do(config)
 }
 
-// PutBatch stores a batch for the leader.
-func (s *historyService) PutBatch(_ context.Context, q *connect.Request[wire.ImportBatch]) (*connect.Response[wire.ImportResponse], error) {
-	return answerPeer(s, func(c *ImportConfig) (*wire.ImportResponse, error) { return s.store(c, q.Msg) })
+// putBatch stores a batch for the leader.
+func (s historyService) putBatch(_ context.Context, q *wire.ImportBatch) (*wire.ImportResponse, error) {
+	return answerPeer(s, func(c *ImportConfig) (*wire.ImportResponse, error) { return s.store(c, q) })
 }
 
-// ListBatches lists this controller's batches.
-func (s *historyService) ListBatches(
-	_ context.Context, q *connect.Request[wire.ListBatchesRequest],
-) (*connect.Response[wire.ListBatchesResponse], error) {
-	return answerPeer(s, func(c *ImportConfig) (*wire.ListBatchesResponse, error) { return c.History.Batches(q.Msg.GetAfter()) })
+// listBatches lists this controller's batches.
+func (s historyService) listBatches(_ context.Context, q *wire.ListBatchesRequest) (*wire.ListBatchesResponse, error) {
+	return answerPeer(s, func(c *ImportConfig) (*wire.ListBatchesResponse, error) { return c.History.Batches(q.GetAfter()) })
 }
 
-// GetBatch returns one of them.
-func (s *historyService) GetBatch(_ context.Context, q *connect.Request[wire.GetBatchRequest]) (*connect.Response[wire.ImportBatch], error) {
-	return answerPeer(s, func(c *ImportConfig) (*wire.ImportBatch, error) { return c.History.Batch(q.Msg.GetId()) })
+// getBatch returns one of them.
+func (s historyService) getBatch(_ context.Context, q *wire.GetBatchRequest) (*wire.ImportBatch, error) {
+	return answerPeer(s, func(c *ImportConfig) (*wire.ImportBatch, error) { return c.History.Batch(q.GetId()) })
 }
 
-// GetScripts returns this controller's stored scripts.
-func (s *historyService) GetScripts(
-	_ context.Context, q *connect.Request[wire.GetScriptsRequest],
-) (*connect.Response[wire.GetScriptsResponse], error) {
+// getScripts returns this controller's stored scripts.
+func (s historyService) getScripts(_ context.Context, q *wire.GetScriptsRequest) (*wire.GetScriptsResponse, error) {
 	return answerPeer(s, func(c *ImportConfig) (*wire.GetScriptsResponse, error) {
-		scripts, err := c.History.Scripts(q.Msg.GetKeys())
+		scripts, err := c.History.Scripts(q.GetKeys())
 		return &wire.GetScriptsResponse{Scripts: scripts}, err
 	})
 }

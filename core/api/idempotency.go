@@ -15,76 +15,18 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// writeKind says how a write is kept from being applied twice. See docs/decisions/0026-receipts.md.
+// writeKind is Call.Write of core/wire/call.proto.
 type writeKind uint8
 
 const (
 	notWrite writeKind = iota
-
-	// submission has a key of its own in the request, which the state remembers with the jobs.
 	submission
-	// replicated takes effect through commands, which leave their receipts in the same log entries.
 	replicated
-	// delivered takes effect on nodes, and must not be sent twice. It has a receipt before and one after.
 	delivered
-	// repeatable takes effect outside the state, and recognizes its own effect or can be done twice. It has a receipt
-	// afterwards if the log accepts one: it may be the repair of a cluster that commits nothing.
 	repeatable
 )
-
-// writes lists every call that changes anything for a user.
-var writes = map[string]writeKind{
-	wireconnect.JobServiceSubmitProcedure:     submission,
-	wireconnect.JobServiceSubmitEachProcedure: submission,
-
-	wireconnect.JobServiceCancelProcedure:             replicated,
-	wireconnect.JobServiceHoldProcedure:               replicated,
-	wireconnect.JobServiceReleaseProcedure:            replicated,
-	wireconnect.JobServiceRequeueProcedure:            replicated,
-	wireconnect.JobServiceUpdateProcedure:             replicated,
-	wireconnect.JobServiceSuspendProcedure:            replicated,
-	wireconnect.JobServiceResumeProcedure:             replicated,
-	wireconnect.QueueImportServiceMoveProcedure:       replicated,
-	wireconnect.NodeServiceDrainProcedure:             replicated,
-	wireconnect.NodeServiceResumeProcedure:            replicated,
-	wireconnect.NodePowerServiceRebootProcedure:       replicated,
-	wireconnect.AutomationServicePowerProcedure:       replicated,
-	wireconnect.AutomationServiceControlRunsProcedure: replicated,
-	wireconnect.NodeAdminServiceRemoveProcedure:       replicated,
-	wireconnect.CertificateServiceRevokeProcedure:     replicated,
-	wireconnect.SpecServiceReplaceProcedure:           replicated,
-	wireconnect.SpecEditServiceEditProcedure:          replicated,
-	wireconnect.SpecEditServiceResetUsageProcedure:    replicated,
-	wireconnect.AccessServiceCreateTokenProcedure:     replicated,
-	wireconnect.AccessServiceRevokeTokenProcedure:     replicated,
-	wireconnect.AccessServiceEnrolProcedure:           replicated,
-	wireconnect.SnapshotServiceRestoreProcedure:       replicated,
-	wireconnect.PluginServiceInstallProcedure:         replicated,
-	wireconnect.PluginServiceActivateProcedure:        replicated,
-	wireconnect.PluginServiceDeactivateProcedure:      replicated,
-	wireconnect.PluginServiceRollbackProcedure:        replicated,
-	wireconnect.PluginServiceRemoveProcedure:          replicated,
-	wireconnect.PluginServiceResetProcedure:           replicated,
-	wireconnect.DataServicePutFeedProcedure:           replicated,
-	wireconnect.DataServiceRemoveFeedProcedure:        replicated,
-	wireconnect.DataServiceClearStateProcedure:        replicated,
-
-	wireconnect.JobServiceSignalProcedure:     delivered,
-	wireconnect.StepServiceSignalProcedure:    delivered,
-	wireconnect.LiveJobServiceNotifyProcedure: delivered,
-
-	wireconnect.LiveJobServiceSetStepTimeLimitProcedure: repeatable,
-	wireconnect.StatisticsServiceResetProcedure:         repeatable,
-	wireconnect.SpecEditServiceReloadProcedure:          repeatable,
-	wireconnect.MemberServiceAddProcedure:               repeatable,
-	wireconnect.MemberServicePromoteProcedure:           repeatable,
-	wireconnect.MemberServiceDemoteProcedure:            repeatable,
-	wireconnect.MemberServiceRemoveProcedure:            repeatable,
-	wireconnect.MemberServiceTransferProcedure:          repeatable,
-}
 
 // A key also encrypts its reply, so a short one is refused.
 const minKeyBytes, maxKeyBytes = 16, 255

@@ -7,37 +7,15 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // priorityPeriod is how often priorities that move with time count as a change of the job list.
 const priorityPeriod = time.Minute
 
-// jobChangeService answers rowel.v1.JobChangeService.
-type jobChangeService struct{ server *Server }
-
-// LastChange tells pollers whether they need to list the jobs again.
-func (s jobChangeService) LastChange(
-	ctx context.Context, request *connect.Request[wire.LastChangeRequest],
-) (*connect.Response[wire.LastChangeResponse], error) {
-	return read(ctx, s.server, false, request, leaderLastChange, s.lastChange)
-}
-
-func leaderLastChange(
-	leader wireconnect.JobChangeServiceClient, ctx context.Context, request *connect.Request[wire.LastChangeRequest],
-) (*connect.Response[wire.LastChangeResponse], error) {
-	answer, err := leader.LastChange(ctx, request)
-	if connect.CodeOf(err) == connect.CodeUnimplemented { // an older leader cannot tell
-		return connect.NewResponse(&wire.LastChangeResponse{}), nil
-	}
-	return answer, err
-}
-
+// lastChange tells pollers whether they need to list the jobs again.
 func (s jobChangeService) lastChange(ctx context.Context, _ *wire.LastChangeRequest) (*wire.LastChangeResponse, error) {
 	view, now, caller := s.server.config.View(), time.Now(), callerOf(ctx)
 	edition := listEdition{

@@ -3,96 +3,78 @@ package api
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Cancel ends jobs.
-func (s jobService) Cancel(ctx context.Context, request *connect.Request[wire.CancelRequest]) (*connect.Response[wire.CancelResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Cancel,
-		func(ctx context.Context, id identity, q *wire.CancelRequest) (*wire.CancelResponse, error) {
-			jobs, err := s.server.selection(id, &wire.JobSelection{Refs: q.GetRefs(), Filter: q.GetFilter()})
-			if err != nil {
-				return nil, err
-			}
-			answer, err := s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
-				return core.CancelJobs{JobSelection: part, By: id.User}
-			})
-			return &wire.CancelResponse{Outcomes: answer.GetOutcomes(), Changed: answer.GetChanged()}, err
-		})
+// cancel ends jobs.
+func (s jobService) cancel(ctx context.Context, id identity, q *wire.CancelRequest) (*wire.CancelResponse, error) {
+	jobs, err := s.server.selection(id, &wire.JobSelection{Refs: q.GetRefs(), Filter: q.GetFilter()})
+	if err != nil {
+		return nil, err
+	}
+	answer, err := s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+		return core.CancelJobs{JobSelection: part, By: id.User}
+	})
+	return &wire.CancelResponse{Outcomes: answer.GetOutcomes(), Changed: answer.GetChanged()}, err
 }
 
-// Hold keeps jobs from starting. An operator's hold is one that only operators undo,
+// hold keeps jobs from starting. An operator's hold is one that only operators undo,
 // unless they want it otherwise.
-func (s jobService) Hold(ctx context.Context, request *connect.Request[wire.HoldRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Hold,
-		func(ctx context.Context, id identity, q *wire.HoldRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.server.selection(id, q.GetJobs())
-			if err != nil {
-				return nil, err
-			}
-			hold := core.HeldByOperator
-			if q.GetReleasable() || jobs.Owner != nil {
-				hold = core.HeldByUser
-			}
-			return s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
-				return core.HoldJobs{JobSelection: part, Hold: hold, By: id.User}
-			})
-		})
+func (s jobService) hold(ctx context.Context, id identity, q *wire.HoldRequest) (*wire.ControlResponse, error) {
+	jobs, err := s.server.selection(id, q.GetJobs())
+	if err != nil {
+		return nil, err
+	}
+	hold := core.HeldByOperator
+	if q.GetReleasable() || jobs.Owner != nil {
+		hold = core.HeldByUser
+	}
+	return s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+		return core.HoldJobs{JobSelection: part, Hold: hold, By: id.User}
+	})
 }
 
-// Release undoes holds.
-func (s jobService) Release(ctx context.Context, request *connect.Request[wire.ReleaseRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Release,
-		func(ctx context.Context, id identity, q *wire.ReleaseRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.server.selection(id, q.GetJobs())
-			if err != nil {
-				return nil, err
-			}
-			return s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
-				return core.ReleaseJobs{JobSelection: part, By: id.User}
-			})
-		})
+// release undoes holds.
+func (s jobService) release(ctx context.Context, id identity, q *wire.ReleaseRequest) (*wire.ControlResponse, error) {
+	jobs, err := s.server.selection(id, q.GetJobs())
+	if err != nil {
+		return nil, err
+	}
+	return s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+		return core.ReleaseJobs{JobSelection: part, By: id.User}
+	})
 }
 
-// Requeue ends running jobs and queues them again.
-func (s jobService) Requeue(ctx context.Context, request *connect.Request[wire.RequeueRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Requeue,
-		func(ctx context.Context, id identity, q *wire.RequeueRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.server.selection(id, q.GetJobs())
-			if err != nil {
-				return nil, err
-			}
-			hold := core.NotHeld
-			switch {
-			case q.GetHold() && jobs.Owner != nil:
-				hold = core.HeldByUser
-			case q.GetHold():
-				hold = core.HeldByOperator
-			}
-			return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
-				return core.RequeueJobs{JobSelection: part, Hold: hold, By: id.User, Finished: true}
-			})
-		})
+// requeue ends running jobs and queues them again.
+func (s jobService) requeue(ctx context.Context, id identity, q *wire.RequeueRequest) (*wire.ControlResponse, error) {
+	jobs, err := s.server.selection(id, q.GetJobs())
+	if err != nil {
+		return nil, err
+	}
+	hold := core.NotHeld
+	switch {
+	case q.GetHold() && jobs.Owner != nil:
+		hold = core.HeldByUser
+	case q.GetHold():
+		hold = core.HeldByOperator
+	}
+	return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
+		return core.RequeueJobs{JobSelection: part, Hold: hold, By: id.User, Finished: true}
+	})
 }
 
-// Update changes what jobs ask for.
-func (s jobService) Update(ctx context.Context, request *connect.Request[wire.UpdateRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Update,
-		func(ctx context.Context, id identity, q *wire.UpdateRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.server.selection(id, q.GetJobs())
-			if err != nil {
-				return nil, err
-			}
-			changes, err := wire.ToJobChanges(q.GetChanges())
-			if err != nil {
-				return nil, err
-			}
-			return s.server.update(ctx, id, core.UpdateJobs{JobSelection: jobs, Changes: changes, By: id.User})
-		})
+// update changes what jobs ask for.
+func (s jobService) update(ctx context.Context, id identity, q *wire.UpdateRequest) (*wire.ControlResponse, error) {
+	jobs, err := s.server.selection(id, q.GetJobs())
+	if err != nil {
+		return nil, err
+	}
+	changes, err := wire.ToJobChanges(q.GetChanges())
+	if err != nil {
+		return nil, err
+	}
+	return s.server.update(ctx, id, core.UpdateJobs{JobSelection: jobs, Changes: changes, By: id.User})
 }
 
 // selection returns which jobs a request is about: for users, whatever it says, their own

@@ -6,19 +6,12 @@ import (
 	"iter"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// List lists jobs.
-func (s jobService) List(ctx context.Context, request *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
-	return readOrdered(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.List, s.list)
-}
-
+// list lists jobs.
 func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.ListJobsResponse, error) {
 	view := s.server.config.View()
 	var found []*core.Job

@@ -4,21 +4,14 @@ import (
 	"context"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Script returns a job's script and environment.
-func (s *historyService) Script(ctx context.Context, request *connect.Request[wire.ScriptRequest]) (*connect.Response[wire.JobScript], error) {
-	return read(ctx, s.server, false, request, wireconnect.HistoryServiceClient.Script, s.script)
-}
-
-func (s *historyService) script(ctx context.Context, q *wire.ScriptRequest) (*wire.JobScript, error) {
+// script returns a job's script and environment.
+func (s historyService) script(ctx context.Context, q *wire.ScriptRequest) (*wire.JobScript, error) {
 	view := s.server.config.View()
 	job, err := s.jobOf(ctx, view, q)
 	if err != nil {
@@ -47,7 +40,7 @@ func (s *historyService) script(ctx context.Context, q *wire.ScriptRequest) (*wi
 }
 
 // jobOf returns the record that a request names. Of an array or heterogeneous job it prefers the one with that ID.
-func (s *historyService) jobOf(ctx context.Context, view *state.View, q *wire.ScriptRequest) (*core.Job, error) {
+func (s historyService) jobOf(ctx context.Context, view *state.View, q *wire.ScriptRequest) (*core.Job, error) {
 	ref := wire.ToJobRef(q.GetRef())
 	jobs, err := s.server.resolve(ctx, view, ref)
 	if q.GetSubmittedAt() != nil {

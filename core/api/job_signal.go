@@ -3,51 +3,39 @@ package api
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Suspend stops the processes of running jobs.
-func (s jobService) Suspend(ctx context.Context, request *connect.Request[wire.SuspendJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Suspend,
-		func(ctx context.Context, id identity, q *wire.SuspendJobsRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.server.selection(id, q.GetJobs())
-			if err != nil {
-				return nil, err
-			}
-			return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
-				return core.SuspendJobs{JobSelection: part, By: id.User}
-			})
-		})
+// suspend stops the processes of running jobs.
+func (s jobService) suspend(ctx context.Context, id identity, q *wire.SuspendJobsRequest) (*wire.ControlResponse, error) {
+	jobs, err := s.server.selection(id, q.GetJobs())
+	if err != nil {
+		return nil, err
+	}
+	return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
+		return core.SuspendJobs{JobSelection: part, By: id.User}
+	})
 }
 
-// Resume lets suspended jobs run on.
-func (s jobService) Resume(ctx context.Context, request *connect.Request[wire.ResumeJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Resume,
-		func(ctx context.Context, id identity, q *wire.ResumeJobsRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.server.selection(id, q.GetJobs())
-			if err != nil {
-				return nil, err
-			}
-			return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
-				return core.ResumeJobs{JobSelection: part, By: id.User}
-			})
-		})
+// resume lets suspended jobs run on.
+func (s jobService) resume(ctx context.Context, id identity, q *wire.ResumeJobsRequest) (*wire.ControlResponse, error) {
+	jobs, err := s.server.selection(id, q.GetJobs())
+	if err != nil {
+		return nil, err
+	}
+	return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
+		return core.ResumeJobs{JobSelection: part, By: id.User}
+	})
 }
 
-// Signal sends a signal to the processes of running jobs. Nothing of it is replicated.
-func (s jobService) Signal(ctx context.Context, request *connect.Request[wire.SignalJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.JobServiceClient.Signal,
-		func(_ context.Context, id identity, q *wire.SignalJobsRequest) (*wire.ControlResponse, error) {
-			jobs, err := s.server.selection(id, q.GetJobs())
-			if err != nil {
-				return nil, err
-			}
-			return s.server.signal(id, jobs, q)
-		})
+// signal sends a signal to the processes of running jobs. Nothing of it is replicated.
+func (s jobService) signal(_ context.Context, id identity, q *wire.SignalJobsRequest) (*wire.ControlResponse, error) {
+	jobs, err := s.server.selection(id, q.GetJobs())
+	if err != nil {
+		return nil, err
+	}
+	return s.server.signal(id, jobs, q)
 }
 
 // maxSignal is the highest number of a signal on Linux.

@@ -15,9 +15,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// jobService answers rowel.v1.JobService; see core/wire/api.proto for the contract.
-type jobService struct{ server *Server }
-
 // Submit queues jobs.
 func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.SubmitRequest]) (*connect.Response[wire.SubmitResponse], error) {
 	var response *wire.SubmitResponse
@@ -28,10 +25,7 @@ func (s jobService) Submit(ctx context.Context, request *connect.Request[wire.Su
 	} else if err == nil {
 		response, err = s.submit(ctx, callerOf(ctx), request.Msg)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return connect.NewResponse(response), nil
+	return respond(response, err)
 }
 
 // SubmitEach queues the jobs of several requests.
@@ -125,11 +119,7 @@ func accept(response *wire.SubmitResponse, submitted core.Submitted) {
 	response.Ids, response.Duplicate = rpc.FromJobIDs(submitted.Jobs), submitted.Duplicate
 }
 
-// Get returns one job or array.
-func (s jobService) Get(ctx context.Context, request *connect.Request[wire.GetJobRequest]) (*connect.Response[wire.GetJobResponse], error) {
-	return readOrdered(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Get, s.get)
-}
-
+// get returns one job or array.
 func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJobResponse, error) {
 	view := s.server.config.View()
 	jobs, err := s.server.resolve(ctx, view, wire.ToJobRef(q.GetRef()))

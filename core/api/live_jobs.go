@@ -5,11 +5,8 @@ import (
 	"strings"
 	"unicode"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // maxNoticeBytes bounds the message of Notify.
@@ -19,16 +16,6 @@ const maxNoticeBytes = 4096
 type LiveJobs interface {
 	Notify(ctx context.Context, job *core.Job, message string) error
 	SetStepTimeLimit(ctx context.Context, job *core.Job, limit *wire.StepTimeLimit) error
-}
-
-// liveJobService answers rowel.v1.LiveJobService.
-type liveJobService struct{ server *Server }
-
-// Notify shows a message to a job's user.
-func (s liveJobService) Notify(
-	ctx context.Context, request *connect.Request[wire.NotifyJobRequest],
-) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.LiveJobServiceClient.Notify, s.notify)
 }
 
 // notify succeeds if any element of an array gets the message.
@@ -46,13 +33,7 @@ func (s liveJobService) notify(ctx context.Context, id identity, q *wire.NotifyJ
 	})
 }
 
-// SetStepTimeLimit replaces the time limit of a running step. The job's own limit still applies, so its user may raise it.
-func (s liveJobService) SetStepTimeLimit(
-	ctx context.Context, request *connect.Request[wire.SetStepTimeLimitRequest],
-) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.LiveJobServiceClient.SetStepTimeLimit, s.setStepTimeLimit)
-}
-
+// setStepTimeLimit replaces the time limit of a running step. The job's own limit still applies, so its user may raise it.
 func (s liveJobService) setStepTimeLimit(
 	ctx context.Context, id identity, q *wire.SetStepTimeLimitRequest,
 ) (*wire.ControlResponse, error) {

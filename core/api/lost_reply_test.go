@@ -220,7 +220,7 @@ func TestEveryWriteSurvivesALostReply(t *testing.T) {
 		}
 		write := everyWrite(t.Context(), s, s.admin(address))[call]
 		if write == nil {
-			t.Fatal("add the call to writes and to everyWrite, or to noWrites")
+			t.Fatal("declare the call as a write and add it to everyWrite, or add it to noWrites")
 		}
 		s.takeEffects()
 		if lose {

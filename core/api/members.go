@@ -29,10 +29,6 @@ type Members interface {
 	Transfer(ctx context.Context, server string) (leader string, err error)
 }
 
-// memberService answers rowel.v1.MemberService; see core/wire/member.proto for the
-// contract.
-type memberService struct{ server *Server }
-
 // memberLimit bounds a change of the membership, a hand-over of leadership included.
 const memberLimit = 20 * time.Second
 

@@ -4,23 +4,11 @@ import (
 	"cmp"
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// nodePowerService answers rowel.v1.NodePowerService; see core/wire/api.proto for the contract.
-type nodePowerService struct{ server *Server }
-
-// Reboot requests or cancels a reboot of nodes.
-func (s nodePowerService) Reboot(
-	ctx context.Context, request *connect.Request[wire.RebootNodesRequest],
-) (*connect.Response[wire.RebootNodesResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.NodePowerServiceClient.Reboot, s.reboot)
-}
-
+// reboot requests or cancels a reboot of nodes.
 func (s nodePowerService) reboot(ctx context.Context, id identity, q *wire.RebootNodesRequest) (*wire.RebootNodesResponse, error) {
 	switch next := q.GetNext(); {
 	case len(q.GetNames()) == 0:

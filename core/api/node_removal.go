@@ -5,23 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// nodeAdminService answers rowel.v1.NodeAdminService; see core/wire/api.proto for the contract.
-type nodeAdminService struct{ server *Server }
-
-// Remove deletes nodes.
-func (s nodeAdminService) Remove(
-	ctx context.Context, request *connect.Request[wire.RemoveNodesRequest],
-) (*connect.Response[wire.RemoveNodesResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.NodeAdminServiceClient.Remove, s.remove)
-}
-
+// remove deletes nodes.
 func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.RemoveNodesRequest) (*wire.RemoveNodesResponse, error) {
 	if len(q.GetNames()) == 0 {
 		return nil, core.Refuse(core.Invalid, "node_missing")

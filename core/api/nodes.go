@@ -7,55 +7,47 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// nodeService answers rowel.v1.NodeService; see core/wire/api.proto for the contract.
-type nodeService struct{ server *Server }
-
-// List lists nodes.
-func (s nodeService) List(ctx context.Context, request *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.NodeServiceClient.List,
-		func(_ context.Context, q *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
-			if q.GetLoads() {
-				return &wire.ListNodesResponse{Loads: s.loads()}, nil
-			}
-			if q.GetMostCpus() {
-				return &wire.ListNodesResponse{MostCpus: s.mostCPUs()}, nil
-			}
-			answer := &wire.ListNodesResponse{}
-			if q.GetOutages() {
-				for outage := range s.server.config.View().Outages() {
-					answer.Outages = append(answer.Outages, wire.FromOutage(&outage))
-				}
-				return answer, nil
-			}
-			if len(q.GetNames()) > 0 {
-				view := s.server.config.View()
-				for _, name := range slices.Compact(slices.Sorted(slices.Values(q.GetNames()))) {
-					if node := view.Node(name); node != nil {
-						answer.Nodes = append(answer.Nodes, wire.FromNode(node))
-					}
-				}
-				return answer, nil
-			}
-			for node := range s.server.config.View().Nodes() {
+// list lists nodes.
+func (s nodeService) list(_ context.Context, q *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
+	if q.GetLoads() {
+		return &wire.ListNodesResponse{Loads: s.loads()}, nil
+	}
+	if q.GetMostCpus() {
+		return &wire.ListNodesResponse{MostCpus: s.mostCPUs()}, nil
+	}
+	answer := &wire.ListNodesResponse{}
+	if q.GetOutages() {
+		for outage := range s.server.config.View().Outages() {
+			answer.Outages = append(answer.Outages, wire.FromOutage(&outage))
+		}
+		return answer, nil
+	}
+	if len(q.GetNames()) > 0 {
+		view := s.server.config.View()
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(q.GetNames()))) {
+			if node := view.Node(name); node != nil {
 				answer.Nodes = append(answer.Nodes, wire.FromNode(node))
 			}
-			if q.GetWithoutCertificates() {
-				return answer, nil
-			}
-			for _, cert := range s.server.AgentCertificates() {
-				answer.Certificates = append(answer.Certificates, wire.FromCertificateStatus(cert))
-			}
-			return answer, nil
-		})
+		}
+		return answer, nil
+	}
+	for node := range s.server.config.View().Nodes() {
+		answer.Nodes = append(answer.Nodes, wire.FromNode(node))
+	}
+	if q.GetWithoutCertificates() {
+		return answer, nil
+	}
+	for _, cert := range s.server.AgentCertificates() {
+		answer.Certificates = append(answer.Certificates, wire.FromCertificateStatus(cert))
+	}
+	return answer, nil
 }
 
 // mostCPUs returns the CPUs of each partition's largest node.
@@ -75,11 +67,7 @@ func (s nodeService) mostCPUs() map[string]uint32 {
 	return most
 }
 
-// Get returns one node.
-func (s nodeService) Get(ctx context.Context, request *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.NodeServiceClient.Get, s.get)
-}
-
+// get returns one node.
 func (s nodeService) get(ctx context.Context, q *wire.GetNodeRequest) (*wire.GetNodeResponse, error) {
 	view := s.server.config.View()
 	node := view.Node(q.GetName())
@@ -112,36 +100,30 @@ func hideJobValues(answer *wire.GetNodeResponse) {
 	}
 }
 
-// Drain takes nodes out of service.
-func (s nodeService) Drain(ctx context.Context, request *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.NodeServiceClient.Drain,
-		func(ctx context.Context, id identity, q *wire.DrainRequest) (*wire.DrainResponse, error) {
-			if q.GetReason() == "" {
-				return nil, core.Refuse(core.Invalid, "drain_reason_missing")
-			}
-			drain := core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User}
-			if since := q.GetSinceUnixSeconds(); since > 0 {
-				drain.Since, drain.By = time.Unix(min(since, time.Now().Unix()), 0).UTC(), cmp.Or(q.GetBy(), id.User)
-			}
-			return &wire.DrainResponse{}, s.server.setDrain(ctx, q.GetNames(), drain)
-		})
+// drain takes nodes out of service.
+func (s nodeService) drain(ctx context.Context, id identity, q *wire.DrainRequest) (*wire.DrainResponse, error) {
+	if q.GetReason() == "" {
+		return nil, core.Refuse(core.Invalid, "drain_reason_missing")
+	}
+	drain := core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User}
+	if since := q.GetSinceUnixSeconds(); since > 0 {
+		drain.Since, drain.By = time.Unix(min(since, time.Now().Unix()), 0).UTC(), cmp.Or(q.GetBy(), id.User)
+	}
+	return &wire.DrainResponse{}, s.server.setDrain(ctx, q.GetNames(), drain)
 }
 
-// Resume puts nodes back into service.
-func (s nodeService) Resume(ctx context.Context, request *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.NodeServiceClient.Resume,
-		func(ctx context.Context, id identity, q *wire.ResumeRequest) (*wire.ResumeResponse, error) {
-			if err := s.server.setDrain(ctx, q.GetNames(), core.DrainNode{By: id.User}); err != nil {
-				return nil, err
-			}
-			answer := &wire.ResumeResponse{}
-			for _, name := range q.GetNames() {
-				if node := s.server.config.View().Node(name); node != nil && !node.Schedulable() {
-					answer.Notes = append(answer.Notes, fmt.Sprintf("node %s does not accept jobs yet: %s", name, node.Why()))
-				}
-			}
-			return answer, nil
-		})
+// resume puts nodes back into service.
+func (s nodeService) resume(ctx context.Context, id identity, q *wire.ResumeRequest) (*wire.ResumeResponse, error) {
+	if err := s.server.setDrain(ctx, q.GetNames(), core.DrainNode{By: id.User}); err != nil {
+		return nil, err
+	}
+	answer := &wire.ResumeResponse{}
+	for _, name := range q.GetNames() {
+		if node := s.server.config.View().Node(name); node != nil && !node.Schedulable() {
+			answer.Notes = append(answer.Notes, fmt.Sprintf("node %s does not accept jobs yet: %s", name, node.Why()))
+		}
+	}
+	return answer, nil
 }
 
 // setDrain checks all names before it changes the first node.

@@ -3,22 +3,15 @@ package api
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // What is put to work is loaded and tried here, on the leader, before it is proposed: a
 // plugin that does not work never gets into the state, and one that does takes its seat with
 // the entry that activates it.
 
-// Activate puts a plugin to work.
-func (s pluginService) Activate(ctx context.Context, request *connect.Request[wire.ActivatePluginRequest]) (*connect.Response[wire.ActivatePluginResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Activate, s.activate)
-}
-
+// activate puts a plugin to work.
 func (s pluginService) activate(ctx context.Context, id identity, q *wire.ActivatePluginRequest) (*wire.ActivatePluginResponse, error) {
 	command := core.ActivatePlugin{
 		Plugin: wire.ToPluginRef(q.GetPlugin()), Partition: q.GetPartition(), Config: q.GetConfig(),
@@ -53,20 +46,13 @@ func (s *Server) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 	return result.(core.Activated), nil
 }
 
-// Deactivate takes a plugin out of its slot.
-func (s pluginService) Deactivate(ctx context.Context, request *connect.Request[wire.DeactivatePluginRequest]) (*connect.Response[wire.DeactivatePluginResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Deactivate,
-		func(ctx context.Context, id identity, q *wire.DeactivatePluginRequest) (*wire.DeactivatePluginResponse, error) {
-			_, err := s.server.config.Replica.Propose(ctx, core.DeactivatePlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})
-			return &wire.DeactivatePluginResponse{}, err
-		})
+// deactivate takes a plugin out of its slot.
+func (s pluginService) deactivate(ctx context.Context, id identity, q *wire.DeactivatePluginRequest) (*wire.DeactivatePluginResponse, error) {
+	_, err := s.server.config.Replica.Propose(ctx, core.DeactivatePlugin{Name: q.GetName(), Partition: q.GetPartition(), By: id.User})
+	return &wire.DeactivatePluginResponse{}, err
 }
 
-// Rollback undoes the last activation or deactivation of a plugin's slot.
-func (s pluginService) Rollback(ctx context.Context, request *connect.Request[wire.RollbackPluginRequest]) (*connect.Response[wire.RollbackPluginResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Rollback, s.rollback)
-}
-
+// rollback undoes the last activation or deactivation of a plugin's slot.
 func (s pluginService) rollback(ctx context.Context, id identity, q *wire.RollbackPluginRequest) (*wire.RollbackPluginResponse, error) {
 	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
@@ -89,12 +75,9 @@ func (s pluginService) rollback(ctx context.Context, id identity, q *wire.Rollba
 	return answer, nil
 }
 
-// Reset closes a plugin's circuit wherever it runs.
-func (s pluginService) Reset(ctx context.Context, request *connect.Request[wire.ResetPluginRequest]) (*connect.Response[wire.ResetPluginResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Reset,
-		func(ctx context.Context, id identity, q *wire.ResetPluginRequest) (*wire.ResetPluginResponse, error) {
-			name := q.GetName()
-			_, err := s.server.config.Replica.Propose(ctx, core.ResetPlugin{Name: name, Fallback: s.server.config.Plugins.StandsBy(name), By: id.User})
-			return &wire.ResetPluginResponse{}, err
-		})
+// reset closes a plugin's circuit wherever it runs.
+func (s pluginService) reset(ctx context.Context, id identity, q *wire.ResetPluginRequest) (*wire.ResetPluginResponse, error) {
+	name := q.GetName()
+	_, err := s.server.config.Replica.Propose(ctx, core.ResetPlugin{Name: name, Fallback: s.server.config.Plugins.StandsBy(name), By: id.User})
+	return &wire.ResetPluginResponse{}, err
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Fetch sends the bytes of an installed plugin. Every controller has them: none is passed on to the leader.
-func (s pluginService) Fetch(_ context.Context, request *connect.Request[wire.FetchPluginRequest], stream *connect.ServerStream[wire.FetchPluginResponse]) error {
-	ref := wire.ToPluginRef(request.Msg.GetPlugin())
+// fetch sends the bytes of an installed plugin. Every controller has them: none is passed on to the leader.
+func (s pluginService) fetch(_ context.Context, q *wire.FetchPluginRequest, stream *connect.ServerStream[wire.FetchPluginResponse]) error {
+	ref := wire.ToPluginRef(q.GetPlugin())
 	view := s.server.config.View()
 	plugin := view.Plugin(ref)
 	if plugin == nil {

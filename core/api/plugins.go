@@ -3,13 +3,10 @@ package api
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Plugins is what the server asks of the room that looks after plugins.
@@ -29,43 +26,29 @@ type Plugins interface {
 	Standings() []activation.Standing
 }
 
-// pluginService answers rowel.v1.PluginService; see core/wire/plugin.proto for the
-// contract.
-type pluginService struct{ server *Server }
-
-// Remove forgets a plugin.
-func (s pluginService) Remove(ctx context.Context, request *connect.Request[wire.RemovePluginRequest]) (*connect.Response[wire.RemovePluginResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.PluginServiceClient.Remove,
-		func(ctx context.Context, id identity, q *wire.RemovePluginRequest) (*wire.RemovePluginResponse, error) {
-			_, err := s.server.config.Replica.Propose(ctx, core.RemovePlugin{Plugin: wire.ToPluginRef(q.GetPlugin()), By: id.User})
-			return &wire.RemovePluginResponse{}, err
-		})
+// remove forgets a plugin.
+func (s pluginService) remove(ctx context.Context, id identity, q *wire.RemovePluginRequest) (*wire.RemovePluginResponse, error) {
+	_, err := s.server.config.Replica.Propose(ctx, core.RemovePlugin{Plugin: wire.ToPluginRef(q.GetPlugin()), By: id.User})
+	return &wire.RemovePluginResponse{}, err
 }
 
-// List lists what is installed and what is active.
-func (s pluginService) List(ctx context.Context, request *connect.Request[wire.ListPluginsRequest]) (*connect.Response[wire.ListPluginsResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.PluginServiceClient.List,
-		func(context.Context, *wire.ListPluginsRequest) (*wire.ListPluginsResponse, error) {
-			answer := &wire.ListPluginsResponse{}
-			view := s.server.config.View()
-			for plugin := range view.Plugins() {
-				answer.Plugins = append(answer.Plugins, wire.FromPlugin(plugin))
-			}
-			for _, kind := range core.PluginKinds() {
-				for _, slot := range view.PluginSlots(kind) {
-					answer.Slots = append(answer.Slots, wire.FromPluginSlot(slot))
-				}
-			}
-			answer.Standings = rpc.FromPluginStatuses(s.server.config.Plugins.Standings())
-			return answer, nil
-		})
+// list lists what is installed and what is active.
+func (s pluginService) list(context.Context, *wire.ListPluginsRequest) (*wire.ListPluginsResponse, error) {
+	answer := &wire.ListPluginsResponse{}
+	view := s.server.config.View()
+	for plugin := range view.Plugins() {
+		answer.Plugins = append(answer.Plugins, wire.FromPlugin(plugin))
+	}
+	for _, kind := range core.PluginKinds() {
+		for _, slot := range view.PluginSlots(kind) {
+			answer.Slots = append(answer.Slots, wire.FromPluginSlot(slot))
+		}
+	}
+	answer.Standings = rpc.FromPluginStatuses(s.server.config.Plugins.Standings())
+	return answer, nil
 }
 
-// Show returns all that is known of a plugin.
-func (s pluginService) Show(ctx context.Context, request *connect.Request[wire.ShowPluginRequest]) (*connect.Response[wire.ShowPluginResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.PluginServiceClient.Show, s.show)
-}
-
+// show returns all that is known of a plugin.
 func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire.ShowPluginResponse, error) {
 	answer := &wire.ShowPluginResponse{}
 	view := s.server.config.View()
@@ -114,18 +97,15 @@ const (
 	maxPluginEvents     = core.MaxPluginEvents
 )
 
-// History tells who did what to plugins.
-func (s pluginService) History(ctx context.Context, request *connect.Request[wire.PluginHistoryRequest]) (*connect.Response[wire.PluginHistoryResponse], error) {
-	return read(ctx, s.server, false, request, wireconnect.PluginServiceClient.History,
-		func(_ context.Context, q *wire.PluginHistoryRequest) (*wire.PluginHistoryResponse, error) {
-			limit := int(q.GetLimit())
-			if limit == 0 {
-				limit = defaultPluginEvents
-			}
-			answer := &wire.PluginHistoryResponse{}
-			for _, event := range s.server.config.View().PluginEvents(q.GetName(), min(limit, maxPluginEvents)) {
-				answer.Events = append(answer.Events, wire.FromPluginEvent(event))
-			}
-			return answer, nil
-		})
+// history tells who did what to plugins.
+func (s pluginService) history(_ context.Context, q *wire.PluginHistoryRequest) (*wire.PluginHistoryResponse, error) {
+	limit := int(q.GetLimit())
+	if limit == 0 {
+		limit = defaultPluginEvents
+	}
+	answer := &wire.PluginHistoryResponse{}
+	for _, event := range s.server.config.View().PluginEvents(q.GetName(), min(limit, maxPluginEvents)) {
+		answer.Events = append(answer.Events, wire.FromPluginEvent(event))
+	}
+	return answer, nil
 }

@@ -6,12 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // weighed returns jobs with the priority that they have now, where time and what was used
@@ -34,11 +31,7 @@ func weighed(order *cluster.Priorities, jobs []*core.Job) []*core.Job {
 	return jobs
 }
 
-// Priorities says what the priority of jobs that wait is made of.
-func (s jobService) Priorities(ctx context.Context, request *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
-	return readOrdered(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Priorities, s.priorities)
-}
-
+// priorities says what the priority of jobs that wait is made of.
 func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (*wire.PrioritiesResponse, error) {
 	view, sight := s.server.config.View(), s.server.sightOf(ctx)
 	jobs := slices.Collect(view.Pending())
@@ -97,22 +90,19 @@ func fromFactors(f cluster.Factors) *wire.Factors {
 	}
 }
 
-// Shares says how accounts and users stand in fair share.
-func (s specService) Shares(ctx context.Context, request *connect.Request[wire.SharesRequest]) (*connect.Response[wire.SharesResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Shares,
-		func(ctx context.Context, _ *wire.SharesRequest) (*wire.SharesResponse, error) {
-			view, sight, answer := s.server.config.View(), s.server.sightOf(ctx), &wire.SharesResponse{}
-			now, bills := time.Now(), maps.Collect(view.Bills())
-			for _, f := range view.Rules().FairShares(view.Rules().Costs(now, view.Bills())) {
-				if !sight.counted(f.User, f.Account) {
-					continue
-				}
-				bill := view.Rules().BillAtSecond(bills[f.Payer], now)
-				answer.Shares = append(answer.Shares, &wire.FairShare{
-					Account: f.Account, User: f.User, Depth: f.Depth, Shares: f.Shares, Part: f.Part,
-					Cost: f.Cost, PartUsed: f.PartUsed, Factor: f.Factor, Imported: bill.Imported, Waived: bill.Waived,
-				})
-			}
-			return answer, nil
+// shares says how accounts and users stand in fair share.
+func (s specService) shares(ctx context.Context, _ *wire.SharesRequest) (*wire.SharesResponse, error) {
+	view, sight, answer := s.server.config.View(), s.server.sightOf(ctx), &wire.SharesResponse{}
+	now, bills := time.Now(), maps.Collect(view.Bills())
+	for _, f := range view.Rules().FairShares(view.Rules().Costs(now, view.Bills())) {
+		if !sight.counted(f.User, f.Account) {
+			continue
+		}
+		bill := view.Rules().BillAtSecond(bills[f.Payer], now)
+		answer.Shares = append(answer.Shares, &wire.FairShare{
+			Account: f.Account, User: f.User, Depth: f.Depth, Shares: f.Shares, Part: f.Part,
+			Cost: f.Cost, PartUsed: f.PartUsed, Factor: f.Factor, Imported: bill.Imported, Waived: bill.Waived,
 		})
+	}
+	return answer, nil
 }

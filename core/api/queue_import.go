@@ -6,12 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // queueImportService answers rowel.v1.QueueImportService; see core/wire/queue_import.proto for the contract.
@@ -29,13 +27,7 @@ type importLease struct {
 
 const importLeaseLife = 2 * time.Minute
 
-// List returns a page of the other system's jobs.
-func (s queueImportService) List(
-	ctx context.Context, request *connect.Request[wire.ListExternalJobsRequest],
-) (*connect.Response[wire.ListExternalJobsResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.List, s.list)
-}
-
+// list returns a page of the other system's jobs.
 func (s queueImportService) list(ctx context.Context, _ identity, q *wire.ListExternalJobsRequest) (*wire.ListExternalJobsResponse, error) {
 	// An import releases the jobs that are not listed as adopted, so earlier requests must have taken effect.
 	if err := s.server.config.Replica.Barrier(ctx); err != nil {
@@ -55,11 +47,9 @@ func (s queueImportService) list(ctx context.Context, _ identity, q *wire.ListEx
 	return answer, nil
 }
 
-// Lock changes the lease.
-func (s queueImportService) Lock(
-	ctx context.Context, request *connect.Request[wire.LockImportRequest],
-) (*connect.Response[wire.LockImportResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.Lock, s.lease.lock)
+// lock changes the lease.
+func (s queueImportService) lock(ctx context.Context, id identity, q *wire.LockImportRequest) (*wire.LockImportResponse, error) {
+	return s.lease.lock(ctx, id, q)
 }
 
 func (l *importLease) lock(_ context.Context, _ identity, q *wire.LockImportRequest) (*wire.LockImportResponse, error) {
@@ -71,13 +61,7 @@ func (l *importLease) lock(_ context.Context, _ identity, q *wire.LockImportRequ
 	return &wire.LockImportResponse{Holder: l.holder}, nil
 }
 
-// Test tries a command on the present state.
-func (s queueImportService) Test(
-	ctx context.Context, request *connect.Request[wire.MoveJobsRequest],
-) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.Test, s.test)
-}
-
+// test tries a command on the present state.
 func (s queueImportService) test(ctx context.Context, id identity, q *wire.MoveJobsRequest) (*wire.ControlResponse, error) {
 	d := drafter{s.server, s.server.config.View(), id}
 	command, refusals, err := d.draftMove(q)
@@ -91,13 +75,7 @@ func (s queueImportService) test(ctx context.Context, id identity, q *wire.MoveJ
 	return s.server.controlResponse(ctx, done), nil
 }
 
-// Move proposes a command.
-func (s queueImportService) Move(
-	ctx context.Context, request *connect.Request[wire.MoveJobsRequest],
-) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.Move, s.move)
-}
-
+// move proposes a command.
 func (s queueImportService) move(ctx context.Context, id identity, q *wire.MoveJobsRequest) (*wire.ControlResponse, error) {
 	command, refusals, err := drafter{s.server, s.server.config.View(), id}.draftMove(q)
 	if err = cmp.Or(err, cmp.Or(refusals...)); err != nil {

@@ -4,20 +4,14 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Report sums up what jobs took in a span of time.
-func (s jobService) Report(ctx context.Context, request *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.JobServiceClient.Report, s.report)
-}
-
+// report sums up what jobs took in a span of time.
 func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.ReportResponse, error) {
 	past, err := s.server.past(q.GetArchive())
 	if err != nil {

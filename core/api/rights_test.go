@@ -64,7 +64,7 @@ func TestEveryCallHasARight(t *testing.T) {
 	for _, method := range calls(t) {
 		known[procedure(method)] = true
 		if r, found := rights[procedure(method)]; !found || r.does == "" || (r.takes == core.RoleNone) != (r.everybody || r.controllers) {
-			t.Errorf("%s has no row in rights: add one that says what it does and who may, then go test ./core/api -run Rights -update", procedure(method))
+			t.Errorf("%s has no row in rights: run make proto, then go test ./core/api -run Rights -update", procedure(method))
 		}
 	}
 	for call := range rights {

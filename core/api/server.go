@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"runtime"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -218,32 +219,12 @@ func (s *Server) Handler() http.Handler {
 		connect.WithInterceptors(&guard{server: s}),
 	}
 	mux := http.NewServeMux()
-	mux.Handle(wireconnect.NewJobServiceHandler(jobService{s}, options...))
-	mux.Handle(wireconnect.NewNodeServiceHandler(nodeService{s}, options...))
-	mux.Handle(wireconnect.NewSpecEditServiceHandler(specEditService{s}, options...))
-	mux.Handle(wireconnect.NewJobChangeServiceHandler(jobChangeService{s}, options...))
-	mux.Handle(wireconnect.NewNodePowerServiceHandler(nodePowerService{s}, options...))
-	mux.Handle(wireconnect.NewAutomationServiceHandler(automationService{s}, options...))
-	mux.Handle(wireconnect.NewQueueImportServiceHandler(queueImportService{s, new(importLease)}, options...))
-	mux.Handle(wireconnect.NewNodeAdminServiceHandler(nodeAdminService{s}, options...))
-	mux.Handle(wireconnect.NewClusterServiceHandler(clusterService{s}, options...))
-	mux.Handle(wireconnect.NewMemberServiceHandler(memberService{s}, options...))
-	mux.Handle(wireconnect.NewSnapshotServiceHandler(snapshotService{s}, options...))
-	mux.Handle(wireconnect.NewBackupServiceHandler(backupService{s}, options...))
-	mux.Handle(wireconnect.NewPluginServiceHandler(pluginService{s}, options...))
-	mux.Handle(wireconnect.NewCycleServiceHandler(cycleService{s}, options...))
-	mux.Handle(wireconnect.NewDataServiceHandler(newDataService(s), options...))
-	mux.Handle(wireconnect.NewStepLinkServiceHandler(stepLinkService{s}, options...))
-	mux.Handle(wireconnect.NewAttachedJobServiceHandler(attachedJobService{s}, options...))
-	mux.Handle(wireconnect.NewLiveJobServiceHandler(liveJobService{s}, options...))
-	mux.Handle(wireconnect.NewStatisticsServiceHandler(statisticsService{s}, options...))
-	mux.Handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
-	mux.Handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
-	mux.Handle(wireconnect.NewCertificateServiceHandler(certificateService{s}, options...))
-	mux.Handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
-	mux.Handle(wireconnect.NewHistoryServiceHandler(&historyService{server: s}, options...))
-	agents, handler := wireconnect.NewAgentServiceHandler(agentService{s}, options...)
-	mux.Handle(agents, agentService{s}.upgradable(abortable(handler)))
+	register(s, func(path string, handler http.Handler) {
+		if strings.HasPrefix(wireconnect.AgentServiceConnectProcedure, path) {
+			handler = agentService{s}.upgradable(abortable(handler))
+		}
+		mux.Handle(path, handler)
+	}, options...)
 	return s.gate(mux)
 }
 

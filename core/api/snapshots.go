@@ -11,7 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Snapshots is what the server asks of the replica about snapshots of the state.
@@ -33,21 +32,9 @@ type UnpackedSnapshot struct {
 	View *state.View // the same state; nil: the restore does not consult the history
 }
 
-// snapshotService answers rowel.v1.SnapshotService; see core/wire/snapshot.proto for the
-// contract.
-type snapshotService struct{ server *Server }
-
-// Save sends a snapshot.
-func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire.SaveSnapshotRequest], stream *connect.ServerStream[wire.SaveSnapshotResponse]) error {
+// save sends a snapshot.
+func (s snapshotService) save(ctx context.Context, _ *wire.SaveSnapshotRequest, stream *connect.ServerStream[wire.SaveSnapshotResponse]) error {
 	id := callerOf(ctx)
-	if !request.Msg.GetStale() {
-		if here, err := forwardStream(ctx, s.server, request, wireconnect.SnapshotServiceClient.Save, stream); !here {
-			return err
-		}
-		if err := s.server.config.Replica.Barrier(ctx); err != nil {
-			return err
-		}
-	}
 	snapshot, size, err := s.server.config.Snapshots.TakeSnapshot(ctx)
 	if err != nil {
 		return err

@@ -7,23 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// specService answers rowel.v1.SpecService; see core/wire/spec.proto for the contract.
-type specService struct{ server *Server }
-
-// Get returns the cluster's specification.
-func (s specService) Get(ctx context.Context, request *connect.Request[wire.GetSpecRequest]) (*connect.Response[wire.GetSpecResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Get, s.get)
-}
-
+// get returns the cluster's specification.
 func (s specService) get(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
 	view := s.server.config.View()
 	spec, index := view.Spec()
@@ -63,11 +53,7 @@ func usersNamed(all []core.User, names []string) (users []core.User) {
 	return users
 }
 
-// Replace gives the cluster another specification.
-func (s specService) Replace(ctx context.Context, request *connect.Request[wire.ReplaceSpecRequest]) (*connect.Response[wire.ReplaceSpecResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.SpecServiceClient.Replace, s.replace)
-}
-
+// replace gives the cluster another specification.
 func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSpecRequest) (*wire.ReplaceSpecResponse, error) {
 	spec, err := wire.ToClusterSpec(q.GetSpec())
 	if err != nil {
@@ -131,37 +117,34 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 	return nil
 }
 
-// Limits says what is taken of each limit.
-func (s specService) Limits(ctx context.Context, request *connect.Request[wire.LimitsRequest]) (*connect.Response[wire.LimitsResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SpecServiceClient.Limits,
-		func(ctx context.Context, q *wire.LimitsRequest) (*wire.LimitsResponse, error) {
-			answer, sight := &wire.LimitsResponse{}, s.server.sightOf(ctx)
-			if q.GetAllowances() {
-				answer.Allowances = accountAllowances(s.server.config.View())
-				return answer, nil
-			}
-			if q.GetSpent() {
-				answer.Spent = spentTime(s.server.config.View(), sight, time.Now())
-				return answer, nil
-			}
-			for _, l := range s.server.config.View().LimitsAt(time.Now()) {
-				account := ""
-				if l.Scope == cluster.OfAccount || l.Scope == cluster.OfMember {
-					account, _, _ = strings.Cut(l.Name, ":") // see core.Membership.Label
-				} else if l.Scope == cluster.OfAccountInQOS {
-					_, account, _ = strings.Cut(l.Name, ":")
-				}
-				if !sight.counted(l.User, account) {
-					continue
-				}
-				answer.Limits = append(answer.Limits, &wire.LimitUsage{
-					Scope: string(l.Scope), Name: l.Name, User: l.User, Measure: string(l.Measure), Gres: l.Gres, Used: l.Used, Most: l.Most,
-				})
-			}
-			answer.Limits = append(answer.Limits, budgetLimits(s.server.config.View(), sight, time.Now())...)
-			slices.SortStableFunc(answer.Limits, func(a, b *wire.LimitUsage) int {
-				return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Name, b.Name), cmp.Compare(a.User, b.User))
-			})
-			return answer, nil
+// limits says what is taken of each limit.
+func (s specService) limits(ctx context.Context, q *wire.LimitsRequest) (*wire.LimitsResponse, error) {
+	answer, sight := &wire.LimitsResponse{}, s.server.sightOf(ctx)
+	if q.GetAllowances() {
+		answer.Allowances = accountAllowances(s.server.config.View())
+		return answer, nil
+	}
+	if q.GetSpent() {
+		answer.Spent = spentTime(s.server.config.View(), sight, time.Now())
+		return answer, nil
+	}
+	for _, l := range s.server.config.View().LimitsAt(time.Now()) {
+		account := ""
+		if l.Scope == cluster.OfAccount || l.Scope == cluster.OfMember {
+			account, _, _ = strings.Cut(l.Name, ":") // see core.Membership.Label
+		} else if l.Scope == cluster.OfAccountInQOS {
+			_, account, _ = strings.Cut(l.Name, ":")
+		}
+		if !sight.counted(l.User, account) {
+			continue
+		}
+		answer.Limits = append(answer.Limits, &wire.LimitUsage{
+			Scope: string(l.Scope), Name: l.Name, User: l.User, Measure: string(l.Measure), Gres: l.Gres, Used: l.Used, Most: l.Most,
 		})
+	}
+	answer.Limits = append(answer.Limits, budgetLimits(s.server.config.View(), sight, time.Now())...)
+	slices.SortStableFunc(answer.Limits, func(a, b *wire.LimitUsage) int {
+		return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Name, b.Name), cmp.Compare(a.User, b.User))
+	})
+	return answer, nil
 }

@@ -8,67 +8,45 @@ import (
 	"slices"
 	"strings"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // levelOfSpecEdits is the feature level of the first clients that edit blocks. They do not state it.
 const levelOfSpecEdits = 5
 
-// specEditService answers rowel.v1.SpecEditService; see core/wire/spec.proto for the contract.
-type specEditService struct{ server *Server }
-
-// Edit changes blocks of the specification.
-func (s specEditService) Edit(
-	ctx context.Context, request *connect.Request[wire.EditSpecRequest],
-) (*connect.Response[wire.EditSpecResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.Edit, s.edit)
+// reload has the leader read its configuration file again.
+func (s specEditService) reload(context.Context, identity, *wire.ReloadRequest) (*wire.ReloadResponse, error) {
+	if s.server.config.Reload == nil {
+		return &wire.ReloadResponse{Notes: []string{"the controller has no configuration file to reload"}}, nil
+	}
+	notes, err := s.server.config.Reload()
+	return &wire.ReloadResponse{Notes: notes}, err
 }
 
-// Reload has the leader read its configuration file again.
-func (s specEditService) Reload(
-	ctx context.Context, request *connect.Request[wire.ReloadRequest],
-) (*connect.Response[wire.ReloadResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.Reload,
-		func(context.Context, identity, *wire.ReloadRequest) (*wire.ReloadResponse, error) {
-			if s.server.config.Reload == nil {
-				return &wire.ReloadResponse{Notes: []string{"the controller has no configuration file to reload"}}, nil
-			}
-			notes, err := s.server.config.Reload()
-			return &wire.ReloadResponse{Notes: notes}, err
-		})
+// resetUsage clears fair-share usage.
+func (s specEditService) resetUsage(ctx context.Context, _ identity, q *wire.ResetUsageRequest) (*wire.ResetUsageResponse, error) {
+	if q.GetImported() != nil {
+		_, err := s.server.config.Replica.Propose(ctx, wire.ToImportUsage(q.GetImported()))
+		if err == nil {
+			s.server.awaitBudget(ctx)
+		}
+		return &wire.ResetUsageResponse{Imported: true}, err
+	}
+	reset := core.ResetUsage{Account: q.GetAccount(), User: q.GetUser(), Partition: q.GetPartition(), QOS: q.GetQos()}
+	if err := reset.Seconds.UnmarshalText([]byte(q.GetSeconds())); err != nil {
+		return nil, err
+	}
+	_, err := s.server.config.Replica.Propose(ctx, reset)
+	if err == nil && q.GetSeconds() != "" { // no job that the caller submits next may miss a starting value
+		s.server.awaitBudget(ctx)
+	}
+	return &wire.ResetUsageResponse{}, err
 }
 
-// ResetUsage clears fair-share usage.
-func (s specEditService) ResetUsage(
-	ctx context.Context, request *connect.Request[wire.ResetUsageRequest],
-) (*connect.Response[wire.ResetUsageResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.ResetUsage,
-		func(ctx context.Context, _ identity, q *wire.ResetUsageRequest) (*wire.ResetUsageResponse, error) {
-			if q.GetImported() != nil {
-				_, err := s.server.config.Replica.Propose(ctx, wire.ToImportUsage(q.GetImported()))
-				if err == nil {
-					s.server.awaitBudget(ctx)
-				}
-				return &wire.ResetUsageResponse{Imported: true}, err
-			}
-			reset := core.ResetUsage{Account: q.GetAccount(), User: q.GetUser(), Partition: q.GetPartition(), QOS: q.GetQos()}
-			if err := reset.Seconds.UnmarshalText([]byte(q.GetSeconds())); err != nil {
-				return nil, err
-			}
-			_, err := s.server.config.Replica.Propose(ctx, reset)
-			if err == nil && q.GetSeconds() != "" { // no job that the caller submits next may miss a starting value
-				s.server.awaitBudget(ctx)
-			}
-			return &wire.ResetUsageResponse{}, err
-		})
-}
-
+// edit changes blocks of the specification.
 func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpecRequest) (*wire.EditSpecResponse, error) {
 	sent, err := wire.ToSpecEdit(q.GetEdit())
 	if err != nil {

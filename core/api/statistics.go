@@ -29,20 +29,12 @@ func (s clusterService) leaderStatus(ctx context.Context, request *statusRequest
 		})
 }
 
-// statisticsService answers rowel.v1.StatisticsService.
-type statisticsService struct{ server *Server }
-
-// Reset restarts the leader's statistics from zero.
-func (s statisticsService) Reset(
-	ctx context.Context, request *connect.Request[wire.ResetStatisticsRequest],
-) (*connect.Response[wire.ResetStatisticsResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.StatisticsServiceClient.Reset,
-		func(context.Context, identity, *wire.ResetStatisticsRequest) (*wire.ResetStatisticsResponse, error) {
-			if s.server.config.ResetStatistics != nil {
-				s.server.config.ResetStatistics()
-			}
-			return &wire.ResetStatisticsResponse{}, nil
-		})
+// reset restarts the leader's statistics from zero.
+func (s statisticsService) reset(context.Context, identity, *wire.ResetStatisticsRequest) (*wire.ResetStatisticsResponse, error) {
+	if s.server.config.ResetStatistics != nil {
+		s.server.config.ResetStatistics()
+	}
+	return &wire.ResetStatisticsResponse{}, nil
 }
 
 // loads returns the utilization of each node that has sent this controller a heartbeat.

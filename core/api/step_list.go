@@ -4,13 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 const (
@@ -18,23 +15,6 @@ const (
 	maxStepPage  = 10_000  // steps read from the history for one response
 	maxStepBytes = 8 << 20 // of one response, by core.Step.Size
 )
-
-// List returns one page of the steps of jobs.
-func (s stepService) List(
-	ctx context.Context, request *connect.Request[wire.ListStepsRequest],
-) (*connect.Response[wire.ListStepsResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, listLeaderSteps, s.list)
-}
-
-func listLeaderSteps(
-	leader wireconnect.StepServiceClient, ctx context.Context, request *connect.Request[wire.ListStepsRequest],
-) (*connect.Response[wire.ListStepsResponse], error) {
-	answer, err := leader.List(ctx, request)
-	if connect.CodeOf(err) == connect.CodeUnimplemented { // an older leader has no steps
-		return connect.NewResponse(&wire.ListStepsResponse{}), nil
-	}
-	return answer, err
-}
 
 // list reads the agents, the state and the history in the order in which a step passes through them, so that
 // it misses none that moves on meanwhile.

@@ -4,12 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
-	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // StepManagers reaches the first nodes of running jobs. *dispatch.Dispatch implements it.
@@ -48,16 +45,8 @@ func (noSteps) Steps(context.Context, []core.JobID, core.StepKey, int) ([]core.S
 
 func (noSteps) ended(history.Mark, int) ([]core.StepBatch, history.Mark, error) { return nil, nil, nil }
 
-type stepService struct{ server *Server }
-
-// Signal sends a signal to a step of running jobs, or cancels it. Nothing of it is replicated.
-func (s stepService) Signal(
-	ctx context.Context, request *connect.Request[wire.SignalStepRequest],
-) (*connect.Response[wire.ControlResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.StepServiceClient.Signal, s.signalStep)
-}
-
-func (s stepService) signalStep(
+// signal sends a signal to a step of running jobs, or cancels it. Nothing of it is replicated.
+func (s stepService) signal(
 	ctx context.Context, id identity, q *wire.SignalStepRequest,
 ) (*wire.ControlResponse, error) {
 	selected, err := s.server.selection(id, q.GetJobs())
@@ -104,14 +93,12 @@ func (s stepService) finished(ref core.JobRef) bool {
 	return !slices.ContainsFunc(jobs, func(job *core.Job) bool { return job.State == core.JobPending })
 }
 
-// Ended returns the steps in this controller's history.
-func (s stepService) Ended(
-	ctx context.Context, request *connect.Request[wire.EndedRequest],
-) (*connect.Response[wire.EndedStepsResponse], error) {
+// ended returns the steps in this controller's history.
+func (s stepService) ended(ctx context.Context, q *wire.EndedRequest) (*wire.EndedStepsResponse, error) {
 	if sight := s.server.sightOf(ctx); sight.rules.Spec().Rights.OthersJobs != "" && sight.Role < core.RoleOperator {
 		return nil, core.Refuse(core.Denied, "step_history_private")
 	}
-	batches, last, err := s.server.config.Steps.Ended(request.Msg.GetAfter(), int(min(request.Msg.GetLimit(), maxEnded)))
+	batches, last, err := s.server.config.Steps.Ended(q.GetAfter(), int(min(q.GetLimit(), maxEnded)))
 	if err != nil {
 		return nil, err
 	}
@@ -119,5 +106,5 @@ func (s stepService) Ended(
 	for _, batch := range batches {
 		answer.Batches = append(answer.Batches, wire.FromStepBatch(batch))
 	}
-	return connect.NewResponse(answer), nil
+	return answer, nil
 }

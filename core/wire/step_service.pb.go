@@ -488,7 +488,7 @@ var File_core_wire_step_service_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1ccore/wire/step_service.proto\x12\browel.v1\x1a\x13core/wire/api.proto\x1a\x13core/wire/log.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"P\n" +
+	"\x1ccore/wire/step_service.proto\x12\browel.v1\x1a\x13core/wire/api.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"P\n" +
 	"\x10NotifyJobRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\"l\n" +
@@ -598,7 +598,6 @@ func file_core_wire_step_service_proto_init() {
 		return
 	}
 	file_core_wire_api_proto_init()
-	file_core_wire_log_proto_init()
 	file_core_wire_step_record_proto_init()
 	file_core_wire_types_proto_init()
 	type x struct{}

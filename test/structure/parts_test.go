@@ -36,7 +36,7 @@ var parts = []part{
 		"core/controller": 6,
 	}},
 	{"Tools", map[string]int{
-		"core/buildinfo": 0, "core/internal/jobgen": 0, "core/internal/mangen": 0, "core/internal/wiregen": 0,
+		"core/buildinfo": 0, "core/internal/jobgen": 0, "core/internal/mangen": 0, "core/internal/wiregen": 0, "core/internal/callgen": 0,
 		"examples":                      2,
 		"core/scaffold":                 3,
 		"core/trial":                    5,

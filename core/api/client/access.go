@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -28,48 +26,30 @@ type TokenRequest struct {
 func (c *Client) CreateToken(ctx context.Context, t TokenRequest) (token core.Token, secret string, err error) {
 	request := &wire.CreateTokenRequest{Role: t.Role, Name: t.Name, Most: t.Most, Comment: t.Comment, LifeSeconds: uint64(max(t.Life, 0) / time.Second)}
 	request.Reusable, request.ActsFor = t.Reusable, t.ActsFor
-	err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Access().CreateToken(ctx, connect.NewRequest(request)))
-		if err != nil {
-			return err
-		}
-		secret = response.GetSecret()
-		token, err = wire.ToToken(response.GetToken())
-		if err == nil && t.Reusable && !token.Reusable {
-			return core.Errorf(core.Conflict, "reusable join tokens are not supported: upgrade all controllers first")
-		}
-		return err
-	})
-	return token, secret, err
+	response, err := callAccessCreateToken(ctx, c, request)
+	if err != nil {
+		return token, "", err
+	}
+	token, err = wire.ToToken(response.GetToken())
+	if err == nil && t.Reusable && !token.Reusable {
+		err = core.Errorf(core.Conflict, "reusable join tokens are not supported: upgrade all controllers first")
+	}
+	return token, response.GetSecret(), err
 }
 
 // Tokens lists the caller's tokens, or all tokens if the caller is an admin.
 func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
-	var tokens []core.Token
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Access().ListTokens(ctx, connect.NewRequest(&wire.ListTokensRequest{})))
-		if err != nil {
-			return err
-		}
-		tokens = tokens[:0]
-		for _, m := range response.GetTokens() {
-			token, err := wire.ToToken(m)
-			if err != nil {
-				return decodeError(err)
-			}
-			tokens = append(tokens, token)
-		}
-		return nil
-	})
-	return tokens, err
+	response, err := callAccessListTokens(ctx, c, &wire.ListTokensRequest{})
+	if err != nil {
+		return nil, err
+	}
+	return appendParsed(nil, response.GetTokens(), wire.ToToken)
 }
 
 // RevokeToken revokes the token with the given ID.
 func (c *Client) RevokeToken(ctx context.Context, id string) error {
-	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Access().RevokeToken(ctx, connect.NewRequest(&wire.RevokeTokenRequest{Id: id}))
-		return err
-	})
+	_, err := callAccessRevokeToken(ctx, c, &wire.RevokeTokenRequest{Id: id})
+	return err
 }
 
 // Enrol exchanges a single-use join token for a certificate. The request is a DER-encoded PKCS #10 certificate
@@ -80,12 +60,7 @@ func (c *Client) Enrol(ctx context.Context, secret string, request []byte) (*wir
 
 // EnrolAs is Enrol with a name, which a join token for a host list requires.
 func (c *Client) EnrolAs(ctx context.Context, request *wire.EnrolRequest) (*wire.EnrolResponse, error) {
-	var enrolled *wire.EnrolResponse
-	err := write(ctx, c, false, func(ctx context.Context, e *endpoint) (err error) {
-		enrolled, err = message(e.Access().Enrol(ctx, connect.NewRequest(request)))
-		return err
-	})
-	return enrolled, err
+	return callAccessEnrol(ctx, c, request)
 }
 
 // AuditFilter selects entries of the audit log. The zero value selects the newest 100.
@@ -98,17 +73,10 @@ type AuditFilter struct {
 
 // Audit returns entries of the audit log, newest first.
 func (c *Client) Audit(ctx context.Context, f AuditFilter) ([]core.AuditEvent, error) {
-	request := &wire.ListEventsRequest{Users: f.Users, Since: timestamp(f.Since), Denied: f.Denied, Limit: uint32(max(f.Limit, 0))}
-	var events []core.AuditEvent
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Access().ListEvents(ctx, connect.NewRequest(request)))
-		if err != nil {
-			return err
-		}
-		if events, err = wire.ToAuditEvents(response.GetEvents()); err != nil {
-			return decodeError(err)
-		}
-		return nil
-	})
-	return events, err
+	request := &wire.ListEventsRequest{Users: f.Users, Since: wire.FromTime(f.Since), Denied: f.Denied, Limit: uint32(max(f.Limit, 0))}
+	response, err := callAccessListEvents(ctx, c, request)
+	if err != nil {
+		return nil, err
+	}
+	return appendParsed(nil, response.GetEvents(), wire.ToAuditEvent)
 }

@@ -70,7 +70,7 @@ func (a *attendance) follow(ctx context.Context, e *endpoint) error {
 	defer cancel()
 	silent := time.AfterFunc(attendSilence, cancel)
 	defer silent.Stop()
-	stream, err := e.AttachedJobs().Attend(ctx, connect.NewRequest(a.request))
+	stream, err := e.AttachedJobService().Attend(ctx, connect.NewRequest(a.request))
 	if err == nil {
 		defer stream.Close()
 		for stream.Receive() {

@@ -40,7 +40,7 @@ func newEndpoint(address string, o rpc.Options) (*endpoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &endpoint{LazyConn: conn, batcher: &rpc.Batcher{Jobs: func() rpc.Submitter { return conn.Jobs() }}}
+	e := &endpoint{LazyConn: conn, batcher: &rpc.Batcher{Jobs: func() rpc.Submitter { return conn.JobService() }}}
 	if o.FastFailover {
 		o.FastFailover = false
 		e.once, err = newEndpoint(address, o)

@@ -141,7 +141,7 @@ func TestReadIsRetriedUntilItsTimeout(t *testing.T) {
 		if attempts++; attempts == 1 {
 			return rpc.ToStatus(core.Errorf(core.Unknown, "connection lost"))
 		}
-		_, err := e.Members().List(ctx, connect.NewRequest(&wire.ListMembersRequest{}))
+		_, err := e.MemberService().List(ctx, connect.NewRequest(&wire.ListMembersRequest{}))
 		return err
 	})
 	if took := time.Since(began); core.KindOf(err) != core.Unavailable || took < timeout-maxRetryDelay {

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -17,13 +15,8 @@ func (c *Client) Cancel(ctx context.Context, jobs core.JobSelection) (core.Contr
 		return core.Controlled{}, err
 	}
 	request := &wire.CancelRequest{Refs: wire.FromJobRefs(jobs.Refs), Filter: filter}
-	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		response, err := e.Jobs().Cancel(ctx, connect.NewRequest(request))
-		if err != nil {
-			return nil, err
-		}
-		return &wire.ControlResponse{Outcomes: response.Msg.GetOutcomes(), Changed: response.Msg.GetChanged()}, nil
-	})
+	response, err := callJobCancel(ctx, c, request)
+	return toControlled(&wire.ControlResponse{Outcomes: response.GetOutcomes(), Changed: response.GetChanged()}, err)
 }
 
 // Hold keeps pending jobs from starting. With releasable, their owners may release them even if the caller is an
@@ -34,9 +27,7 @@ func (c *Client) Hold(ctx context.Context, jobs core.JobSelection, releasable bo
 		return core.Controlled{}, err
 	}
 	request := &wire.HoldRequest{Jobs: selection, Releasable: releasable}
-	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs().Hold(ctx, connect.NewRequest(request)))
-	})
+	return toControlled(callJobHold(ctx, c, request))
 }
 
 // Release lets held jobs start.
@@ -46,9 +37,7 @@ func (c *Client) Release(ctx context.Context, jobs core.JobSelection) (core.Cont
 		return core.Controlled{}, err
 	}
 	request := &wire.ReleaseRequest{Jobs: selection}
-	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs().Release(ctx, connect.NewRequest(request)))
-	})
+	return toControlled(callJobRelease(ctx, c, request))
 }
 
 // Requeue ends running jobs and queues them again, optionally held.
@@ -58,9 +47,7 @@ func (c *Client) Requeue(ctx context.Context, jobs core.JobSelection, hold bool)
 		return core.Controlled{}, err
 	}
 	request := &wire.RequeueRequest{Jobs: selection, Hold: hold}
-	return control(ctx, c, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs().Requeue(ctx, connect.NewRequest(request)))
-	})
+	return toControlled(callJobRequeue(ctx, c, request))
 }
 
 // SuspendJobs pauses the processes of running jobs.
@@ -70,9 +57,7 @@ func (c *Client) SuspendJobs(ctx context.Context, jobs core.JobSelection) (core.
 		return core.Controlled{}, err
 	}
 	request := &wire.SuspendJobsRequest{Jobs: selection}
-	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs().Suspend(ctx, connect.NewRequest(request)))
-	})
+	return toControlled(callJobSuspend(ctx, c, request))
 }
 
 // ResumeJobs continues suspended jobs.
@@ -82,9 +67,7 @@ func (c *Client) ResumeJobs(ctx context.Context, jobs core.JobSelection) (core.C
 		return core.Controlled{}, err
 	}
 	request := &wire.ResumeJobsRequest{Jobs: selection}
-	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs().Resume(ctx, connect.NewRequest(request)))
-	})
+	return toControlled(callJobResume(ctx, c, request))
 }
 
 // Signal sends a signal to the processes of running jobs.
@@ -94,9 +77,7 @@ func (c *Client) Signal(ctx context.Context, jobs core.JobSelection, signal int3
 		return core.Controlled{}, err
 	}
 	request := &wire.SignalJobsRequest{Jobs: selection, Signal: signal, Scope: scope}
-	return control(ctx, c, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs().Signal(ctx, connect.NewRequest(request)))
-	})
+	return toControlled(callJobSignal(ctx, c, request))
 }
 
 // Update changes the options of jobs.
@@ -109,24 +90,11 @@ func (c *Client) Update(ctx context.Context, jobs core.JobSelection, changes cor
 	if request.Changes, err = wire.FromJobChanges(&changes); err != nil {
 		return core.Controlled{}, err
 	}
-	return control(ctx, c, true, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.Jobs().Update(ctx, connect.NewRequest(request)))
-	})
+	return toControlled(callJobUpdate(ctx, c, request))
 }
 
-// control sends a request about a selection of jobs and decodes the outcome for each.
-func control(ctx context.Context, c *Client, repeatable bool, send func(context.Context, *endpoint) (*wire.ControlResponse, error)) (core.Controlled, error) {
-	var controlled core.Controlled
-	err := write(ctx, c, repeatable, func(ctx context.Context, e *endpoint) error {
-		response, err := send(ctx, e)
-		if err != nil {
-			return err
-		}
-		controlled = core.Controlled{Changed: response.GetChanged(), Notes: response.GetNotes()}
-		for _, outcome := range response.GetOutcomes() {
-			controlled.Errors = append(controlled.Errors, wire.ToOutcome(outcome))
-		}
-		return nil
-	})
-	return controlled, err
+// toControlled decodes the outcome for each job of a selection.
+func toControlled(response *wire.ControlResponse, err error) (core.Controlled, error) {
+	errs := convertAll(response.GetOutcomes(), wire.ToOutcome)
+	return core.Controlled{Changed: response.GetChanged(), Notes: response.GetNotes(), Errors: errs}, err
 }

@@ -11,13 +11,14 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // PutFeed creates or atomically replaces a data feed, and returns it without its content.
 func (c *Client) PutFeed(ctx context.Context, name string, content []byte) (feed *core.Feed, err error) {
 	header := &wire.PutFeedHeader{Name: name, Sha256: fmt.Sprintf("%x", sha256.Sum256(content))}
-	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		response, err := rpc.FeedUpload.Send(e.Data().PutFeed(ctx), header, content, nil)
+	err = attemptCall(ctx, c, wireconnect.DataServicePutFeedProcedure, func(ctx context.Context, e *endpoint) error {
+		response, err := rpc.FeedUpload.Send(e.DataService().PutFeed(ctx), header, content, nil)
 		if err == nil {
 			feed = wire.ToFeed(response.GetFeed())
 		}
@@ -29,7 +30,7 @@ func (c *Client) PutFeed(ctx context.Context, name string, content []byte) (feed
 // Feed downloads a data feed and verifies its checksum. With stale, a follower may answer.
 func (c *Client) Feed(ctx context.Context, name string, stale bool) (feed *core.Feed, err error) {
 	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		stream, err := e.Data().GetFeed(ctx, connect.NewRequest(&wire.GetFeedRequest{Name: name, Stale: stale}))
+		stream, err := e.DataService().GetFeed(ctx, connect.NewRequest(&wire.GetFeedRequest{Name: name, Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -55,45 +56,26 @@ func (c *Client) Feed(ctx context.Context, name string, stale bool) (feed *core.
 
 // Feeds lists the data feeds by name, without their content. With stale, a follower may answer.
 func (c *Client) Feeds(ctx context.Context, stale bool) (feeds []*core.Feed, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Data().ListFeeds(ctx, connect.NewRequest(&wire.ListFeedsRequest{Stale: stale}))
-		if err != nil {
-			return err
-		}
-		for _, m := range response.Msg.GetFeeds() {
-			feeds = append(feeds, wire.ToFeed(m))
-		}
-		return nil
-	})
-	return feeds, err
+	response, err := callDataListFeeds(ctx, c, &wire.ListFeedsRequest{Stale: stale})
+	return convertAll(response.GetFeeds(), wire.ToFeed), err
 }
 
 // RemoveFeed deletes a data feed.
 func (c *Client) RemoveFeed(ctx context.Context, name string) error {
-	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Data().RemoveFeed(ctx, connect.NewRequest(&wire.RemoveFeedRequest{Name: name}))
-		return err
-	})
+	_, err := callDataRemoveFeed(ctx, c, &wire.RemoveFeedRequest{Name: name})
+	return err
 }
 
 // PluginState returns the state of the plugin with this name, sorted by key.
 func (c *Client) PluginState(ctx context.Context, plugin string) (info core.StateInfo, entries []core.StateEntry, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Data().GetState(ctx, connect.NewRequest(&wire.GetStateRequest{Plugin: plugin}))
-		if err == nil {
-			info, entries = wire.ToPluginState(response.Msg.GetState()), wire.ToStateEntries(response.Msg.GetEntries())
-		}
-		return err
-	})
-	return info, entries, err
+	response, err := callDataGetState(ctx, c, &wire.GetStateRequest{Plugin: plugin})
+	return wire.ToPluginState(response.GetState()), wire.ToStateEntries(response.GetEntries()), err
 }
 
 // ClearPluginState deletes all keys of the plugin with this name.
 func (c *Client) ClearPluginState(ctx context.Context, plugin string) error {
-	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Data().ClearState(ctx, connect.NewRequest(&wire.ClearStateRequest{Plugin: plugin}))
-		return err
-	})
+	_, err := callDataClearState(ctx, c, &wire.ClearStateRequest{Plugin: plugin})
+	return err
 }
 
 // attachData gives a recorded cycle the data that was sent ahead of it, if any.

@@ -56,7 +56,7 @@ type Identity struct {
 func (c *Client) Identity(ctx context.Context) (id Identity, err error) {
 	var m *wire.StatusResponse
 	err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-		m, err = message(e.Cluster().Status(ctx, connect.NewRequest(&wire.StatusRequest{CallerOnly: true})))
+		m, err = message(e.ClusterService().Status(ctx, connect.NewRequest(&wire.StatusRequest{CallerOnly: true})))
 		if connect.CodeOf(err) == connect.CodeUnimplemented {
 			return nil
 		}
@@ -79,7 +79,7 @@ func (c *Client) Identity(ctx context.Context) (id Identity, err error) {
 // HiddenPartitions returns the partitions that Slurm's commands list for the caller only on request.
 func (c *Client) HiddenPartitions(ctx context.Context) (names []string, err error) {
 	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		m, err := message(e.Cluster().Status(ctx, connect.NewRequest(&wire.StatusRequest{CallerOnly: true})))
+		m, err := message(e.ClusterService().Status(ctx, connect.NewRequest(&wire.StatusRequest{CallerOnly: true})))
 		names = m.GetCaller().GetHiddenPartitions()
 		return err
 	})

@@ -16,7 +16,7 @@ func (c *Client) Events(ctx context.Context, after time.Time, follow bool, each 
 	for {
 		received := false // in this round
 		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.Cluster().Events(ctx, connect.NewRequest(&wire.EventsRequest{After: timestamp(after), Follow: follow}))
+			stream, err := e.ClusterService().Events(ctx, connect.NewRequest(&wire.EventsRequest{After: wire.FromTime(after), Follow: follow}))
 			if err != nil {
 				return err
 			}

@@ -16,14 +16,10 @@ import (
 func (c *Client) Wait(ctx context.Context, ref core.JobRef) ([]*core.Job, error) {
 	request := &wire.WaitRequest{Ref: wire.FromJobRef(ref), TimeoutSeconds: 30}
 	for watch := (jobWatch{client: c, ref: ref}); ; {
-		var response *connect.Response[wire.WaitResponse]
-		err := call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-			response, err = e.Jobs().Wait(ctx, connect.NewRequest(request))
-			return err
-		})
+		response, err := callJobWait(ctx, c, request)
 		switch {
-		case err == nil && response.Msg.GetDone():
-			return toJobs(response.Msg.GetJobs())
+		case err == nil && response.GetDone():
+			return toJobs(response.GetJobs())
 		case err != nil && !watch.resumes(ctx, err):
 			return nil, err
 		}
@@ -43,7 +39,7 @@ func (c *Client) logs(ctx context.Context, request *wire.LogsRequest, each func(
 	for watch := (jobWatch{client: c, ref: ref}); ; {
 		progressed := false
 		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.Jobs().Logs(ctx, connect.NewRequest(request))
+			stream, err := e.JobService().Logs(ctx, connect.NewRequest(request))
 			if err != nil {
 				return err
 			}

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
@@ -39,17 +37,13 @@ type HistoryFilter struct {
 // History returns finished and unfinished jobs, newest first, and whether the limit truncated the list.
 func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job, truncated bool, err error) {
 	request := &wire.HistoryRequest{
-		Ids: rpc.FromJobIDs(f.IDs), Users: f.Users, States: states(f.States), Stale: f.Stale,
-		Since: timestamp(f.Since), Until: timestamp(f.Until), Limit: uint32(max(f.Limit, 0)),
+		Ids: rpc.FromJobIDs(f.IDs), Users: f.Users, States: convertAll(f.States, wire.FromState), Stale: f.Stale,
+		Since: wire.FromTime(f.Since), Until: wire.FromTime(f.Until), Limit: uint32(max(f.Limit, 0)),
 		Accounts: f.Accounts, Partitions: f.Partitions, Names: f.Names, Qos: f.QOS, Nodes: f.Nodes,
-		Attempts: f.Attempts, Archive: f.Archive, SubmittedBefore: timestamp(f.SubmittedBefore), Paged: f.Complete,
+		Attempts: f.Attempts, Archive: f.Archive, SubmittedBefore: wire.FromTime(f.SubmittedBefore), Paged: f.Complete,
 	}
 	for more := true; more; more = request.From != nil {
-		var page *wire.HistoryResponse
-		err := call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-			page, err = message(e.Jobs().History(ctx, connect.NewRequest(request)))
-			return err
-		})
+		page, err := callJobHistory(ctx, c, request)
 		if err != nil {
 			return nil, false, err
 		}
@@ -75,28 +69,16 @@ func joinPages(jobs []*core.Job) []*core.Job {
 
 // Report returns the resource usage of jobs over a period.
 func (c *Client) Report(ctx context.Context, request *wire.ReportRequest) (*wire.ReportResponse, error) {
-	var report *wire.ReportResponse
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs().Report(ctx, connect.NewRequest(request))
-		if err == nil {
-			report = response.Msg
-		}
-		return err
-	})
-	return report, err
+	return callJobReport(ctx, c, request)
 }
 
 // Ended returns up to limit finished jobs after a cursor, in the order in which they ended, and the cursor of the
 // last one. It reads the connected controller's own history. Controllers use it to fill gaps in theirs.
 func (c *Client) Ended(ctx context.Context, after core.HistoryCursor, limit int) (jobs []*core.Job, last core.HistoryCursor, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs().Ended(ctx, connect.NewRequest(&wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}))
-		if err != nil {
-			return err
-		}
-		last = response.Msg.GetLast()
-		jobs, err = toJobs(response.Msg.GetJobs())
-		return err
-	})
-	return jobs, last, err
+	response, err := callJobEnded(ctx, c, &wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))})
+	if err != nil {
+		return nil, nil, err
+	}
+	jobs, err = toJobs(response.GetJobs())
+	return jobs, response.GetLast(), err
 }

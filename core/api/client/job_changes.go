@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -20,13 +18,6 @@ type LastChange struct {
 
 // LastChange asks the leader when the job list last changed, without reading the jobs.
 func (c *Client) LastChange(ctx context.Context) (change LastChange, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		m, err := message(e.JobChanges().LastChange(ctx, connect.NewRequest(&wire.LastChangeRequest{})))
-		if connect.CodeOf(err) == connect.CodeUnimplemented {
-			return nil
-		}
-		change = LastChange{m.GetUnchangedSince(), m.GetCursor(), m.GetEdition(), m.GetViewer()}
-		return err
-	})
-	return change, err
+	m, err := callJobChangeLastChange(ctx, c, &wire.LastChangeRequest{})
+	return LastChange{m.GetUnchangedSince(), m.GetCursor(), m.GetEdition(), m.GetViewer()}, ifUnimplemented(err, nil)
 }

@@ -6,11 +6,10 @@ import (
 	"strconv"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // NewRequestKey returns an idempotency key for one submission. Repeating a submission with the same key, through any
@@ -37,7 +36,7 @@ func (c *Client) Submit(ctx context.Context, key string, jobs []core.Submission)
 		request.Jobs = append(request.Jobs, wire.FromSubmission(&jobs[i]))
 	}
 	var result Submitted
-	err := send(ctx, c, policy{write: true, repeatable: true}, func(ctx context.Context, e *endpoint) error {
+	err := attemptCall(ctx, c, wireconnect.JobServiceSubmitProcedure, func(ctx context.Context, e *endpoint) error {
 		response, err := e.batcher.Submit(ctx, request)
 		if err != nil {
 			return err
@@ -99,42 +98,32 @@ type JobList struct {
 // ListJobs is [Client.Jobs], or with summary [Client.JobSummaries].
 func (c *Client) ListJobs(ctx context.Context, f JobFilter, summary bool) (list JobList, _ error) {
 	request := &wire.ListJobsRequest{
-		Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: states(f.States), Summary: summary,
+		Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: convertAll(f.States, wire.FromState), Summary: summary,
 		OmitHidden: f.OmitHidden,
 	}
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs().List(ctx, connect.NewRequest(request))
-		if err != nil {
-			return err
-		}
-		list.UnknownOrder = response.Msg.GetUnknownOrder()
-		list.Jobs, err = toJobs(response.Msg.GetJobs())
-		if rows := response.Msg.GetRows(); err == nil && rows != nil { // an older controller sends none
-			list.Jobs, err = expandRows(list.Jobs, rows)
-		}
-		return err
-	})
+	response, err := callJobList(ctx, c, request)
+	if err != nil {
+		return list, err
+	}
+	list.UnknownOrder = response.GetUnknownOrder()
+	list.Jobs, err = toJobs(response.GetJobs())
+	if rows := response.GetRows(); err == nil && rows != nil { // an older controller sends none
+		list.Jobs, err = expandRows(list.Jobs, rows)
+	}
 	return list, err
 }
 
 // Job returns the records that ref names (several for an array). While any of them is unfinished, it also returns
 // their script or command.
 func (c *Client) Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.Job, *core.Payload, error) {
-	var (
-		jobs    []*core.Job
-		payload *core.Payload
-	)
 	request := &wire.GetJobRequest{Ref: wire.FromJobRef(ref), Stale: stale}
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Jobs().Get(ctx, connect.NewRequest(request))
-		if err != nil {
-			return err
-		}
-		if response.Msg.GetPayload() != nil {
-			payload = wire.ToPayload(response.Msg.GetPayload())
-		}
-		jobs, err = toJobs(response.Msg.GetJobs())
-		return err
-	})
-	return jobs, payload, err
+	response, err := callJobGet(ctx, c, request)
+	if err != nil {
+		return nil, nil, err
+	}
+	jobs, err := toJobs(response.GetJobs())
+	if response.GetPayload() == nil {
+		return jobs, nil, err
+	}
+	return jobs, wire.ToPayload(response.GetPayload()), err
 }

@@ -5,8 +5,6 @@ import (
 	"math"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -15,9 +13,7 @@ import (
 // running elements of an array that did not get it.
 func (c *Client) Notify(ctx context.Context, job core.JobRef, text string) (notes []string, err error) {
 	request := &wire.NotifyJobRequest{Ref: wire.FromJobRef(job), Message: wire.ValidText(text)}
-	done, err := control(ctx, c, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		return message(e.LiveJobs().Notify(ctx, connect.NewRequest(request)))
-	})
+	done, err := toControlled(callLiveJobNotify(ctx, c, request))
 	return done.Notes, err
 }
 
@@ -30,8 +26,6 @@ func (c *Client) SetStepTimeLimit(ctx context.Context, job core.JobRef, step cor
 	request := &wire.SetStepTimeLimitRequest{
 		Ref: wire.FromJobRef(job), Limit: &wire.StepTimeLimit{Step: uint32(step), Seconds: uint32(seconds)},
 	}
-	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.LiveJobs().SetStepTimeLimit(ctx, connect.NewRequest(request))
-		return err
-	})
+	_, err := callLiveJobSetStepTimeLimit(ctx, c, request)
+	return err
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -18,14 +16,7 @@ func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
 
 // NodesByName returns those of the named nodes that exist.
 func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*core.Node, error) {
-	var nodes []*core.Node
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Names: names}))
-		if err == nil {
-			nodes, err = toNodes(response.Msg.GetNodes())
-		}
-		return err
-	})
+	nodes, _, err := c.listNodes(ctx, &wire.ListNodesRequest{Names: names})
 	listed := make(map[string]*core.Node, len(nodes)) // an older controller lists all
 	for _, node := range nodes {
 		listed[node.Name] = node
@@ -41,13 +32,8 @@ func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*c
 
 // MostCPUs returns the CPUs of each partition's largest node. It is empty if the controller is older than the client.
 func (c *Client) MostCPUs(ctx context.Context) (most map[string]uint32, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		request := &wire.ListNodesRequest{MostCpus: true, WithoutCertificates: true, Stale: true}
-		response, err := message(e.Nodes().List(ctx, connect.NewRequest(request)))
-		most = response.GetMostCpus()
-		return err
-	})
-	return most, err
+	response, err := callNodeList(ctx, c, &wire.ListNodesRequest{MostCpus: true, WithoutCertificates: true, Stale: true})
+	return response.GetMostCpus(), err
 }
 
 // NodesAndCertificates lists all nodes and the certificates of all agents, including those of login nodes. Both are
@@ -61,18 +47,12 @@ func (c *Client) NodesAndCertificates(
 func (c *Client) listNodes(
 	ctx context.Context, request *wire.ListNodesRequest,
 ) (nodes []*core.Node, certificates []core.CertificateStatus, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes().List(ctx, connect.NewRequest(request))
-		if err != nil {
-			return err
-		}
-		for _, m := range response.Msg.GetCertificates() {
-			certificates = append(certificates, wire.ToCertificateStatus(m))
-		}
-		nodes, err = toNodes(response.Msg.GetNodes())
-		return err
-	})
-	return nodes, certificates, err
+	response, err := callNodeList(ctx, c, request)
+	if err != nil {
+		return nil, nil, err
+	}
+	nodes, err = appendParsed([]*core.Node{}, response.GetNodes(), wire.ToNode)
+	return nodes, convertAll(response.GetCertificates(), wire.ToCertificateStatus), err
 }
 
 // NodeDetail is a node with its jobs and the data of its last heartbeat.
@@ -87,108 +67,78 @@ type NodeDetail struct {
 
 // Node returns one node.
 func (c *Client) Node(ctx context.Context, name string, stale bool) (*NodeDetail, error) {
-	var detail *NodeDetail
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes().Get(ctx, connect.NewRequest(&wire.GetNodeRequest{Name: name, Stale: stale}))
-		if err != nil {
-			return err
-		}
-		nodes, err := toNodes([]*wire.Node{response.Msg.GetNode()})
-		if err != nil {
-			return err
-		}
-		jobs, err := toJobs(response.Msg.GetJobs())
-		if err != nil {
-			return err
-		}
-		detail = &NodeDetail{Node: nodes[0], Jobs: jobs, Vitals: core.Vitals{
-			Load: response.Msg.GetLoadAverage(), ClockSkew: response.Msg.GetClockSkew().AsDuration(), Lacks: response.Msg.GetLacks(),
-			Checks: wire.ToCheckReports(response.Msg.GetChecks(), time.Now()),
-		}}
-		detail.Certificate = wire.ToCertificateStatus(response.Msg.GetCertificate())
-		if at := response.Msg.GetHeardAt(); at != nil {
-			detail.HeardAt = at.AsTime()
-		}
-		return nil
-	})
-	return detail, err
+	response, err := callNodeGet(ctx, c, &wire.GetNodeRequest{Name: name, Stale: stale})
+	if err != nil {
+		return nil, err
+	}
+	node, err := wire.ToNode(response.GetNode())
+	if err != nil {
+		return nil, decodeError(err)
+	}
+	jobs, err := toJobs(response.GetJobs())
+	if err != nil {
+		return nil, err
+	}
+	detail := &NodeDetail{Node: node, Jobs: jobs, Certificate: wire.ToCertificateStatus(response.GetCertificate()), Vitals: core.Vitals{
+		Load: response.GetLoadAverage(), ClockSkew: response.GetClockSkew().AsDuration(), Lacks: response.GetLacks(),
+		Checks: wire.ToCheckReports(response.GetChecks(), time.Now()),
+	}}
+	if at := response.GetHeardAt(); at != nil {
+		detail.HeardAt = at.AsTime()
+	}
+	return detail, nil
 }
 
 // SetDown is Drain, but the nodes' jobs fail or are requeued as after a node failure. It requires feature level 5.
 func (c *Client) SetDown(ctx context.Context, names []string, reason string) error {
-	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Nodes().Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason, Down: true}))
-		return err
-	})
+	_, err := callNodeDrain(ctx, c, &wire.DrainRequest{Names: names, Reason: reason, Down: true})
+	return err
 }
 
 // Drain stops new jobs from starting on the named nodes. Running jobs continue.
 func (c *Client) Drain(ctx context.Context, names []string, reason string) error {
-	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Nodes().Drain(ctx, connect.NewRequest(&wire.DrainRequest{Names: names, Reason: reason}))
-		return err
-	})
+	_, err := callNodeDrain(ctx, c, &wire.DrainRequest{Names: names, Reason: reason})
+	return err
 }
 
 // ImportDrain drains a node with the reason, author and time of an outage in another system. A node that has not
 // registered is drained once it does; until then [Client.Outages] lists it. It requires feature level 6.
 func (c *Client) ImportDrain(ctx context.Context, o core.Outage) error {
 	request := &wire.DrainRequest{Names: []string{o.Node}, Reason: o.Reason, Down: o.Down, By: o.By, SinceUnixSeconds: max(o.Start.Unix(), 1)}
-	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Nodes().Drain(ctx, connect.NewRequest(request))
-		return err
-	})
+	_, err := callNodeDrain(ctx, c, request)
+	return err
 }
 
 // Resume returns drained nodes to service. The notes are messages for the operator.
 func (c *Client) Resume(ctx context.Context, names []string) (notes []string, err error) {
-	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes().Resume(ctx, connect.NewRequest(&wire.ResumeRequest{Names: names}))
-		if err == nil {
-			notes = response.Msg.GetNotes()
-		}
-		return err
-	})
-	return notes, err
+	response, err := callNodeResume(ctx, c, &wire.ResumeRequest{Names: names})
+	return response.GetNotes(), err
 }
 
 // RemoveNodes deletes nodes, all or none. Without force, a node with jobs or a connected agent is a Conflict error.
 // The notes are messages for the operator.
 func (c *Client) RemoveNodes(ctx context.Context, names []string, force bool) (notes []string, err error) {
-	err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.NodeAdmin().Remove(ctx, connect.NewRequest(&wire.RemoveNodesRequest{Names: names, Force: force})))
-		notes = response.GetNotes()
-		return err
-	})
-	return notes, err
+	response, err := callNodeAdminRemove(ctx, c, &wire.RemoveNodesRequest{Names: names, Force: force})
+	return response.GetNotes(), err
 }
 
 // RebootNodes requests a reboot of nodes once they are idle, or cancels that. The command's Reboot.By is ignored.
 func (c *Client) RebootNodes(ctx context.Context, command core.RebootNodes) error {
-	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.NodePower().Reboot(ctx, connect.NewRequest(&wire.RebootNodesRequest{
-			Names: command.Names, Reason: command.Reboot.Reason, Asap: command.Reboot.ASAP, Next: command.Reboot.Next,
-			Cancel: command.Cancel,
-		}))
-		return err
+	_, err := callNodePowerReboot(ctx, c, &wire.RebootNodesRequest{
+		Names: command.Names, Reason: command.Reboot.Reason, Asap: command.Reboot.ASAP, Next: command.Reboot.Next,
+		Cancel: command.Cancel,
 	})
+	return err
 }
 
 // Outages returns the periods in which nodes were down or drained: the last [core.MaxOutages], then those that last.
 func (c *Client) Outages(ctx context.Context) (outages []core.Outage, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Nodes().List(ctx, connect.NewRequest(&wire.ListNodesRequest{Outages: true}))
-		if err != nil {
-			return err
-		}
-		if len(response.Msg.GetNodes()) > 0 {
-			return core.Errorf(core.Conflict, "the controller's release records no outages: upgrade it")
-		}
-		outages = make([]core.Outage, len(response.Msg.GetOutages()))
-		for i := 0; i < len(outages) && err == nil; i++ {
-			outages[i], err = wire.ToOutage(response.Msg.GetOutages()[i])
-		}
-		return err
-	})
-	return outages, err
+	response, err := callNodeList(ctx, c, &wire.ListNodesRequest{Outages: true})
+	if err != nil {
+		return nil, err
+	}
+	if len(response.GetNodes()) > 0 {
+		return nil, core.Errorf(core.Conflict, "the controller's release records no outages: upgrade it")
+	}
+	return appendParsed([]core.Outage{}, response.GetOutages(), wire.ToOutage)
 }

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"compress/flate"
 	"context"
 	"crypto/sha256"
@@ -13,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // InstallPlugin stores a WebAssembly module in the cluster, and reports whether it was already installed. The other
@@ -32,8 +34,8 @@ func (c *Client) InspectPlugin(ctx context.Context, module []byte, signature str
 func (c *Client) sendPlugin(
 	ctx context.Context, header *wire.InstallPluginHeader, module []byte, progress func(int),
 ) (plugin *core.Plugin, duplicate bool, err error) {
-	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		response, err := rpc.ModuleUpload.Send(e.Plugins().Install(ctx), header, module, progress)
+	err = attemptCall(ctx, c, wireconnect.PluginServiceInstallProcedure, func(ctx context.Context, e *endpoint) error {
+		response, err := rpc.ModuleUpload.Send(e.PluginService().Install(ctx), header, module, progress)
 		if err != nil {
 			return err
 		}
@@ -46,10 +48,8 @@ func (c *Client) sendPlugin(
 
 // RemovePlugin uninstalls a plugin that is not active.
 func (c *Client) RemovePlugin(ctx context.Context, ref core.PluginRef) error {
-	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Plugins().Remove(ctx, connect.NewRequest(&wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)}))
-		return err
-	})
+	_, err := callPluginRemove(ctx, c, &wire.RemovePluginRequest{Plugin: wire.FromPluginRef(ref)})
+	return err
 }
 
 // ActivatePlugin activates a plugin in place of the one in its slot, after a trial run on the leader, and reports
@@ -61,65 +61,44 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 		Grants: command.Grants, Position: command.Position, Routine: wire.FromRoutine(command.Routine),
 		OnFailure: command.OnFailure,
 	}
-	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins().Activate(ctx, connect.NewRequest(request))
-		if err != nil {
-			return err
-		}
-		unchanged = response.Msg.GetUnchanged()
-		activation, err = toActivation(response.Msg.GetActivation())
-		return err
-	})
+	response, err := callPluginActivate(ctx, c, request)
+	if err != nil {
+		return nil, false, err
+	}
+	activation, err = toActivation(response.GetActivation())
 	if err == nil && activation != nil && activation.OnFailure != command.OnFailure {
 		err = core.Errorf(core.Conflict, "plugin %s was activated without on_failure: upgrade all controllers first", command.Plugin)
 	}
-	return activation, unchanged, err
+	return activation, response.GetUnchanged(), err
 }
 
 // DeactivatePlugin removes a plugin from its slot. The partition applies to policies only.
 func (c *Client) DeactivatePlugin(ctx context.Context, name, partition string) error {
-	return write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Plugins().Deactivate(ctx, connect.NewRequest(&wire.DeactivatePluginRequest{Name: name, Partition: partition}))
-		return err
-	})
+	_, err := callPluginDeactivate(ctx, c, &wire.DeactivatePluginRequest{Name: name, Partition: partition})
+	return err
 }
 
 // RollbackPlugin undoes the last activation or deactivation in a plugin's slot. It returns the activation now in
 // effect, or nil if the slot is empty.
 func (c *Client) RollbackPlugin(ctx context.Context, name, partition string) (activation *core.Activation, err error) {
-	err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins().Rollback(ctx, connect.NewRequest(&wire.RollbackPluginRequest{Name: name, Partition: partition}))
-		if err != nil || response.Msg.GetActivation() == nil {
-			return err
-		}
-		activation, err = toActivation(response.Msg.GetActivation())
-		return err
-	})
-	return activation, err
+	response, err := callPluginRollback(ctx, c, &wire.RollbackPluginRequest{Name: name, Partition: partition})
+	if err != nil {
+		return nil, err
+	}
+	return toActivation(response.GetActivation())
 }
 
 // ResetPlugin closes a plugin's circuit breaker wherever the plugin runs.
 func (c *Client) ResetPlugin(ctx context.Context, name string) error {
-	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.Plugins().Reset(ctx, connect.NewRequest(&wire.ResetPluginRequest{Name: name}))
-		return err
-	})
+	_, err := callPluginReset(ctx, c, &wire.ResetPluginRequest{Name: name})
+	return err
 }
 
 // ShadowFindings says what each shadow plugin other than a policy would have done. The examples in Last require the
 // operator role.
 func (c *Client) ShadowFindings(ctx context.Context) (findings []core.ShadowFindings, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins().ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
-		if err != nil {
-			return err
-		}
-		for _, message := range response.Msg.GetFindings() {
-			findings = append(findings, rpc.ToShadowFindings(message))
-		}
-		return nil
-	})
-	return findings, err
+	response, err := callPluginReportShadow(ctx, c, &wire.ReportShadowRequest{})
+	return convertAll(response.GetFindings(), rpc.ToShadowFindings), err
 }
 
 func toActivation(message *wire.Activation) (*core.Activation, error) {
@@ -132,52 +111,30 @@ func toActivation(message *wire.Activation) (*core.Activation, error) {
 
 // Plugins lists the installed and active plugins.
 func (c *Client) Plugins(ctx context.Context) (*PluginList, error) {
-	var list *PluginList
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins().List(ctx, connect.NewRequest(&wire.ListPluginsRequest{}))
-		if err != nil {
-			return err
-		}
-		list, err = toPluginList(response.Msg)
-		return err
-	})
-	return list, err
+	response, err := callPluginList(ctx, c, &wire.ListPluginsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	return toPluginList(response)
 }
 
 // Plugin returns the installed versions of a plugin, or only the given version, and its current and former slots.
 func (c *Client) Plugin(ctx context.Context, name, version string) (*PluginList, error) {
-	var list *PluginList
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins().Show(ctx, connect.NewRequest(&wire.ShowPluginRequest{Name: name, Version: version}))
-		if err != nil {
-			return err
-		}
-		list, err = toPluginList(response.Msg)
-		return err
-	})
-	return list, err
+	response, err := callPluginShow(ctx, c, &wire.ShowPluginRequest{Name: name, Version: version})
+	if err != nil {
+		return nil, err
+	}
+	return toPluginList(response)
 }
 
 // PluginEvents returns the change history of the named plugin, or of all if name is empty, newest first. A limit of 0
 // means 100.
 func (c *Client) PluginEvents(ctx context.Context, name string, limit int) ([]*core.PluginEvent, error) {
-	var events []*core.PluginEvent
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins().History(ctx, connect.NewRequest(&wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))}))
-		if err != nil {
-			return err
-		}
-		events = nil
-		for _, message := range response.Msg.GetEvents() {
-			event, err := wire.ToPluginEvent(message)
-			if err != nil {
-				return decodeError(err)
-			}
-			events = append(events, event)
-		}
-		return nil
-	})
-	return events, err
+	response, err := callPluginHistory(ctx, c, &wire.PluginHistoryRequest{Name: name, Limit: uint32(max(limit, 0))})
+	if err != nil {
+		return nil, err
+	}
+	return appendParsed(nil, response.GetEvents(), wire.ToPluginEvent)
 }
 
 // PluginList describes installed and active plugins.
@@ -197,25 +154,12 @@ type pluginListResponse interface {
 }
 
 func toPluginList(response pluginListResponse) (*PluginList, error) {
-	list := &PluginList{}
-	for _, message := range response.GetPlugins() {
-		plugin, err := wire.ToPlugin(message)
-		if err != nil {
-			return nil, decodeError(err)
-		}
-		list.Plugins = append(list.Plugins, plugin)
+	plugins, badPlugin := appendParsed(nil, response.GetPlugins(), wire.ToPlugin)
+	slots, badSlot := appendParsed(nil, response.GetSlots(), wire.ToPluginSlot)
+	if err := cmp.Or(badPlugin, badSlot); err != nil {
+		return nil, err
 	}
-	for _, message := range response.GetStandings() {
-		list.Standings = append(list.Standings, rpc.ToPluginStatus(message))
-	}
-	for _, message := range response.GetSlots() {
-		slot, err := wire.ToPluginSlot(message)
-		if err != nil {
-			return nil, decodeError(err)
-		}
-		list.Slots = append(list.Slots, slot)
-	}
-	return list, nil
+	return &PluginList{Plugins: plugins, Slots: slots, Standings: convertAll(response.GetStandings(), rpc.ToPluginStatus)}, nil
 }
 
 // FetchPlugin downloads the module of an installed plugin and verifies its SHA-256 digest.
@@ -223,7 +167,7 @@ func (c *Client) FetchPlugin(ctx context.Context, plugin *core.Plugin) ([]byte, 
 	var packed bytes.Buffer
 	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		packed.Reset()
-		stream, err := e.Plugins().Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
+		stream, err := e.PluginService().Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
 		if err != nil {
 			return err
 		}

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -12,11 +10,7 @@ import (
 // ExternalJobs returns what the cluster knows of another batch system's jobs, and the IDs that it has left to that system.
 func (c *Client) ExternalJobs(ctx context.Context) (jobs []core.ExternalJob, skipped []core.IDRange, err error) {
 	for from := uint64(1); from != 0; {
-		var page *wire.ListExternalJobsResponse
-		err := call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-			page, err = message(e.QueueImport().List(ctx, connect.NewRequest(&wire.ListExternalJobsRequest{From: from})))
-			return err
-		})
+		page, err := callQueueImportList(ctx, c, &wire.ListExternalJobsRequest{From: from})
 		if err != nil {
 			return nil, nil, err
 		}
@@ -35,12 +29,8 @@ func (c *Client) ExternalJobs(ctx context.Context) (jobs []core.ExternalJob, ski
 // LockImport gives holder the lease on importing jobs for two minutes, if it is free or held by holder or by replaces.
 // An empty holder frees it. The result is the holder afterwards.
 func (c *Client) LockImport(ctx context.Context, holder, replaces string) (current string, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.QueueImport().Lock(ctx, connect.NewRequest(&wire.LockImportRequest{Holder: holder, Replaces: replaces})))
-		current = response.GetHolder()
-		return err
-	})
-	return current, err
+	response, err := callQueueImportLock(ctx, c, &wire.LockImportRequest{Holder: holder, Replaces: replaces})
+	return response.GetHolder(), err
 }
 
 // MoveJobs exchanges jobs with another batch system, or with testOnly changes nothing. It returns the refusal, or nil,
@@ -51,18 +41,11 @@ func (c *Client) MoveJobs(ctx context.Context, command core.MoveJobs, testOnly b
 		parts = append(parts, adoption.Parts...)
 	}
 	request := &wire.MoveJobsRequest{Jobs: wire.FromMoveJobs(command), Options: givenOptions(parts...)}
-	var response *wire.ControlResponse
+	move := callQueueImportMove
 	if testOnly {
-		err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-			response, err = message(e.QueueImport().Test(ctx, connect.NewRequest(request)))
-			return err
-		})
-	} else {
-		err = write(ctx, c, false, func(ctx context.Context, e *endpoint) (err error) {
-			response, err = message(e.QueueImport().Move(ctx, connect.NewRequest(request)))
-			return err
-		})
+		move = callQueueImportTest
 	}
+	response, err := move(ctx, c, request)
 	if err != nil {
 		return nil, err
 	}

@@ -38,19 +38,37 @@ type attemptFunc func(context.Context, *endpoint) error
 // policy says when a request may be sent again after an unknown outcome.
 type policy struct {
 	write      bool
+	keyed      bool   // it gets an idempotency key
 	repeatable bool   // a repeat is harmless without key
 	key        string // idempotency key; empty: none, or the cluster is too old for it
 }
 
-// call sends a read, or a message that its receiver deduplicates.
+// call sends a read that has no function in calls.gen.go, such as a stream.
 func call(ctx context.Context, c *Client, do attemptFunc) error {
 	return send(ctx, c, policy{repeatable: true}, do)
 }
 
-// write sends a request with an idempotency key. A cluster below feature level 6 gets it without, and then again after
-// an unknown outcome only if it is repeatable.
-func write(ctx context.Context, c *Client, repeatable bool, do attemptFunc) error {
-	return send(ctx, c, policy{write: true, repeatable: repeatable, key: rand.Text()}, do)
+// attemptCall sends a request with the policy that its call declares. A cluster below feature level 6 gets a write
+// without its key, and then again after an unknown outcome only if it is repeatable.
+func attemptCall(ctx context.Context, c *Client, procedure string, do attemptFunc) error {
+	p := policyOf(procedure)
+	if p.keyed {
+		p.key = rand.Text()
+	}
+	return send(ctx, c, p, do)
+}
+
+// unimplementedError is the answer of a controller that is too old for a call.
+type unimplementedError struct{ error }
+
+func (e unimplementedError) Unwrap() error { return e.error }
+
+// ifUnimplemented returns instead if err is that answer, and else err.
+func ifUnimplemented(err, instead error) error {
+	if errors.As(err, new(unimplementedError)) {
+		return instead
+	}
+	return err
 }
 
 // send runs do on the current controller. It fails over to the next ones while the error says that the request was
@@ -103,6 +121,8 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 		case undecided && kind == core.Exhausted:
 		case undecided:
 			return c.finalError(err, false, true)
+		case connect.CodeOf(err) == connect.CodeUnimplemented:
+			return unimplementedError{rpc.FromStatus(err)}
 		default:
 			return rpc.FromStatus(err)
 		}

@@ -15,22 +15,18 @@ import (
 
 // Explain returns the reason why a job is pending. For an array it explains the first pending record.
 func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation, error) {
-	var explanation core.Explanation
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Jobs().Explain(ctx, connect.NewRequest(&wire.ExplainRequest{Ref: wire.FromJobRef(ref)})))
-		if err == nil {
-			explanation, err = wire.ToExplanation(response)
-		}
-		return err
-	})
-	return explanation, err
+	response, err := callJobExplain(ctx, c, &wire.ExplainRequest{Ref: wire.FromJobRef(ref)})
+	if err != nil {
+		return core.Explanation{}, err
+	}
+	return wire.ToExplanation(response)
 }
 
 // TestSubmission returns when a job could start, and the messages of admission plugins. It queues nothing.
 func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (forecast core.Explanation, notes []string, err error) {
 	request := &wire.SubmitRequest{TestOnly: true, Options: givenOptions(*job), Jobs: []*wire.Submission{wire.FromSubmission(job)}}
 	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Jobs().Submit(ctx, connect.NewRequest(request)))
+		response, err := message(e.JobService().Submit(ctx, connect.NewRequest(request)))
 		if err == nil {
 			notes = response.GetNotes()
 			forecast, err = wire.ToExplanation(response.GetForecast())
@@ -42,23 +38,11 @@ func (c *Client) TestSubmission(ctx context.Context, job *core.Submission) (fore
 
 // Expected returns the expected start times and nodes of the first few pending jobs.
 func (c *Client) Expected(ctx context.Context) ([]core.ExpectedStart, error) {
-	var starts []core.ExpectedStart
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Jobs().Expected(ctx, connect.NewRequest(&wire.ExpectedRequest{})))
-		if err != nil {
-			return err
-		}
-		starts = starts[:0]
-		for _, m := range response.GetStarts() {
-			start, err := wire.ToExpectedStart(m)
-			if err != nil {
-				return err
-			}
-			starts = append(starts, start)
-		}
-		return nil
-	})
-	return starts, err
+	response, err := callJobExpected(ctx, c, &wire.ExpectedRequest{})
+	if err != nil {
+		return nil, err
+	}
+	return appendParsed(nil, response.GetStarts(), wire.ToExpectedStart)
 }
 
 // JobPriority is a pending job with its priority factors.
@@ -100,45 +84,31 @@ func (c *Client) PriorityReport(ctx context.Context, filter PriorityFilter) (rep
 	for _, id := range filter.IDs {
 		request.Ids = append(request.Ids, uint64(id))
 	}
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Jobs().Priorities(ctx, connect.NewRequest(request)))
-		if err != nil {
-			return err
-		}
-		report = PriorityReport{
-			Weights: toFactors(response.GetWeights()), AsInSlurm: response.GetAsInSlurm(),
-			Reordered: response.GetReordered(), UnknownOrder: response.GetUnknownOrder(),
-		}
-		for _, m := range response.GetJobs() {
-			job, err := wire.ToJob(m.GetJob())
-			if err != nil {
-				return decodeError(err)
-			}
-			report.Jobs = append(report.Jobs, JobPriority{job, toFactors(m.GetFactors())})
-		}
-		return nil
+	response, err := callJobPriorities(ctx, c, request)
+	if err != nil {
+		return report, err
+	}
+	jobs, err := appendParsed(nil, response.GetJobs(), func(m *wire.JobPriority) (JobPriority, error) {
+		job, err := wire.ToJob(m.GetJob())
+		return JobPriority{job, toFactors(m.GetFactors())}, err
 	})
-	return report, err
+	return PriorityReport{
+		Jobs: jobs, Weights: toFactors(response.GetWeights()), AsInSlurm: response.GetAsInSlurm(),
+		Reordered: response.GetReordered(), UnknownOrder: response.GetUnknownOrder(),
+	}, err
 }
 
 // Shares returns the fair-share tree, each account before its sub-accounts and users.
 func (c *Client) Shares(ctx context.Context, stale bool) ([]cluster.FairShare, error) {
+	response, err := callSpecShares(ctx, c, &wire.SharesRequest{Stale: stale})
 	var shares []cluster.FairShare
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Spec().Shares(ctx, connect.NewRequest(&wire.SharesRequest{Stale: stale})))
-		if err != nil {
-			return err
-		}
-		shares = nil
-		for _, m := range response.GetShares() {
-			shares = append(shares, cluster.FairShare{
-				Payer: cluster.Payer{Account: m.GetAccount(), User: m.GetUser()}, Depth: m.GetDepth(),
-				Shares: m.GetShares(), Part: m.GetPart(),
-				Cost: m.GetCost(), PartUsed: m.GetPartUsed(), Factor: m.GetFactor(), Imported: m.GetImported(), Waived: m.GetWaived(),
-			})
-		}
-		return nil
-	})
+	for _, m := range response.GetShares() {
+		shares = append(shares, cluster.FairShare{
+			Payer: cluster.Payer{Account: m.GetAccount(), User: m.GetUser()}, Depth: m.GetDepth(),
+			Shares: m.GetShares(), Part: m.GetPart(),
+			Cost: m.GetCost(), PartUsed: m.GetPartUsed(), Factor: m.GetFactor(), Imported: m.GetImported(), Waived: m.GetWaived(),
+		})
+	}
 	return shares, err
 }
 
@@ -167,7 +137,7 @@ func (c *Client) record(ctx context.Context, automation string, started func() e
 	for {
 		received := false
 		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.Cycles().Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{Automation: automation}))
+			stream, err := e.CycleService().Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{Automation: automation}))
 			if err != nil {
 				return err
 			}
@@ -203,16 +173,13 @@ func (c *Client) record(ctx context.Context, automation string, started func() e
 // ShadowReport compares the shadow policy with the active policy. The report's Policy is empty if there is no shadow
 // policy.
 func (c *Client) ShadowReport(ctx context.Context) (core.ShadowReport, error) {
-	var report core.ShadowReport
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Plugins().ReportShadow(ctx, connect.NewRequest(&wire.ReportShadowRequest{}))
-		if err != nil {
-			return err
-		}
-		if report, err = rpc.ToShadowReport(response.Msg); err != nil {
-			return decodeError(err)
-		}
-		return nil
-	})
+	response, err := callPluginReportShadow(ctx, c, &wire.ReportShadowRequest{})
+	if err != nil {
+		return core.ShadowReport{}, err
+	}
+	report, err := rpc.ToShadowReport(response)
+	if err != nil {
+		err = decodeError(err)
+	}
 	return report, err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // SaveSnapshot downloads a snapshot of the cluster's state. It calls begin with the size in bytes and writes to the
@@ -18,7 +19,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, stale bool, begin func(size i
 	return call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		from, err := e.Snapshots().Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
+		from, err := e.SnapshotService().Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
 		if err != nil {
 			return err
 		}
@@ -66,22 +67,15 @@ type RestoreOptions struct {
 func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o RestoreOptions, progress func(int)) (core.Restored, error) {
 	var restored core.Restored
 	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
-	err := write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-		response, err := rpc.SnapshotUpload.Send(e.Snapshots().Restore(ctx), header, snapshot, progress)
+	err := attemptCall(ctx, c, wireconnect.SnapshotServiceRestoreProcedure, func(ctx context.Context, e *endpoint) error {
+		response, err := rpc.SnapshotUpload.Send(e.SnapshotService().Restore(ctx), header, snapshot, progress)
 		if err != nil {
 			return err
 		}
-		restored = toRestored(response)
+		restored = wire.ToRestored(response)
 		return nil
 	})
 	return restored, err
-}
-
-func toRestored(m *wire.RestoreSnapshotResponse) core.Restored {
-	return core.Restored{
-		Jobs: m.GetJobs(), NextJob: core.JobID(m.GetNextJob()), Stopped: m.GetStopped(),
-		TokensDropped: m.GetTokensDropped(), DroppedWork: m.GetDroppedWork(),
-	}
 }
 
 // RestorePreview is what a restore would do.
@@ -95,8 +89,8 @@ type RestorePreview struct {
 func (c *Client) PreviewRestore(ctx context.Context, snapshot []byte, o RestoreOptions) (preview RestorePreview, err error) {
 	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
 	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		m, err := rpc.PreviewUpload.Send(e.Backups().Preview(ctx), header, snapshot, nil)
-		preview = RestorePreview{Restored: toRestored(m.GetRestored()), Omitted: m.GetOmitted()}
+		m, err := rpc.PreviewUpload.Send(e.BackupService().Preview(ctx), header, snapshot, nil)
+		preview = RestorePreview{Restored: wire.ToRestored(m.GetRestored()), Omitted: m.GetOmitted()}
 		for _, e := range m.GetEffects() {
 			preview.Effects = append(preview.Effects, core.RestoreEffect{Effect: e.GetEffect(), Job: e.GetJob(), User: e.GetUser(), Name: e.GetName()})
 		}
@@ -111,7 +105,7 @@ func (c *Client) SaveHistory(ctx context.Context, index uint64, stale bool, begi
 	return call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		from, err := e.Backups().History(ctx, connect.NewRequest(&wire.BackupHistoryRequest{Index: index, Stale: stale}))
+		from, err := e.BackupService().History(ctx, connect.NewRequest(&wire.BackupHistoryRequest{Index: index, Stale: stale}))
 		if err != nil {
 			return err
 		}

@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/wire"
@@ -25,19 +23,15 @@ func (c *Client) SlurmSettings(ctx context.Context) (core.SlurmSettings, error) 
 }
 
 func (c *Client) spec(ctx context.Context, q *wire.GetSpecRequest) (spec *core.ClusterSpec, index uint64, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec().Get(ctx, connect.NewRequest(q))
-		if err != nil {
-			return err
-		}
-		read, err := wire.ToClusterSpec(response.Msg.GetSpec())
-		if err != nil {
-			return decodeError(err)
-		}
-		spec, index = &read, response.Msg.GetIndex()
-		return nil
-	})
-	return spec, index, err
+	response, err := callSpecGet(ctx, c, q)
+	if err != nil {
+		return nil, 0, err
+	}
+	read, err := wire.ToClusterSpec(response.GetSpec())
+	if err != nil {
+		return nil, 0, decodeError(err)
+	}
+	return &read, response.GetIndex(), nil
 }
 
 // ReplaceSpec replaces the cluster's specification, unless it has changed since the index seen. With dryRun it only
@@ -47,17 +41,10 @@ func (c *Client) ReplaceSpec(ctx context.Context, spec *core.ClusterSpec, seen u
 	if err != nil {
 		return core.SpecReplaced{}, err
 	}
-	var replaced core.SpecReplaced
-	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec().Replace(ctx, connect.NewRequest(&wire.ReplaceSpecRequest{
-			Spec: text, Seen: seen, DryRun: dryRun, FeatureLevel: wire.FeatureLevel,
-		}))
-		if err == nil {
-			replaced = core.SpecReplaced{Index: response.Msg.GetIndex(), Unchanged: response.Msg.GetUnchanged()}
-		}
-		return err
+	response, err := callSpecReplace(ctx, c, &wire.ReplaceSpecRequest{
+		Spec: text, Seen: seen, DryRun: dryRun, FeatureLevel: wire.FeatureLevel,
 	})
-	return replaced, err
+	return core.SpecReplaced{Index: response.GetIndex(), Unchanged: response.GetUnchanged()}, err
 }
 
 // LimitUsage is one limit: Most is its value, and Used the current usage.
@@ -68,46 +55,30 @@ type LimitUsage struct {
 
 // Limits returns every limit on the combined usage of jobs.
 func (c *Client) Limits(ctx context.Context, stale bool) ([]LimitUsage, error) {
+	response, err := callSpecLimits(ctx, c, &wire.LimitsRequest{Stale: stale})
 	var limits []LimitUsage
-	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec().Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale}))
-		if err != nil {
-			return err
-		}
-		limits = nil
-		for _, l := range response.Msg.GetLimits() {
-			limits = append(limits, LimitUsage{cluster.Count{
-				Scope: cluster.Scope(l.GetScope()), Name: l.GetName(), User: l.GetUser(),
-				Measure: cluster.Measure(l.GetMeasure()), Gres: l.GetGres(),
-			}, l.GetUsed(), l.GetMost()})
-		}
-		return nil
-	})
+	for _, l := range response.GetLimits() {
+		limits = append(limits, LimitUsage{cluster.Count{
+			Scope: cluster.Scope(l.GetScope()), Name: l.GetName(), User: l.GetUser(),
+			Measure: cluster.Measure(l.GetMeasure()), Gres: l.GetGres(),
+		}, l.GetUsed(), l.GetMost()})
+	}
 	return limits, err
 }
 
 // Allowances returns what is left of the accounts' budgets, by account and resource.
 func (c *Client) Allowances(ctx context.Context, stale bool) (all []core.Allowance, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Spec().Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale, Allowances: true})))
-		for _, m := range response.GetAllowances() {
-			all = append(all, wire.ToAllowance(m))
-		}
-		return err
-	})
-	return all, err
+	response, err := callSpecLimits(ctx, c, &wire.LimitsRequest{Stale: stale, Allowances: true})
+	return convertAll(response.GetAllowances(), wire.ToAllowance), err
 }
 
 // SpentTime returns the usage that counts against budgets, in seconds by holder and resource; see [core.HolderOf]. It
 // is empty while the automation "budget" is not active.
 func (c *Client) SpentTime(ctx context.Context, stale bool) (spent map[string]map[string]float64, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Spec().Limits(ctx, connect.NewRequest(&wire.LimitsRequest{Stale: stale, Spent: true})))
-		spent = map[string]map[string]float64{}
-		for _, m := range response.GetSpent() {
-			spent[m.GetHolder()] = m.GetSeconds()
-		}
-		return err
-	})
+	response, err := callSpecLimits(ctx, c, &wire.LimitsRequest{Stale: stale, Spent: true})
+	spent = map[string]map[string]float64{}
+	for _, m := range response.GetSpent() {
+		spent[m.GetHolder()] = m.GetSeconds()
+	}
 	return spent, err
 }

@@ -5,8 +5,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
@@ -32,37 +30,21 @@ func (c *Client) PartOfSpec(ctx context.Context, f SpecFilter) (spec *core.Clust
 
 // EditedBlocks lists the blocks that [Client.EditSpec] has changed since a whole specification last did.
 func (c *Client) EditedBlocks(ctx context.Context) (blocks []core.EditedBlock, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := e.Spec().Get(ctx, connect.NewRequest(&wire.GetSpecRequest{OnlySlurm: true, WithEdited: true}))
-		if err == nil {
-			for _, m := range response.Msg.GetEdited() {
-				blocks = append(blocks, wire.ToEditedBlock(m))
-			}
-		}
-		return err
-	})
-	return blocks, err
+	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true, WithEdited: true})
+	return convertAll(response.GetEdited(), wire.ToEditedBlock), err
 }
 
 // SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
 // below level 6, or if there was none.
 func (c *Client) SpecLevel(ctx context.Context) (level uint32, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Spec().Get(ctx, connect.NewRequest(&wire.GetSpecRequest{OnlySlurm: true})))
-		level = response.GetChangedAtLevel()
-		return err
-	})
-	return level, err
+	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true})
+	return response.GetChangedAtLevel(), err
 }
 
 // Preserves reports whether the cluster applies [core.ClusterSpec.PreserveStrictDefaults] to every specification.
 func (c *Client) Preserves(ctx context.Context) (preserves bool, err error) {
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.Spec().Get(ctx, connect.NewRequest(&wire.GetSpecRequest{OnlySlurm: true})))
-		preserves = response.GetPreserves()
-		return err
-	})
-	return preserves, err
+	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true})
+	return response.GetPreserves(), err
 }
 
 // maxEditAttempts bounds how often an edit starts again because another came first.
@@ -80,17 +62,9 @@ func (c *Client) EditSpec(ctx context.Context, f SpecFilter, change func(*core.C
 		if err != nil || len(edit.GetKeys()) == 0 {
 			return nil, err
 		}
-		outdated := false
-		err = write(ctx, c, false, func(ctx context.Context, e *endpoint) error {
-			request := &wire.EditSpecRequest{Edit: edit, Seen: seen, FeatureLevel: wire.FeatureLevel}
-			response, err := e.SpecEdit().Edit(ctx, connect.NewRequest(request))
-			if err == nil {
-				outdated, notes = response.Msg.GetOutdated(), response.Msg.GetNotes()
-			}
-			return err
-		})
-		if !outdated {
-			return notes, err
+		response, err := callSpecEditEdit(ctx, c, &wire.EditSpecRequest{Edit: edit, Seen: seen, FeatureLevel: wire.FeatureLevel})
+		if !response.GetOutdated() {
+			return response.GetNotes(), err
 		}
 		retry.Sleep(ctx, rand.N(time.Duration(attempt+1)*20*time.Millisecond))
 	}
@@ -116,35 +90,25 @@ func editOf(before *core.ClusterSpec, change func(*core.ClusterSpec) error) (*wi
 
 // Reload has the leader read its configuration file again, and returns warnings. It requires the admin role.
 func (c *Client) Reload(ctx context.Context) (notes []string, err error) {
-	err = write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		response, err := e.SpecEdit().Reload(ctx, connect.NewRequest(&wire.ReloadRequest{}))
-		if err == nil {
-			notes = response.Msg.GetNotes()
-		}
-		return err
-	})
-	return notes, err
+	response, err := callSpecEditReload(ctx, c, &wire.ReloadRequest{})
+	return response.GetNotes(), err
 }
 
 // ResetUsage clears or sets the usage of fair share and budgets. It requires the operator role.
 func (c *Client) ResetUsage(ctx context.Context, of core.ResetUsage) error {
-	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		_, err := e.SpecEdit().ResetUsage(ctx, connect.NewRequest(&wire.ResetUsageRequest{
-			Account: of.Account, User: of.User, Partition: of.Partition, Qos: of.QOS, Seconds: string(of.Seconds),
-		}))
-		return err
+	_, err := callSpecEditResetUsage(ctx, c, &wire.ResetUsageRequest{
+		Account: of.Account, User: of.User, Partition: of.Partition, Qos: of.QOS, Seconds: string(of.Seconds),
 	})
+	return err
 }
 
 // ImportUsage states the usage that another system has counted. It requires the operator role and feature level 6.
 func (c *Client) ImportUsage(ctx context.Context, usage core.ImportUsage) error {
 	// An older controller sees a reset, which must name no real account or user.
 	request := &wire.ResetUsageRequest{Account: "imported usage", User: "imported usage", Imported: wire.FromImportUsage(usage)}
-	return write(ctx, c, true, func(ctx context.Context, e *endpoint) error {
-		response, err := message(e.SpecEdit().ResetUsage(ctx, connect.NewRequest(request)))
-		if err == nil && !response.GetImported() {
-			return core.Errorf(core.Conflict, "the controller's release cannot import usage: upgrade it")
-		}
-		return err
-	})
+	response, err := callSpecEditResetUsage(ctx, c, request)
+	if err == nil && !response.GetImported() {
+		return core.Errorf(core.Conflict, "the controller's release cannot import usage: upgrade it")
+	}
+	return err
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
@@ -37,12 +35,8 @@ func (c *Client) Steps(ctx context.Context, f StepFilter) (list StepList, err er
 			Jobs: rpc.FromJobIDs(jobs), Running: f.Running, Batch: f.Batch, Archive: f.Archive, Stale: f.Stale,
 		}
 		for more := true; more; more = request.From != nil {
-			var page *wire.ListStepsResponse
-			err := call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-				page, err = message(e.Steps().List(ctx, connect.NewRequest(request)))
-				return unlessUnimplemented(err)
-			})
-			if err != nil {
+			page, err := callStepList(ctx, c, request)
+			if ifUnimplemented(err, nil) != nil {
 				return StepList{}, err
 			}
 			steps, err := wire.ToSteps(page.GetSteps())
@@ -64,14 +58,11 @@ func (c *Client) Steps(ctx context.Context, f StepFilter) (list StepList, err er
 func (c *Client) Assignments(ctx context.Context, jobs []core.JobID) (all []*wire.NodeAssignment, err error) {
 	for some := range slices.Chunk(jobs, stepJobsPerRequest) {
 		request := &wire.ListStepsRequest{Jobs: rpc.FromJobIDs(some), Running: true, Assignments: true}
-		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-			page, err := message(e.Steps().List(ctx, connect.NewRequest(request)))
-			all = append(all, page.GetAssignments()...)
-			return unlessUnimplemented(err)
-		})
-		if err != nil {
+		page, err := callStepList(ctx, c, request)
+		if ifUnimplemented(err, nil) != nil {
 			return nil, err
 		}
+		all = append(all, page.GetAssignments()...)
 	}
 	return all, nil
 }
@@ -80,12 +71,8 @@ func (c *Client) Assignments(ctx context.Context, jobs []core.JobID) (all []*wir
 // them that did not answer. It returns nothing for a job without samples, or if the controller is too old.
 func (c *Client) UsageSeries(ctx context.Context, job core.JobID) (series []*wire.UsageSeries, unreachable []string, err error) {
 	request := &wire.ListStepsRequest{Jobs: []uint64{uint64(job)}, Running: true, UsageSeries: true}
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		page, err := message(e.Steps().List(ctx, connect.NewRequest(request)))
-		series, unreachable = page.GetUsageSeries(), page.GetUnreachableNodes()
-		return unlessUnimplemented(err)
-	})
-	return series, unreachable, err
+	response, err := callStepList(ctx, c, request)
+	return response.GetUsageSeries(), response.GetUnreachableNodes(), ifUnimplemented(err, nil)
 }
 
 // SignalStep sends a signal to one step of each job that jobs.Refs names. Signal 0 cancels the step.
@@ -97,13 +84,8 @@ func (c *Client) SignalStep(
 		return core.Controlled{}, err
 	}
 	request := &wire.SignalStepRequest{Jobs: selection, Step: uint32(step), Signal: signal}
-	return control(ctx, c, false, func(ctx context.Context, e *endpoint) (*wire.ControlResponse, error) {
-		response, err := message(e.Steps().Signal(ctx, connect.NewRequest(request)))
-		if connect.CodeOf(err) == connect.CodeUnimplemented && !rpc.IsKeyUnsupported(ctx, err) {
-			return nil, core.Errorf(core.Conflict, "job steps are not supported by this controller: upgrade it")
-		}
-		return response, err
-	})
+	response, err := callStepSignal(ctx, c, request)
+	return toControlled(response, ifUnimplemented(err, core.Errorf(core.Conflict, "job steps are not supported by this controller: upgrade it")))
 }
 
 // EndedSteps is Ended for steps, which have cursors of their own.
@@ -111,24 +93,13 @@ func (c *Client) EndedSteps(
 	ctx context.Context, after core.HistoryCursor, limit int,
 ) (batches []core.StepBatch, last core.HistoryCursor, err error) {
 	request := &wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}
-	var response *wire.EndedStepsResponse
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-		response, err = message(e.Steps().Ended(ctx, connect.NewRequest(request)))
-		return unlessUnimplemented(err)
-	})
-	for _, m := range response.GetBatches() {
-		batch, err := wire.ToStepBatch(m)
-		if err != nil {
-			return nil, nil, err
-		}
-		batches = append(batches, batch)
+	response, err := callStepEnded(ctx, c, request)
+	if err != nil {
+		return nil, nil, ifUnimplemented(err, nil)
 	}
-	return batches, response.GetLast(), err
-}
-
-func unlessUnimplemented(err error) error {
-	if connect.CodeOf(err) == connect.CodeUnimplemented {
-		return nil
+	batches, err = appendParsed(nil, response.GetBatches(), wire.ToStepBatch)
+	if err != nil {
+		return nil, nil, err
 	}
-	return err
+	return batches, response.GetLast(), nil
 }

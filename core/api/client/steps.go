@@ -27,11 +27,7 @@ func (c *Client) OpenStepLinks(
 	ctx context.Context, job core.JobID, attempt uint32, key []byte,
 ) (links *wire.OpenStepLinksResponse, err error) {
 	request := &wire.OpenStepLinksRequest{Job: uint64(job), Attempt: attempt, Key: key}
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-		links, err = message(e.StepLinks().Open(ctx, connect.NewRequest(request)))
-		return err
-	})
-	return links, err
+	return callStepLinkOpen(ctx, c, request)
 }
 
 // StepWay relays job step messages through the controllers, for a caller that is not on one of the job's nodes. It
@@ -64,7 +60,7 @@ func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), e
 	startSending := sync.OnceFunc(func() { go w.send(ctx) })
 	for {
 		err := call(ctx, w.client, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.Jobs().FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
+			stream, err := e.JobService().FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
 			if err != nil {
 				return err
 			}
@@ -107,10 +103,7 @@ func (w *StepWay) send(ctx context.Context) {
 			request.Messages, size = append(request.Messages, m), size+proto.Size(m)
 		}
 		bounded, cancel := context.WithTimeout(ctx, postTimeout)
-		_ = call(bounded, w.client, func(ctx context.Context, e *endpoint) error { // senders retransmit
-			_, err := e.Jobs().PostSteps(ctx, connect.NewRequest(request))
-			return err
-		})
+		_, _ = callJobPostSteps(bounded, w.client, request) // senders retransmit
 		cancel()
 	}
 }

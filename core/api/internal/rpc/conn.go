@@ -9,7 +9,7 @@ import (
 )
 
 // Conn holds the generated clients for one controller. It is safe for concurrent use, and does not retry. Unlike a
-// LazyConn, it calls AttachedJobs on the shared connection.
+// LazyConn, it calls AttachedJobService on the shared connection.
 type Conn LazyConn
 
 // NewConn returns a Conn that connects on first use. The address is "host:port", "unix:/path", or
@@ -19,7 +19,7 @@ func NewConn(address string, o Options) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.AttachedJobs = lazily(wireconnect.NewAttachedJobServiceClient, c.endpoint, c.options())
+	c.AttachedJobService = lazily(wireconnect.NewAttachedJobServiceClient, c.endpoint, wireconnect.AttachedJobServiceName)
 	return (*Conn)(c), nil
 }
 

@@ -36,7 +36,7 @@ func TestErrorResponseThatIsCutOffHasAnUnknownOutcome(t *testing.T) {
 			t.Fatal(err)
 		}
 		ctx := WithKey(t.Context(), "key")
-		_, err = conn.Jobs().Cancel(ctx, connect.NewRequest(&wire.CancelRequest{}))
+		_, err = conn.JobService().Cancel(ctx, connect.NewRequest(&wire.CancelRequest{}))
 		if kind := core.KindOf(FromStatus(err)); kind != core.Unknown || IsKeyUnsupported(ctx, err) {
 			t.Errorf("status %d: the error is %v, of kind %s", status, err, kind)
 		}

@@ -66,6 +66,8 @@ type endpoint struct {
 	tls     *tls.Config // nil: plaintext
 
 	delegated http.Header // see Delegation
+
+	credentials *credentials // of the generated clients; making them looks up the user
 }
 
 // newEndpoint parses an address; see NewConn.
