@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // SpecProblem is one validation error in a ClusterSpec.
@@ -18,13 +20,7 @@ type SpecProblem struct {
 func (p SpecProblem) String() string { return p.At + ": " + p.Text }
 
 // Validate returns an Invalid error with one line per problem that Check finds, or nil.
-func (s *ClusterSpec) Validate() error { return s.ValidateAt(levelOfMaintenanceUsers) }
-
-// levelOfMaintenanceUsers is the feature level from which a maintenance reservation can have users and accounts.
-const levelOfMaintenanceUsers = 5
-
-// levelOfAssociations is the feature level from which a QOS list can change the inherited one.
-const levelOfAssociations = 5
+func (s *ClusterSpec) Validate() error { return s.ValidateAt(feature.MaintenanceUsers) }
 
 // ValidateAt is Validate for a cluster at a feature level.
 func (s *ClusterSpec) ValidateAt(level uint32) error {
@@ -38,7 +34,7 @@ func (s *ClusterSpec) ValidateAt(level uint32) error {
 // Check returns all problems of a normalized specification that do not depend on the cluster's jobs, nodes
 // and plugins.
 func (s *ClusterSpec) Check() (problems []SpecProblem) {
-	for _, problem := range s.checkAt(levelOfMaintenanceUsers) {
+	for _, problem := range s.checkAt(feature.MaintenanceUsers) {
 		at, causes := problem.(Message).Parts()
 		problems = append(problems, SpecProblem{At: at[0], Text: causes[0].String()})
 	}

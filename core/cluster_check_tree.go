@@ -3,6 +3,8 @@ package core
 import (
 	"slices"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func (c *specChecker) checkPartitions() {
@@ -102,7 +104,7 @@ func (c *specChecker) checkAccounts() {
 func (c *specChecker) checkQOSList(at string, list []string, byDefault string) {
 	signed := 0
 	for _, name := range list {
-		if c.level >= levelOfAssociations && !c.qos[name] && name != "" && (name[0] == '+' || name[0] == '-') {
+		if c.level >= feature.RelativeQOS && !c.qos[name] && name != "" && (name[0] == '+' || name[0] == '-') {
 			name, signed = name[1:], signed+1
 		}
 		c.known(at+".qos", "qos", c.qos, name)
@@ -194,13 +196,13 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 		c.add(at+".repeat", "spec_reservation_repeat_invalid")
 	}
 	for _, user := range r.Users {
-		if user != "root" || c.level < levelOfMaintenanceUsers { // Slurm's habit for a reservation that nobody uses
+		if user != "root" || c.level < feature.MaintenanceUsers { // Slurm's habit for a reservation that nobody uses
 			c.known(at+".users", "user", c.users, user)
 		}
 	}
 	c.known(at+".accounts", "account", c.accounts, r.Accounts...)
 	switch shared := r.HasAccessRules(); {
-	case r.Maintenance && shared && c.level < levelOfMaintenanceUsers:
+	case r.Maintenance && shared && c.level < feature.MaintenanceUsers:
 		c.add(at+".maintenance", "spec_maintenance_has_users")
 	case !r.Maintenance && !shared:
 		c.add(at, "spec_reservation_without_users")

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Constraint is a parsed --constraint expression on node features: "a&b", "a|b" or "a&(b|c)"; "[a|b]", for
@@ -42,18 +44,15 @@ const maxConstraint = 64
 // ParseConstraint parses a constraint. As in Slurm, & and | have equal precedence and associate to the left;
 // parentheses group, and a comma stands for &.
 func ParseConstraint(text string) (Constraint, error) {
-	return parseConstraintAt(text, levelOfSlurmFeatures)
+	return parseConstraintAt(text, feature.SlurmFeatures)
 }
-
-// levelOfSlurmFeatures is the feature level from which features can have punctuation, and constraints commas.
-const levelOfSlurmFeatures = 5
 
 func parseConstraintAt(text string, level uint32) (Constraint, error) {
 	if text == "" {
 		return Constraint{}, nil
 	}
 	p := &constraintParser{text: text, rest: text, level: level}
-	if level >= levelOfSlurmFeatures {
+	if level >= feature.SlurmFeatures {
 		p.rest = strings.ReplaceAll(text, ",", "&")
 	}
 	c := p.expression()
@@ -227,7 +226,7 @@ func (p *constraintParser) bound(any [][]string) [][]string {
 
 // isFeatureAt reports whether s can be a feature of a node, such as GPU_MEM:32GB.
 func isFeatureAt(s string, level uint32) bool {
-	if level >= levelOfSlurmFeatures {
+	if level >= feature.SlurmFeatures {
 		s = strings.Map(func(r rune) rune {
 			switch r {
 			case ':', '+', '%', '#', '~', '^', '<', '>', '?', ';', '$', '{', '}':

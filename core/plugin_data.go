@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // The limits of data feeds and plugin state. Package sdk/abi repeats those that plugins see.
@@ -19,7 +21,7 @@ const (
 )
 
 // PluginDataLevel is the feature level that data feeds and plugin state require.
-const PluginDataLevel = 4
+const PluginDataLevel = feature.PluginData
 
 // Feed is a named file that plugins read. One from a View is shared and must not be changed.
 type Feed struct {

@@ -10,13 +10,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // CodesLevel is the feature level from which the state stores codes instead of sentences.
-const CodesLevel = 6
-
-// levelOfWording is the feature level from which stored sentences have the wording of release 0.2.0.
-const levelOfWording = 4
+const CodesLevel = feature.Codes
 
 //go:embed sentences.txt
 var currentSentences string
@@ -45,9 +44,9 @@ func parseSentences(file string) map[Code]string {
 func Codes() []Code { return slices.Sorted(maps.Keys(currentFormats())) }
 
 // String returns the message's sentence.
-func (m Message) String() string { return m.SentenceAt(CodesLevel) }
+func (m Message) String() string { return m.SentenceAt(feature.Codes) }
 
-// SentenceAt returns the sentence that a cluster below CodesLevel stores. From that level on, it equals String.
+// SentenceAt returns the sentence that a cluster below feature.Codes stores. From that level on, it equals String.
 func (m Message) SentenceAt(level uint32) string {
 	if m == (Message{}) {
 		return ""
@@ -61,10 +60,10 @@ func (m Message) SentenceAt(level uint32) string {
 		arguments = append(arguments, strings.Join(lines, "\n"))
 	}
 	format := currentFormats()[m.Code()]
-	if level < CodesLevel {
+	if level < feature.Codes {
 		format = cmp.Or(releasedFormats()[m.Code()], format)
 	}
-	if level < levelOfWording {
+	if level < feature.Wording {
 		format = cmp.Or(releasedFormats()[m.Code()+"@3"], format)
 	}
 	if format == "" { // a later release's code

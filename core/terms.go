@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"strings"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Terms holds a job's less common options: node constraints, timing and dependencies. They are separate from
@@ -123,7 +125,7 @@ type Dependency struct {
 const maxDependencies = 256
 
 // Validate returns an Invalid error that names the invalid term, or nil.
-func (t *Terms) Validate() error { return t.validateAt(levelOfSlurmFeatures) }
+func (t *Terms) Validate() error { return t.validateAt(feature.SlurmFeatures) }
 
 func (t *Terms) validateAt(level uint32) error {
 	for _, list := range []struct{ option, text string }{{"node list", t.NodeList}, {"list of excluded nodes", t.Exclude}} {

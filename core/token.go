@@ -19,9 +19,6 @@ const (
 	ActsForRoot  = "root"  // any user, root included
 )
 
-// ActsForLevel is the feature level from which a token records whom it may act for.
-const ActsForLevel = 7
-
 // Token is an API token or a join token. It authenticates its holder until it expires or is revoked. Only a
 // hash of its secret is stored.
 type Token struct {
@@ -38,7 +35,7 @@ type Token struct {
 	Hosts    string // the host list that an agent join token covers; empty: a single use, for Name
 	Reusable bool   // each of Hosts can enrol repeatedly, not just once
 
-	// ActsFor names the users for whom an API token may act. It is empty in a token that was created below ActsForLevel.
+	// ActsFor names the users for whom an API token may act. It is empty in a token that was created below feature.ActsFor.
 	ActsFor string
 }
 

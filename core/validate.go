@@ -8,6 +8,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // The limits of one job. They keep records small and rule out overflow; site limits belong in the
@@ -28,7 +30,7 @@ const (
 
 // Validate makes the checks that do not depend on the cluster, and returns an Invalid error that names the
 // field, or nil.
-func (s *JobSpec) Validate() error { return s.ValidateAt(levelOfSlurmFeatures) }
+func (s *JobSpec) Validate() error { return s.ValidateAt(feature.SlurmFeatures) }
 
 // ValidateAt is Validate for a cluster at a feature level.
 func (s *JobSpec) ValidateAt(level uint32) error {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
@@ -71,19 +72,16 @@ func (r *Room) Data(p *plugin.Plugin) *abi.Data {
 	return new(plugindata.Reader).Read(r.config.View(), p.Manifest().Name, p.Manifest().Inputs)
 }
 
-// sharedDataLevel is the feature level that a check's state and access to another plugin's require.
-const sharedDataLevel = 5
-
 // checkDataLevel refuses a plugin with state or feeds while the cluster cannot replicate them.
 func (r *Room) checkDataLevel(m abi.Manifest) error {
-	if plugindata.Declared(m.Inputs) && r.config.View().Level() < core.PluginDataLevel {
+	if plugindata.Declared(m.Inputs) && !r.config.View().Has(feature.PluginData) {
 		return core.Errorf(core.Conflict, "plugin %s uses state or data feeds, which require feature level %d: upgrade all controllers first",
-			m.Name, core.PluginDataLevel)
+			m.Name, feature.PluginData)
 	}
 	checkState := m.Kind == abi.KindCheck && slices.Contains(m.Inputs, abi.InputState)
-	if (checkState || len(plugin.StateGrants(m)) > 0) && r.config.View().Level() < sharedDataLevel {
+	if (checkState || len(plugin.StateGrants(m)) > 0) && !r.config.View().Has(feature.SharedPluginData) {
 		return core.Errorf(core.Conflict, "plugin %s uses the state of a node or of another plugin, which requires feature level %d: "+
-			"upgrade all controllers first", m.Name, sharedDataLevel)
+			"upgrade all controllers first", m.Name, feature.SharedPluginData)
 	}
 	return nil
 }

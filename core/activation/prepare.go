@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Prepare loads what a command would put to work, gives it its configuration and tries
@@ -23,9 +24,9 @@ func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	if err := c.Fits(p); err != nil {
 		return err
 	}
-	if c.Partition == core.ShadowSlot && p.Kind != core.PluginPolicy && view.Level() < core.PluginSafetyLevel {
+	if c.Partition == core.ShadowSlot && p.Kind != core.PluginPolicy && !view.Has(feature.PluginSafety) {
 		return core.Errorf(core.Conflict, "shadow mode for kind %s requires feature level %d: upgrade all controllers first",
-			p.Kind, core.PluginSafetyLevel)
+			p.Kind, feature.PluginSafety)
 	}
 	if err := requireGrants(p, c.Grants); err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -59,7 +59,7 @@ func hasOwnJobs(batch *wire.ImportBatch) bool {
 // so a batch that it has needs no other controller.
 func (s historyService) restoreOwn(ctx context.Context, config *ImportConfig, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
 	view := s.server.config.View()
-	if view.Level() < state.EndsLevel {
+	if !view.Has(feature.RestoredResults) {
 		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "restoring job history")
 	}
 	missing, err := config.History.RestoreOwn(batch, true)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
-	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -50,9 +50,9 @@ func TestRestoredHistoryMustReachEveryMember(t *testing.T) {
 		same(t, what, got, stored)
 		same(t, what+" is audited", audited, stored > 0 || code != "")
 	}
-	f.atLevel(state.EndsLevel - 1)
+	f.atLevel(feature.RestoredResults - 1)
 	expect("during an upgrade", pastJob(5), 0, "feature_level_too_low")
-	f.atLevel(state.EndsLevel)
+	f.atLevel(feature.RestoredResults)
 	peer := newFixture(t)
 	peer.config.Insecure, peer.config.Imports = true, f.config.Imports
 	address := newFixture(t).followFake(peer.handler())

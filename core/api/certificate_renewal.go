@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -18,9 +19,6 @@ const (
 	streamlessCheckInInterval = 10 * time.Second
 	minCheckInInterval        = 100 * time.Millisecond
 )
-
-// levelOfCertificates is the feature level from which the state holds certificates.
-const levelOfCertificates = 4
 
 // Renew records the caller's certificate and renews it when that is due. A follower forwards the certificate in its
 // own name, because only it has seen the TLS handshake.
@@ -141,7 +139,7 @@ func (s *Server) planRenewal(cert core.Certificate) (*pki.Authority, pki.Renewal
 func (s *Server) recordCertificate(ctx context.Context, record core.RecordCertificate) error {
 	view, name := s.config.View(), record.Certificate.Name
 	known := view.AgentCertificate(name)
-	if view.Level() < levelOfCertificates ||
+	if !view.Has(feature.AgentCertificates) ||
 		known != nil && known.Serial == record.Certificate.Serial && known.Retired == view.Evicted(name) {
 		return nil
 	}

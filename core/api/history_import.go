@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -24,7 +25,6 @@ type ImportConfig struct {
 }
 
 const (
-	levelOfHistoryImport = 6
 
 	// importAuditInterval is how long one audit event stands for a user's batches.
 	importAuditInterval = 10 * time.Minute
@@ -51,7 +51,7 @@ func (s historyService) config() (*ImportConfig, error) {
 
 // importConfig is config for the calls that need every controller to know imports.
 func (s historyService) importConfig() (*ImportConfig, error) {
-	if s.server.config.View().Level() < levelOfHistoryImport {
+	if !s.server.config.View().Has(feature.HistoryImport) {
 		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "imported job history")
 	}
 	return s.config()

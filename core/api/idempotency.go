@@ -14,7 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // writeKind is Call.Write of core/wire/call.proto.
@@ -100,7 +100,7 @@ func (s *Server) writeOnce(
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	if s.config.View().Level() < state.ReceiptsLevel {
+	if !s.config.View().Has(feature.Receipts) {
 		return nil, connect.NewError(connect.CodeUnimplemented, errKeysUnsupported)
 	}
 	if receipt := w.receipt(""); receipt != nil {

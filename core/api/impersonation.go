@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -76,7 +77,7 @@ func (s *Server) grantActsFor(creator identity, token *core.Token, asked string)
 	case asked == core.ActsForUsers:
 		token.Most = cmp.Or(token.Most, core.RoleUser.String()) // an admin can become root
 	}
-	if token.Role == core.TokenUser && s.config.View().Level() >= core.ActsForLevel {
+	if token.Role == core.TokenUser && s.config.View().Has(feature.ActsFor) {
 		token.ActsFor = asked
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -157,7 +158,7 @@ func TestActingForOthersNeedsAStoredTokenAndEndsWithIt(t *testing.T) {
 		same(t, "warnings", len(f.server.rootTokenWarnings(asAdmin)), 1)
 		time.Sleep(time.Hour)
 		same(t, "after its expiry", len(f.server.rootTokenWarnings(asAdmin)), 0)
-		f.atLevel(core.ActsForLevel - 1)
+		f.atLevel(feature.ActsFor - 1)
 		older := core.Token{Role: "user", Name: "alice"}
 		must(t, f.server.grantActsFor(asAlice, &older, ""))
 		same(t, "the right stored during an upgrade", older.ActsFor, "")

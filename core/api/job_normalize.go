@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -60,9 +61,9 @@ func (d drafter) normalizeJob(job *core.Submission) {
 		preferMostNodes(job)
 	}
 	if spec.Terms != nil {
-		spec.Terms.Layout.IdleThreadMemory = spec.Terms.Layout.IdleThreadMemory && d.view.Level() >= levelOfIdleThreadMemory
+		spec.Terms.Layout.IdleThreadMemory = spec.Terms.Layout.IdleThreadMemory && d.view.Has(feature.IdleThreadMemory)
 	}
-	if d.view.Level() < levelOfCPULayout {
+	if !d.view.Has(feature.CPULayout) {
 		restrictToPlainCores(spec)
 	}
 }
@@ -108,12 +109,6 @@ func normalizeMemory(job *core.Submission) {
 		job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
 	}
 }
-
-// The feature levels from which jobs can have a core.CPULayout, and that its IdleThreadMemory.
-const (
-	levelOfCPULayout        = 4
-	levelOfIdleThreadMemory = 7
-)
 
 // restrictToPlainCores serves --hint=nomultithread during a rolling upgrade as the older controllers do: on nodes
 // with one thread per core.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -102,12 +103,12 @@ func TestNormalizedJobHasOneFormForEachRequest(t *testing.T) {
 		"--mem=1":                     {now, "mem", memory, nil},
 		"memory per GPU":              {now, "", perGPU("gpu:1", 5), nil},
 		"without GPUs":                {now, "", perGPU("", 5), perGPU("", 0)},
-		"idle threads":                {levelOfIdleThreadMemory, "", idle, nil},
-		"before their level":          {levelOfIdleThreadMemory - 1, "", idle, layout(core.CPULayout{})},
-		"one thread":                  {levelOfCPULayout, "", single, nil},
-		"before layouts":              {levelOfCPULayout - 1, "", single, withTerms(core.Terms{Constraint: core.LabelThreads + "=1"})},
-		"another layout then":         {levelOfCPULayout - 1, "", layout(core.CPULayout{Sockets: 2}), nil},
-		"no terms then":               {levelOfCPULayout - 1, "", nothing, nil},
+		"idle threads":                {feature.IdleThreadMemory, "", idle, nil},
+		"before their level":          {feature.IdleThreadMemory - 1, "", idle, layout(core.CPULayout{})},
+		"one thread":                  {feature.CPULayout, "", single, nil},
+		"before layouts":              {feature.CPULayout - 1, "", single, withTerms(core.Terms{Constraint: core.LabelThreads + "=1"})},
+		"another layout then":         {feature.CPULayout - 1, "", layout(core.CPULayout{Sockets: 2}), nil},
+		"no terms then":               {feature.CPULayout - 1, "", nothing, nil},
 	} {
 		f := newFixture(t)
 		f.atLevel(c.level)

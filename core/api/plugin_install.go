@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -109,12 +110,9 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 	return s.config.View().Plugin(plugin.Ref()), duplicate, nil
 }
 
-// levelOfPluginSources is the feature level from which a specification can say where a plugin comes from.
-const levelOfPluginSources = 6
-
 // tryInstall checks a module and its signature as install does, and changes nothing.
 func (s *Server) tryInstall(ctx context.Context, module []byte, signature string) (*wire.InstallPluginResponse, error) {
-	if s.config.View().Level() < levelOfPluginSources {
+	if !s.config.View().Has(feature.PluginSources) {
 		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "spec.plugins.source")
 	}
 	plugin, err := s.config.Plugins.Inspect(ctx, module, signature)

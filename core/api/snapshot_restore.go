@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -75,7 +76,7 @@ func (s *Server) unpack(ctx context.Context, header *wire.RestoreSnapshotHeader,
 // historySince returns what the history knows of the jobs that had started in a snapshot, packed for the log.
 func (s *Server) historySince(ctx context.Context, saved *state.View) ([]byte, error) {
 	view := s.config.View()
-	if s.config.Imports == nil || saved == nil || view.Level() < state.EndsLevel {
+	if s.config.Imports == nil || saved == nil || !view.Has(feature.RestoredResults) {
 		return nil, nil
 	}
 	if err := s.config.Imports.History.AwaitComplete(ctx, view.Index()); err != nil {

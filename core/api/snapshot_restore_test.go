@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -69,8 +70,8 @@ func TestRestoreConsultsTheHistoryOnlyIfItCan(t *testing.T) {
 	coded(t, "without a history", since(f.view()), "")
 	f.withHistoryFile()
 	coded(t, "without a view", since(nil), "")
-	f.atLevel(state.EndsLevel - 1)
+	f.atLevel(feature.RestoredResults - 1)
 	coded(t, "during an upgrade", since(f.view()), "")
-	f.atLevel(state.EndsLevel)
+	f.atLevel(feature.RestoredResults)
 	coded(t, "after it", since(f.view()), "history_incomplete")
 }

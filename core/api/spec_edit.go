@@ -10,12 +10,10 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// levelOfSpecEdits is the feature level of the first clients that edit blocks. They do not state it.
-const levelOfSpecEdits = 5
 
 // reload has the leader read its configuration file again.
 func (s specEditService) reload(context.Context, identity, *wire.ReloadRequest) (*wire.ReloadResponse, error) {
@@ -64,7 +62,7 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 	if ignored := sent.Blocks.EditTo(&after).Keys; len(ignored) > 0 {
 		return nil, core.Refuse(core.Invalid, "edit_order_invalid", ignored[0])
 	}
-	if after, err = wire.SpecFromClient(after, before, cmp.Or(q.GetFeatureLevel(), levelOfSpecEdits)); err != nil {
+	if after, err = wire.SpecFromClient(after, before, cmp.Or(q.GetFeatureLevel(), feature.SpecEdits)); err != nil {
 		return nil, err
 	}
 	command := core.EditSpec{SpecEdit: before.EditTo(&after), Seen: index, By: id.User}

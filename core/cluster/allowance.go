@@ -33,9 +33,6 @@ func (r *Rules) AccountPath(name string) iter.Seq[string] {
 	}
 }
 
-// ShardAllowanceLevel is the feature level from which shards draw on an allowance of GPUs, by their fraction of a GPU.
-const ShardAllowanceLevel = 7
-
 // ResourceSeconds returns what a job of this size reserves of an allowance. Without a time limit that has no bound.
 func (r *Rules) ResourceSeconds(job *core.JobSpec, size *Demand, resource string) int64 {
 	amount, unit := size.CPUs, uint64(1)

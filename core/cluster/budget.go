@@ -186,7 +186,7 @@ func (r *Rules) halfLife() time.Duration {
 	return 0
 }
 
-// BillAtSecond is BillAt from core.BudgetLevel on. It counts whole seconds, as core.Job.Elapsed does, and the longest
+// BillAtSecond is BillAt from feature.Budgets on. It counts whole seconds, as core.Job.Elapsed does, and the longest
 // half-life means no decay.
 func (r *Rules) BillAtSecond(b Bill, at time.Time) Bill {
 	b.At, at = b.At.Truncate(time.Second), at.Truncate(time.Second)

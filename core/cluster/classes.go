@@ -17,7 +17,7 @@ type Classes struct {
 	// The owner then bounds the memory by replacing the value.
 	Unbounded bool
 
-	// RoundUp counts requests as clusters below SharesLevel do. It must be set before the first call of Of.
+	// RoundUp counts requests as clusters below feature.Shares do. It must be set before the first call of Of.
 	RoundUp bool
 
 	rules   *Rules

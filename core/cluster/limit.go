@@ -190,7 +190,7 @@ type Demand struct {
 	Time      time.Duration // limit; 0: none
 
 	SharedMilliGPUs uint64 // the shards in Gres, in thousandths of a GPU; only of an allocation
-	OnlyWholeGPUs   bool   // allowances of GPUs ignore the shards, as below ShardAllowanceLevel
+	OnlyWholeGPUs   bool   // allowances of GPUs ignore the shards, as below feature.ShardAllowances
 
 	exempt bool // see core.OmittedWallLimits
 }

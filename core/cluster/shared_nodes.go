@@ -6,7 +6,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// NodesInUse is the nodes that jobs hold under each limit on nodes. From SharesLevel, such a limit counts a node once,
+// NodesInUse is the nodes that jobs hold under each limit on nodes. From feature.Shares, such a limit counts a node once,
 // however many of its jobs share it. The state's usage adds up the jobs' nodes, so it is only an upper bound.
 type NodesInUse map[Count]map[string]bool
 

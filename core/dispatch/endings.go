@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -45,7 +46,7 @@ func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit
 // fileExit makes a job COMPLETING. The final report does as much, so this one may be lost.
 func (s *session) fileExit(view *state.View, report core.JobReport) {
 	job := view.Job(report.Job)
-	current := view.Level() >= state.CompletingLevel && !s.isLate(job, report) && job.State != core.JobCompleting
+	current := view.Has(feature.Completing) && !s.isLate(job, report) && job.State != core.JobCompleting
 	if current || s.hasLateResult(view, report) {
 		report.Completing = true
 		s.tenure.reports.add(filed{report: report})
@@ -55,7 +56,7 @@ func (s *session) fileExit(view *state.View, report core.JobReport) {
 // holdForOtherNodes reports whether the end of a job must wait for its other nodes, and asks those for their answer.
 func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) bool {
 	job, e := view.Job(report.Job), &s.tenure.endings
-	if len(job.Placements) < 2 || view.Level() < state.CompletingLevel {
+	if len(job.Placements) < 2 || !view.Has(feature.Completing) {
 		return false
 	}
 	e.mu.Lock()

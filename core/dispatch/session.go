@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -59,9 +60,6 @@ type session struct {
 	evenOnly       bool                // the agent is too old for unequal shares; set before admit
 	setsTimeLimits bool                // the agent obeys SetTimeLimit; set before the router gets the session
 }
-
-// levelOfShards is the feature level from which a registration keeps core.Shards.
-const levelOfShards = 5
 
 func newSession(t *tenure, address string, stream Stream) *session {
 	return &session{
@@ -234,7 +232,7 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		if kind.Heartbeat.GetAskTime() {
 			s.push(leaderTime(kind.Heartbeat))
 		}
-		if s.undivided && s.tenure.view().Level() >= levelOfShards {
+		if s.undivided && s.tenure.view().Has(feature.Shards) {
 			return core.Errorf(core.Unavailable, "the cluster now supports shards: node %s must register again", s.node)
 		}
 		return nil

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -66,7 +67,7 @@ func (l *spoolListing) mayEndPendingJob(view func() *state.View) bool {
 func (s *session) noteReboot(hello *wire.AgentHello) (spooled []core.JobAttempt) {
 	view := s.tenure.view()
 	node := view.Node(s.node)
-	if view.Level() < state.ResultsLevel || !sameSpool(node, hello.GetNode()) || node.BootID == hello.GetNode().GetBootId() {
+	if !view.Has(feature.Results) || !sameSpool(node, hello.GetNode()) || node.BootID == hello.GetNode().GetBootId() {
 		return nil
 	}
 	s.spool.beforeReboot = map[attempt]bool{}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -107,7 +108,7 @@ func stepsAck(ranges ...*wire.StepRange) *wire.ControllerMessage {
 // Steps of a job that the state has forgotten, or whose first node is another, are acknowledged and discarded.
 func (s *session) takeSteps(reports []*wire.StepReport) {
 	view := s.tenure.view()
-	if view.Level() < state.StepsLevel {
+	if !view.Has(feature.Steps) {
 		return
 	}
 	for _, m := range reports {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
@@ -140,8 +140,8 @@ func (s *Scheduler) assign(view *state.View) (assignments []assignment, release 
 // scopeOf returns the subject of an assignment's cycle.
 func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligible.Scope {
 	scope := eligible.Scope{
-		Source: a.sourceOf(view), Now: s.clusterTime(view, now), Partitions: a.partitions, RoundUp: view.Level() < cluster.SharesLevel,
-		OnlyEmpty: view.Level() < state.LevelOfStartsBesideSuspended,
+		Source: a.sourceOf(view), Now: s.clusterTime(view, now), Partitions: a.partitions, RoundUp: !view.Has(feature.Shares),
+		OnlyEmpty: !view.Has(feature.StartsBesideSuspended),
 		Schedules: a.schedules, SeesAlternatives: a.alternatives,
 	}
 	agents, known := s.absent.agents.(ShareAgents)

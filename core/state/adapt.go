@@ -7,17 +7,14 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// levelOfAlternatives is the feature level from which each partition of a job's list gives it its own time limit and
-// maximum of nodes, and a partition that is removed leaves the lists.
-const levelOfAlternatives = 6
 
 // admitted lets a spec into its partition. Of several partitions it keeps those that take it, the
 // first as its own; one that does not exist is an error beside any other.
 func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 	class, listed := e.classes.Of(e.rules, spec), spec.On().Partitions != ""
-	if e.level >= levelOfAlternatives && spec.TimeLimit == core.Unlimited && (listed || class.DerivesTime()) {
+	if e.has(feature.PartitionAlternatives) && spec.TimeLimit == core.Unlimited && (listed || class.DerivesTime()) {
 		mark(spec, core.OmittedTime, true)
 	}
 	if !listed {
@@ -51,7 +48,7 @@ func (e *entry) admitted(spec *core.JobSpec) (*cluster.Class, error) {
 	if terms.Partitions = ""; len(admitted) > 1 {
 		terms.Partitions = strings.Join(admitted, ",")
 	}
-	if e.level >= levelOfAlternatives && len(admitted) > 1 {
+	if e.has(feature.PartitionAlternatives) && len(admitted) > 1 {
 		chosen.MaxNodes = spec.MaxNodes
 	}
 	chosen.Terms = &terms
@@ -96,12 +93,12 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 	case start.TimeLimit > 0 && (shortest == 0 || start.TimeLimit < shortest || longest != core.Unlimited && start.TimeLimit > longest):
 		return func() {}, core.Refuse(core.Invalid, "plan_time_limit_invalid", job.DisplayID(), start.TimeLimit)
 	}
-	if e.level >= levelOfAllocationLimits {
+	if e.has(feature.AllocationLimits) {
 		if room, v := e.classes.Of(e.rules, &next).RoomFrom(e.classes.Of(e.rules, asked), 1, e.account.used); room == 0 {
 			return func() {}, core.Refuse(core.Conflict, "in_job", job.DisplayID(), v.Coded)
 		}
 	}
-	if next.Partition != asked.Partition && e.level >= cluster.SharesLevel {
+	if next.Partition != asked.Partition && e.has(feature.Shares) {
 		e.rules.Complete(&next)
 		next.TimeLimit = cmp.Or(max(start.TimeLimit, 0), longest)
 	}
@@ -118,7 +115,7 @@ func (e *entry) adapt(start core.Start) (undo func(), err error) {
 // withoutLostPartitions returns a waiting job's request without the partitions of its list that the rules lack. It
 // returns spec itself if they lack none, or all.
 func (e *entry) withoutLostPartitions(rules *cluster.Rules, spec *core.JobSpec) *core.JobSpec {
-	if e.level < levelOfAlternatives || spec.On().Partitions == "" {
+	if !e.has(feature.PartitionAlternatives) || spec.On().Partitions == "" {
 		return spec
 	}
 	left := slices.DeleteFunc(spec.Partitions(), func(name string) bool {

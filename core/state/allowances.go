@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // maxAllowance keeps sums of allowances from overflowing.
@@ -98,7 +99,7 @@ func (e *entry) dropAllowances(slot string) {
 
 // drawOnAllowances reserves what a starting job can use. With a count of -1 it undoes that.
 func (e *entry) drawOnAllowances(spec *core.JobSpec, held *cluster.Demand, count int64) {
-	held.OnlyWholeGPUs = e.level < cluster.ShardAllowanceLevel
+	held.OnlyWholeGPUs = !e.has(feature.ShardAllowances)
 	for _, a := range allowancesFor(e.txn, e.rules, spec) {
 		if next := *a; next.Slot != "" {
 			next.Left, next.Budget = next.Left-count*e.rules.Draws(spec, held, a), 0

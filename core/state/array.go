@@ -1,6 +1,9 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+)
 
 // takeElement moves one index out of an array's record of what has not started, and
 // returns the element's own pending record to edit. The last index takes the record
@@ -20,7 +23,7 @@ func (e *entry) takeElement(master core.JobID, index uint32) *core.Job {
 	element.ArrayIndex = index
 	element.ArrayRunning = 0
 	added := e.addJob(element)
-	if added.Awaits != nil && e.level >= levelOfElementReview {
+	if added.Awaits != nil && e.has(feature.ElementReview) {
 		e.dependent = append(e.dependent, added.ID) // what this entry does to the master no longer reaches it
 	}
 	return added

@@ -4,10 +4,8 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// levelOfArrayOutcomes is the feature level from which an array remembers that a forgotten element has failed.
-const levelOfArrayOutcomes = 5
 
 // showsFailure reports whether a record of an array shows that any element failed.
 func showsFailure(job *core.Job) bool { return failed(job) || job.ArrayFailed }
@@ -18,7 +16,7 @@ func showsFailure(job *core.Job) bool { return failed(job) || job.ArrayFailed }
 func (e *entry) keepOutcomes(old []*core.Job) (gone []*core.Job, carriers []core.JobID) {
 	var leaving, handled map[core.JobID]bool
 	gone = slices.DeleteFunc(slices.Clone(old), func(job *core.Job) (keep bool) {
-		if job.ArrayID == 0 || !showsFailure(job) || handled[job.ArrayID] || e.level < levelOfArrayOutcomes {
+		if job.ArrayID == 0 || !showsFailure(job) || handled[job.ArrayID] || !e.has(feature.ArrayOutcomes) {
 			return false
 		}
 		if leaving == nil {

@@ -7,14 +7,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // attempt is how one start of a job went that was queued again: the job's own record
 // begins anew, and this one waits for the history to have it.
 type attempt struct{ core.Job }
-
-// levelOfAttempts is the feature level from which on they are kept.
-const levelOfAttempts = 2
 
 // attemptTable is the attempts as they ended: by index, job and attempt.
 type attemptTable = index[triple, attempt]
@@ -45,7 +43,7 @@ func (v *View) AttemptsEndedSince(index uint64) iter.Seq[*core.Job] {
 
 // keepAttempt notes how the attempt of a staged record went that is about to be queued again.
 func (e *entry) keepAttempt(job *core.Job, end ending) {
-	if e.level < levelOfAttempts {
+	if !e.has(feature.Attempts) {
 		return
 	}
 	ended := &attempt{*job}

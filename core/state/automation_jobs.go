@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 const aheadPriority = math.MaxUint32 - 1
@@ -21,7 +22,7 @@ func (e *entry) actOnJob(by *actor, a *core.Action) error {
 		return core.Refuse(core.Conflict, "job_restarted", job.DisplayID())
 	case a.Kind == core.ActionNotify:
 		return e.notify(by, a, job)
-	case e.level >= core.OperatorActionsLevel && isOperatorAction(a.Kind):
+	case e.has(feature.OperatorActions) && isOperatorAction(a.Kind):
 		return e.actAsOperator(by, a, job)
 	case job.State.Terminal():
 		return core.Refuse(core.Conflict, "job_finished", job.DisplayID())
@@ -37,7 +38,7 @@ func (e *entry) actOnJob(by *actor, a *core.Action) error {
 		e.closeEnd(job.ID)
 	case a.Kind == core.ActionCancel:
 		done, err = e.cancelJobs(core.CancelJobs{JobSelection: wholeJob(job), By: by.user + ": " + a.Reason})
-	case a.Kind == core.ActionHold && job.State.Allocated() && e.level >= levelOfNextAttempts: // as released plugins expect
+	case a.Kind == core.ActionHold && job.State.Allocated() && e.has(feature.NextAttempts): // as released plugins expect
 		return core.Refuse(core.Conflict, "job_not_pending", job.DisplayID(), job.State, "held")
 	case a.Kind == core.ActionHold:
 		done, err = e.holdJobs(core.HoldJobs{JobSelection: selection, Hold: core.HeldByOperator, By: by.user + ": " + a.Reason})

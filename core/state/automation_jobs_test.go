@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // jobIn returns a job in a state. A requeuing one is "requeuing", and one in its epilog "exited".
@@ -90,7 +91,7 @@ func TestActionNamesAnAttempt(t *testing.T) {
 func TestActionsOfLevel6AreUnknownBelowIt(t *testing.T) {
 	r := holdingEnds(t, "mender")
 	id := r.runAs()
-	r.Reach(core.OperatorActionsLevel - 1)
+	r.Reach(feature.OperatorActions - 1)
 	r.apply()
 	want(t, "suspend", r.act("mender", core.Action{Kind: core.ActionSuspend, Job: id}), "action_unknown")
 	want(t, "warn", r.act("mender", core.Action{Kind: core.ActionWarn, Job: id}), "action_unknown")
@@ -129,7 +130,7 @@ func TestAnnotationsBelongToTheirAutomation(t *testing.T) {
 	for hint, name := range map[string]string{"mender.x=1": "mender", "menders.x=1": "", "own.x=1": ""} {
 		want(t, hint, r.View().Annotator(hint), name)
 	}
-	r = atLevel(core.OperatorActionsLevel-1, newReplica(t))
+	r = atLevel(feature.OperatorActions-1, newReplica(t))
 	id = r.submit(job(onTerms(core.Terms{Hints: core.Hints{"mender.tries=9"}})))[0]
 	r.automate("mender")
 	want(t, "below level 6", hints(), core.Hints{"mender.tries=9"})

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-memdb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // applyAutomationCommand dispatches the commands of automations and about node power.
@@ -48,7 +49,7 @@ func (e *entry) followAutomation(slot *core.PluginSlot) {
 }
 
 // restartAutomations drops the events and commands of a restored state, and tells its automations that events are
-// lost. From levelOfRestoredWork on, keepWork replaces it.
+// lost. From feature.RestoredWork on, keepWork replaces it.
 func (e *entry) restartAutomations() {
 	_, err := e.txn.DeleteAll(tableCalls, indexID+"_prefix", []byte(nil))
 	must(err)
@@ -136,7 +137,7 @@ func (e *entry) act(by *actor, a *core.Action) error {
 	if a.Refusal != (core.Message{}) {
 		return core.Relay(core.Invalid, a.Refusal.String(), a.Refusal)
 	}
-	switch current := e.level >= core.OperatorActionsLevel; {
+	switch current := e.has(feature.OperatorActions); {
 	case current && a.Kind == core.ActionWarn:
 		by.cursor.Warning = shorten(a.Reason, maxMessageBytes)
 		return nil

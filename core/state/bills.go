@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -59,7 +60,7 @@ func (e *entry) charge(job *core.Job, begins bool) {
 	}
 }
 
-// billed is what a job pays for. A suspension that began below core.BudgetLevel costs all but the CPUs.
+// billed is what a job pays for. A suspension that began below feature.Budgets costs all but the CPUs.
 func billed(job *core.Job) cluster.Demand {
 	if job.Paused().Unbilled {
 		return cluster.Demand{}
@@ -84,7 +85,7 @@ func (e *entry) editBill(payer cluster.Payer) *bill {
 }
 
 func (e *entry) billNow(b cluster.Bill) cluster.Bill {
-	if e.level >= core.BudgetLevel {
+	if e.has(feature.Budgets) {
 		return e.rules.BillAtSecond(b, e.at)
 	}
 	return e.rules.BillAt(b, e.at)
@@ -92,7 +93,7 @@ func (e *entry) billNow(b cluster.Bill) cluster.Bill {
 
 // between returns the length of a suspension, in the seconds that bills count.
 func (e *entry) between(from, until time.Time) time.Duration {
-	if e.level >= core.BudgetLevel {
+	if e.has(feature.Budgets) {
 		return time.Duration(until.Unix()-from.Unix()) * time.Second
 	}
 	return until.Sub(from)
@@ -119,7 +120,7 @@ func (e *entry) resetUsage(c core.ResetUsage) error {
 		return err
 	}
 	e.flush()
-	if e.level >= core.BudgetLevel && e.automated() {
+	if e.has(feature.Budgets) && e.automated() {
 		e.events = append(e.events, core.AutomationEvent{Kind: core.EventUsageReset, Holder: shorten(c.Holder(), core.MaxStateKeyBytes), Seconds: c.Seconds})
 	}
 	payer := cluster.Payer{Account: c.Account, User: c.User}

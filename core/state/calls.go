@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // CommandCalls yields the unfinished runs of named commands, oldest first.
@@ -31,7 +32,7 @@ func (e *entry) call(id string) *core.CommandCall {
 func (e *entry) addCall(call core.CommandCall) string {
 	e.calls++
 	call.ID = e.callID(e.calls)
-	if e.level >= core.OperatorActionsLevel {
+	if e.has(feature.OperatorActions) {
 		call.At = e.at
 	}
 	must(e.txn.Insert(tableCalls, &call))
@@ -43,7 +44,7 @@ func (e *entry) addCall(call core.CommandCall) string {
 func (e *entry) callID(count uint32) string {
 	const indexBits = 48
 	number := e.index
-	if e.level >= levelOfRestoredWork {
+	if e.has(feature.RestoredWork) {
 		number += uint64(e.restores) << indexBits
 	}
 	return fmt.Sprintf("%016x%06x", number, count)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestCallOfAnAutomationMustBeUpToDate(t *testing.T) {
@@ -145,7 +146,7 @@ func TestFailedRunsAreKeptForAWeek(t *testing.T) {
 		func(r *replica) { r.finish("no") },
 		func(r *replica) { r.accepted(core.DeactivatePlugin{Name: "mender"}) },
 	} {
-		r = atLevel(core.OperatorActionsLevel-1, newReplica(t))
+		r = atLevel(feature.OperatorActions-1, newReplica(t))
 		r.automate("mender")
 		r.queueCommand("mender", core.Action{Stdin: "a"})
 		end(r)

@@ -1,6 +1,9 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+)
 
 // cancelJobs ends jobs, whatever they are doing.
 func (e *entry) cancelJobs(c core.CancelJobs) (core.Controlled, error) {
@@ -16,7 +19,7 @@ func (e *entry) cancelJobs(c core.CancelJobs) (core.Controlled, error) {
 // not started, as one record that keeps listing it; what runs, when its agent reports
 // the end. A record that has its result stays as it is, unless it was to be queued again.
 func (e *entry) cancel(job *core.Job, by string) bool {
-	if e.level >= EndsLevel && job.Spec.On().HetOffset > 0 && requeuing(job, e.level, e.job) {
+	if e.has(feature.Ends) && job.Spec.On().HetOffset > 0 && requeuing(job, e.level, e.job) {
 		e.cancel(e.job(job.HetLeader()), by) // as for a pending job: the requeue would start the component again
 	}
 	switch {
@@ -30,7 +33,7 @@ func (e *entry) cancel(job *core.Job, by string) bool {
 		job.CancelledBy = by
 	case job.EndHeld(): // it has exited, and keeps its result
 		e.closeEnd(job.ID)
-	case job.State == core.JobCompleting && (job.RequeuedBy != "" || e.level >= EndsLevel && job.Result == 0 && job.CancelledBy == ""):
+	case job.State == core.JobCompleting && (job.RequeuedBy != "" || e.has(feature.Ends) && job.Result == 0 && job.CancelledBy == ""):
 		job = e.editJob(job.ID)
 		job.CancelledBy, job.RequeuedBy = by, ""
 	default:

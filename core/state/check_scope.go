@@ -6,10 +6,8 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// levelOfExtraGrants is the feature level from which a check can have grants that its manifest does not name.
-const levelOfExtraGrants = 4
 
 // NodesInScope yields the nodes to which a health check with this routine applies.
 func (v *View) NodesInScope(routine core.Routine) iter.Seq[*core.Node] {
@@ -25,14 +23,14 @@ func (v *View) NodesInScope(routine core.Routine) iter.Seq[*core.Node] {
 
 // validateActivation checks an activation against its plugin, the feature level and the partitions.
 func (e *entry) validateActivation(c *core.ActivatePlugin, plugin *core.Plugin, rules *cluster.Rules) error {
-	if e.level < core.PluginSafetyLevel && plugin.Kind != core.PluginPolicy && c.Partition == core.ShadowSlot {
+	if !e.has(feature.PluginSafety) && plugin.Kind != core.PluginPolicy && c.Partition == core.ShadowSlot {
 		return core.Refuse(core.Invalid, "shadow_needs_policy", plugin.Ref(), plugin.Kind)
 	}
 	if err := c.Fits(plugin); err != nil {
 		return err
 	}
 	for _, grant := range c.Grants {
-		if e.level < levelOfExtraGrants && !slices.Contains(plugin.Grants, grant) {
+		if !e.has(feature.ExtraGrants) && !slices.Contains(plugin.Grants, grant) {
 			return core.Refuse(core.Invalid, "extra_grant_unsupported", c.Plugin, grant)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // The components of a heterogeneous job follow their leader: they end when it ends, and are requeued when it is. A
@@ -151,7 +152,7 @@ func (e *entry) hasCancelledComponent(job *core.Job) (cancelled bool) {
 		}
 		cancelled = cancelled || other.CancelledBy != ""
 	}
-	return cancelled && e.level >= EndsLevel
+	return cancelled && e.has(feature.Ends)
 }
 
 // withComponents returns the IDs of a job and of its other components that have processes.

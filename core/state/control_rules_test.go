@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestRequeuingJobCanBeCancelledAtEveryLevel(t *testing.T) {
-	r := withNodes(atLevel(EndsLevel-1, newReplica(t)))
+	r := withNodes(atLevel(feature.Ends-1, newReplica(t)))
 	id := r.jobIn("requeuing")
 	must(r.cancel(whole(id)))
 	r.report(id, core.JobCancelled)
@@ -80,7 +81,7 @@ func TestHoldMessageNamesAFailedStartOnlyIfThereWasOne(t *testing.T) {
 }
 
 func TestFaultyNodeNeverHoldsAJob(t *testing.T) {
-	r := withNodes(atLevel(levelOfFailedStarts-1, newReplica(t)))
+	r := withNodes(atLevel(feature.FailedStarts-1, newReplica(t)))
 	id := r.submit(job())[0]
 	for range *r.View().Rules().JobRules(core.DefaultPartition).MaxFailedStarts {
 		r.mustStart(id, "n1")
@@ -92,7 +93,7 @@ func TestFaultyNodeNeverHoldsAJob(t *testing.T) {
 
 func TestStartsAreCountedAsEachLevelHasIt(t *testing.T) {
 	job := &core.Job{Attempt: core.AttemptsBetweenRestores + 2, FailedStarts: 1}
-	for level, starts := range map[uint32]uint32{levelOfStartCounts - 1: job.Attempt, levelOfStartCounts: 2, levelOfFailedStarts: 1} {
+	for level, starts := range map[uint32]uint32{feature.StartCounts - 1: job.Attempt, feature.StartCounts: 2, feature.FailedStarts: 1} {
 		want(t, "starts", atLevel(level, newReplica(t)).staged().startsOf(job), starts)
 	}
 }

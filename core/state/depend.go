@@ -4,15 +4,12 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Dependencies are looked at when an entry is over: by jobs that are new, and by those that
 // wait for something that started or ended in it. What is met a record awaits no longer, so
 // that it may be forgotten.
-
-// levelOfElementReview is the feature level from which each array element that gets its own record has all its dependencies
-// reviewed, and aftercorr looks only at the corresponding element.
-const levelOfElementReview = 4
 
 // awaitable returns why a job cannot depend on what it names, or nil.
 func (e *entry) awaitable(spec *core.JobSpec) error {
@@ -21,7 +18,7 @@ func (e *entry) awaitable(spec *core.JobSpec) error {
 			continue
 		}
 		on, err := e.firstReferred(d.On)
-		if err == nil && d.Kind == core.AfterCorr && spec.Array != nil && on.ArrayID != 0 && e.level < levelOfElementDependencies {
+		if err == nil && d.Kind == core.AfterCorr && spec.Array != nil && on.ArrayID != 0 && !e.has(feature.ElementDependencies) {
 			err = e.corresponds(spec.Array.Indices, on.ArrayID)
 		}
 		if err != nil {
@@ -64,7 +61,7 @@ func (e *entry) awaits(spec *core.JobSpec) *core.Awaits {
 			index := on.ArrayIndex
 			d.On = core.JobRef{ID: on.ArrayID, Index: &index}
 		}
-		if d.Kind == core.AfterCorr && spec.Array != nil && e.level >= levelOfElementReview {
+		if d.Kind == core.AfterCorr && spec.Array != nil && e.has(feature.ElementReview) {
 			d.On.Index = nil // as in Slurm, each element has its own counterpart
 		}
 		list = append(list, core.Awaited{Dependency: d})
@@ -176,7 +173,7 @@ func (e *entry) review(id core.JobID) {
 			return a, e.judgeName(job)
 		}
 		ref := a.On
-		if e.level >= levelOfElementReview {
+		if e.has(feature.ElementReview) {
 			if !a.From.IsZero() {
 				return a, open // only the delay is left, and the other job may be forgotten
 			}
@@ -185,7 +182,7 @@ func (e *entry) review(id core.JobID) {
 					return a, e.judgeUnmatched(job, ref.ID)
 				}
 				ref.Index = &job.ArrayIndex
-				if _, err := e.firstOrExternal(ref); err != nil && e.level >= levelOfElementDependencies {
+				if _, err := e.firstOrExternal(ref); err != nil && e.has(feature.ElementDependencies) {
 					return a, e.judgeUnmatched(job, ref.ID)
 				}
 			}

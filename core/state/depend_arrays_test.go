@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func (r *replica) setDependency(ref core.JobRef, d core.Dependency) core.Code {
@@ -32,7 +33,7 @@ func TestAfterCorrIsAfterOKUnlessBothAreArrays(t *testing.T) {
 }
 
 func TestElementWithoutACounterpartWaitsForTheWholeArray(t *testing.T) {
-	r := withNodes(atLevel(levelOfElementDependencies, newReplica(t)))
+	r := withNodes(atLevel(feature.ElementDependencies, newReplica(t)))
 	on, later := r.submit(job(array(t, "1")))[0], r.submit(job(array(t, "5-6")))[0]
 	r.apply(core.HoldJobs{JobSelection: these(element(later, 5)), Hold: core.HeldByUser, By: "ann"})
 	want(t, "refusal", r.setDependency(whole(later), dependency(core.AfterCorr, whole(on))), "")

@@ -4,16 +4,13 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// levelOfElementDependencies is the feature level from which an element can depend on another of its array, and
-// aftercorr accepts elements without a counterpart.
-const levelOfElementDependencies = 6
 
 // judgeUnmatched judges aftercorr for a record of which no element has a counterpart. As in Slurm, it acts as afterok on
 // the whole array.
 func (e *entry) judgeUnmatched(job *core.Job, array core.JobID) outcome {
-	if payload := e.payload(array); e.level < levelOfElementDependencies || payload != nil && payload.unfinished > 0 {
+	if payload := e.payload(array); !e.has(feature.ElementDependencies) || payload != nil && payload.unfinished > 0 {
 		return open
 	}
 	if e.external(array).Unfinished() {
@@ -36,7 +33,7 @@ func (e *entry) judgeUnmatched(job *core.Job, array core.JobID) outcome {
 
 // isUpdated reports whether a dependency names a record, or the element of it that an update selects.
 func (e *entry) isUpdated(on core.JobRef, job *core.Job, c *core.UpdateJobs) bool {
-	if e.level < levelOfElementDependencies || on.Index == nil || on.ID != job.ArrayID {
+	if !e.has(feature.ElementDependencies) || on.Index == nil || on.ID != job.ArrayID {
 		return on.ID == job.ID || on.ID == job.PayloadID() || slices.Contains(slices.Collect(job.Components()), on.ID)
 	}
 	selects := func(ref core.JobRef) bool { return ref.ID == on.ID && (ref.Index == nil || *ref.Index == *on.Index) }

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // recount sums the records of a view anew.
@@ -133,7 +134,7 @@ func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 // for diverged.
 func TestDigestOfOneStateStaysTheSame(t *testing.T) {
 	const format, sum = 1, "da74fe531d21f987eafd7dc358f758ef6612f25a93378db3f3b253b0dd79af16"
-	d := busy(t).View().hashedFor(levelOfFastHash-1, func() {}).Digest()
+	d := busy(t).View().hashedFor(feature.FastHash-1, func() {}).Digest()
 	if d.Format != format || hex.EncodeToString(d.Sum[:]) != sum {
 		t.Errorf("the same state has digest %x of format %d now, not %s: that needs a new digestFormat", d.Sum, d.Format, sum)
 	}
@@ -141,7 +142,7 @@ func TestDigestOfOneStateStaysTheSame(t *testing.T) {
 
 // Replicas agree after the upgrade whether they followed the log or restored a snapshot of either level.
 func TestDigestFollowsTheLevelOfPayloadHashes(t *testing.T) {
-	r := atLevel(levelOfFastHash-1, newReplica(t))
+	r := atLevel(feature.FastHash-1, newReplica(t))
 	r.addNode("n1", 8, 0)
 	ids := r.submit(job(), job())
 	r.mustStart(ids[0], "n1")
@@ -153,7 +154,7 @@ func TestDigestFollowsTheLevelOfPayloadHashes(t *testing.T) {
 		return other
 	}
 	old, before := restore(), r.View().Content()
-	atLevel(levelOfFastHash, r).apply()
+	atLevel(feature.FastHash, r).apply()
 	old.apply()
 	want(t, "the hashes have changed", r.View().Content() != before, true)
 	for _, replica := range []*replica{old, restore(), r} {

@@ -4,12 +4,13 @@ import (
 	"math"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Drains counts the nodes that plugins keep out of service.
 type Drains struct {
 	Nodes int
-	Limit int // math.MaxInt below core.PluginSafetyLevel
+	Limit int // math.MaxInt below feature.PluginSafety
 }
 
 // Reached reports whether plugins keep nodes out of service, and may add none.
@@ -32,13 +33,13 @@ func (d *Drains) count(node *core.Node, total *int, level uint32) {
 	if node.DrainedByPlugin() {
 		d.Nodes++
 	}
-	if level < levelOfCloudRules || !node.RegisteredAt.IsZero() && (!node.Power.Asleep() || node.DrainedByPlugin()) {
+	if level < feature.CloudRules || !node.RegisteredAt.IsZero() && (!node.Power.Asleep() || node.DrainedByPlugin()) {
 		*total++
 	}
 }
 
 func drainLimit(spec *core.ClusterSpec, nodes int, level uint32) int {
-	if level < core.PluginSafetyLevel {
+	if level < feature.PluginSafety {
 		return math.MaxInt
 	}
 	return spec.DrainLimit.Of(nodes)

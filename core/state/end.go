@@ -5,11 +5,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// EndsLevel is the feature level from which a cancellation outranks a node failure, a job that did not succeed has an
-// exit status, components follow a late result, nodes are released one by one, and a restore keeps results and usage.
-const EndsLevel = 7
 
 // endSource says how an end became known. An accepted cancellation outranks a report, which outranks an inference.
 type endSource uint8
@@ -76,7 +73,7 @@ func (e *entry) setResult(job *core.Job, end ending) {
 	e.explain(job, end.Reason, end.why)
 	terminated := []core.JobState{core.JobCancelled, core.JobTimeout, core.JobPreempted, core.JobRequeued}
 	switch started := !job.StartedAt.IsZero(); {
-	case e.level < EndsLevel, job.State == core.JobCompleted, job.ExitCode != 0, job.Signal != 0:
+	case !e.has(feature.Ends), job.State == core.JobCompleted, job.ExitCode != 0, job.Signal != 0:
 	case started && slices.Contains(terminated, job.State):
 		job.Signal = sigterm
 	case job.CancelledBy == "":
@@ -122,7 +119,7 @@ func (e *entry) makeFinal(job *core.Job, state core.JobState, at time.Time) {
 // renumber gives a job that ends while it waits after a requeue the attempt that it would have started from. The
 // history may have its next one from before a restore.
 func (e *entry) renumber(job *core.Job) {
-	if job.StartedAt.IsZero() && job.Attempt > 0 && e.level >= EndsLevel {
+	if job.StartedAt.IsZero() && job.Attempt > 0 && e.has(feature.Ends) {
 		job.Attempt = max(job.Attempt, e.restores*core.AttemptsBetweenRestores)
 	}
 }
@@ -167,7 +164,7 @@ func (e *entry) release(job *core.Job, placement core.Placement) {
 	node := e.editNode(placement.Node)
 	node.Allocated = node.Allocated.Minus(placement.Resources)
 	node.Jobs--
-	if node.Jobs == 0 && e.level >= core.OperatorActionsLevel {
+	if node.Jobs == 0 && e.has(feature.OperatorActions) {
 		node.LastBusyAt = e.at
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // site is a replica with what surrounds it: a history, and an automation that adds up CPU seconds as "budget" does.
@@ -122,7 +123,7 @@ func (s *site) restore(saved []byte) {
 	for job := range view.Unsettled() {
 		later = append(later, slices.DeleteFunc(s.records(), func(j *core.Job) bool { return j.ID != job.ID || j.Attempt < job.Attempt })...)
 	}
-	if s.level < EndsLevel {
+	if s.level < feature.Ends {
 		later = nil
 	}
 	s.restoreWith(later, saved, false)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -206,7 +207,7 @@ func TestCancelledComponentStaysCancelled(t *testing.T) {
 }
 
 func TestEndsOfReleasedLevelsKeepTheirResults(t *testing.T) {
-	s := newSite(t, EndsLevel-1)
+	s := newSite(t, feature.Ends-1)
 	id := jobKinds["batch"](s, requeueable)
 	cancels(s, id)
 	silence(s, id)

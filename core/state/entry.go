@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // entry is the change that one log entry makes. Records are copied when they are first
@@ -280,5 +281,8 @@ func collect[R any](txn *memdb.Txn, table, index string, prefix []byte) []*R {
 
 // setLevel sets the cluster's feature level, before the first command.
 func (e *entry) setLevel(level uint32) {
-	e.level, e.classes.RoundUp = level, level < cluster.SharesLevel
+	e.level, e.classes.RoundUp = level, level < feature.Shares
 }
+
+// has reports whether the cluster has a feature of package feature.
+func (e *entry) has(feature uint32) bool { return e.level >= feature }

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-memdb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Events are derived from the records that an entry writes. They are kept only while an automation is active, until
@@ -17,7 +18,7 @@ const eventsPerBatch = 256
 
 // automated reports whether any automation is active.
 func (e *entry) automated() bool {
-	return e.level >= core.AutomationLevel && first[core.EventCursor](e.txn, tableCursors, indexID+"_prefix", nil) != nil
+	return e.has(feature.Automations) && first[core.EventCursor](e.txn, tableCursors, indexID+"_prefix", nil) != nil
 }
 
 // noteJob adds the events that lead from one record of a job to the next. old is nil for a new record.
@@ -36,7 +37,7 @@ func (e *entry) noteJob(old, job *core.Job) {
 			e.splitLastEvent(&ended.Job)
 		}
 	}
-	renumbered := e.level >= EndsLevel && job.Attempt%core.AttemptsBetweenRestores == 0 && job.StartedAt.IsZero()
+	renumbered := e.has(feature.Ends) && job.Attempt%core.AttemptsBetweenRestores == 0 && job.StartedAt.IsZero()
 	if job.Attempt != old.Attempt && !renumbered {
 		note(core.EventStarted, job.Attempt)
 	}
@@ -48,7 +49,7 @@ func (e *entry) noteJob(old, job *core.Job) {
 
 // splitLastEvent fixes the run time of the event of an attempt's end, if a late result may change its record.
 func (e *entry) splitLastEvent(ended *core.Job) {
-	if e.level >= ResultsLevel && mayHaveResult(ended) {
+	if e.has(feature.Results) && mayHaveResult(ended) {
 		event := &e.events[len(e.events)-1]
 		event.Split, event.RunSeconds = true, seconds(ended.Elapsed(e.at))
 	}
@@ -82,7 +83,7 @@ func (e *entry) noteNode(old, node *core.Node) {
 
 // storeEvents writes the entry's events, and drops those that are consumed or too many.
 func (e *entry) storeEvents() {
-	if e.level < core.AutomationLevel {
+	if !e.has(feature.Automations) {
 		return
 	}
 	next := nextEvent(e.txn)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // forget drops what is over for long enough and safe in history, and the request keys
@@ -28,7 +29,7 @@ func (e *entry) forget(c core.Forget) core.Forgotten {
 	e.forgetSteps(c.EndedBefore, c.HistoryIndex)
 	e.expireReceipts()
 	keysBefore := c.EndedBefore
-	if oldest := e.at.Add(-core.IdempotencyKeyLife); e.level >= ReceiptsLevel && oldest.Before(keysBefore) {
+	if oldest := e.at.Add(-core.IdempotencyKeyLife); e.has(feature.Receipts) && oldest.Before(keysBefore) {
 		keysBefore = oldest
 	}
 	for _, request := range e.tables.requests.before(keysBefore) {

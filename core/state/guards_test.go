@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -223,7 +224,7 @@ func TestRefusalNamesThePartitionWithoutThePlugin(t *testing.T) {
 }
 
 func TestOnlyAnUnregisteredCloudNodeMustStay(t *testing.T) {
-	r := cloudSite(t, levelOfCloudRules)
+	r := cloudSite(t, feature.CloudRules)
 	want(t, "declared", r.code(core.RemoveNodes{Names: []string{"k1"}}), "node_declared")
 	r.addNode("k2", 2, 100)
 	want(t, "registered", r.code(core.RemoveNodes{Names: []string{"k2"}}), "")
@@ -242,7 +243,7 @@ func TestDrainLimitCountsNodesThatAreAwakeOrDrained(t *testing.T) {
 		"asleep and drained": {core.Node{RegisteredAt: start, Power: asleep, Drain: true, DrainedBy: core.PluginUserPrefix + "a"}, 1},
 	} {
 		total := 0
-		new(Drains).count(&c.node, &total, levelOfCloudRules)
+		new(Drains).count(&c.node, &total, feature.CloudRules)
 		want(t, name, total, c.total)
 	}
 }

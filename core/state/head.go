@@ -17,7 +17,7 @@ type head struct {
 	seeded  bool // the plugins of the configuration were installed
 	tally   tally
 
-	fastHash     bool   // see levelOfFastHash
+	fastHash     bool   // see feature.FastHash
 	retiredBytes int    // of tables.retired
 	queuedBytes  uint64 // of the other payloads
 
@@ -32,7 +32,7 @@ type head struct {
 	restored uint64 // index of the entry that last replaced the state by a saved one; 0: none
 	restores uint32 // how often that was
 
-	savedAt time.Time // of the snapshot that was restored last; set from EndsLevel
+	savedAt time.Time // of the snapshot that was restored last; set from feature.RestoredResults
 }
 
 // Counts says how many jobs are in each state. The record of an array's elements that

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // A job that has exited stays COMPLETING while automations decide about its end. Each of them has one call of
@@ -29,7 +30,7 @@ func (e *entry) endHolds(job core.JobID) []*core.CommandCall {
 
 // endHolders returns the automations that get the event core.EventEnding, including one in shadow mode.
 func (e *entry) endHolders() (names []string) {
-	if e.level < core.OperatorActionsLevel {
+	if !e.has(feature.OperatorActions) {
 		return nil
 	}
 	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(core.PluginAutomation, "")) {

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // holdingEnds has automations that decide about the ends of jobs.
 func holdingEnds(t *testing.T, names ...string) *replica {
-	r := withNodes(atLevel(core.OperatorActionsLevel, newReplica(t)))
+	r := withNodes(atLevel(feature.OperatorActions, newReplica(t)))
 	for _, name := range names {
 		r.operator(name)
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // holdJobs keeps pending jobs from starting. What has not started of an array is held as
@@ -58,12 +59,9 @@ func (e *entry) releaseJobs(c core.ReleaseJobs) (core.Controlled, error) {
 	})
 }
 
-// levelOfReleaseTimes is the feature level from which a job's age counts from the end of its last hold or dependency.
-const levelOfReleaseTimes = 5
-
 // noteRelease restarts the age of a staged record that is pending.
 func (e *entry) noteRelease(job *core.Job) {
-	if e.level >= levelOfReleaseTimes {
+	if e.has(feature.ReleaseTimes) {
 		old := job.Paused()
 		job.SetPause(core.Pause{Released: e.at, Recovery: old.Recovery, Backoff: old.Backoff, Freed: old.Freed})
 	}
@@ -77,7 +75,7 @@ func (e *entry) hold(job *core.Job, kind core.Hold, by string) {
 
 // holderOf returns who has held a job, followed by ": " and the reason if that was an automation.
 func holderOf(job *core.Job) string {
-	by, found := strings.CutPrefix(job.Message, "held by ") // as levels below core.CodesLevel store it
+	by, found := strings.CutPrefix(job.Message, "held by ") // as levels below feature.Codes store it
 	if job.Coded != (core.Message{}) {
 		arguments, _ := job.Coded.Parts()
 		by, found = strings.Join(arguments, ""), job.Coded.Code() == "held"
@@ -110,7 +108,7 @@ func (s *holdScope) begin(ref core.JobRef, jobs []*core.Job) {
 
 // holdable returns why a job cannot be held or released, or nil.
 func (e *entry) holdable(job *core.Job, scope holdScope, what string) error {
-	named := e.level >= levelOfNextAttempts && hasProcesses(job) && scope.running
+	named := e.has(feature.NextAttempts) && hasProcesses(job) && scope.running
 	if job.State == core.JobPending || named || requeuing(job, e.level, e.job) {
 		return nil
 	}

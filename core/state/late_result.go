@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // A silent node's jobs are presumed lost. If the node returns with the result of one, that replaces the NODE_FAIL.
@@ -15,7 +16,7 @@ const lateResultReason = "late_result"
 // PresumedLost returns the NODE_FAIL record that a report would replace, or nil. Only the record's first node knows
 // the result.
 func (v *View) PresumedLost(report core.JobReport) *core.Job {
-	if !isOwnResult(report) || v.level < ResultsLevel {
+	if !isOwnResult(report) || !v.Has(feature.Results) {
 		return nil
 	}
 	return v.tables.presumedLost(report)
@@ -67,27 +68,27 @@ func (t tables) findAttempt(id core.JobID, number uint32) *core.Job {
 
 // awaitsResult reports whether a late result, its own or its leader's, would keep an attempt's job from running again.
 func (e *entry) awaitsResult(ended *core.Job) bool {
-	job, follows := e.job(ended.ID), e.level >= EndsLevel && ended.Spec.On().HetOffset > 0
-	return e.level >= ResultsLevel && (mayHaveResult(ended) || follows) &&
+	job, follows := e.job(ended.ID), e.has(feature.Ends) && ended.Spec.On().HetOffset > 0
+	return e.has(feature.Results) && (mayHaveResult(ended) || follows) &&
 		job != nil && job.State == core.JobPending && job.Attempt == ended.Attempt
 }
 
 // takeLateResult replaces a presumed NODE_FAIL by the report, and returns the jobs whose own records have changed.
 // If the job has started again or was cancelled since, only the record of the attempt changes.
 func (e *entry) takeLateResult(report core.JobReport) (corrected []core.JobID) {
-	if e.level < ResultsLevel || !isOwnResult(report) {
+	if !e.has(feature.Results) || !isOwnResult(report) {
 		return nil
 	}
 	e.flush()
 	lost := e.tables.presumedLost(report)
-	if lost == nil || e.level >= EndsLevel && lost.Spec.On().HetOffset > 0 && lost != e.job(lost.ID) { // it follows its leader
+	if lost == nil || e.has(feature.Ends) && lost.Spec.On().HetOffset > 0 && lost != e.job(lost.ID) { // it follows its leader
 		return nil
 	}
 	if !e.replaceEnd(lost, e.withResult(*lost, report)) {
 		return nil
 	}
 	corrected = append(corrected, lost.ID)
-	if leader := e.job(lost.ID); e.level >= EndsLevel && leader.HetLeader() == leader.ID {
+	if leader := e.job(lost.ID); e.has(feature.Ends) && leader.HetLeader() == leader.ID {
 		e.noteComponent(leader)
 		for _, job := range e.components(leader)[1:] {
 			if e.followLateResult(job, leader) {

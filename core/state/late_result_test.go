@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func requeueable(s *core.JobSpec) { s.Requeue = true }
@@ -69,7 +70,7 @@ func TestLateResultReplacesNodeFailure(t *testing.T) {
 
 func TestLateResultIsIgnoredBelowItsLevel(t *testing.T) {
 	r := newReplica(t)
-	r.Reach(ResultsLevel - 1)
+	r.Reach(feature.Results - 1)
 	r.addNode("n1", 1, 0)
 	id := r.run("n1")
 	r.markDown("n1")

@@ -5,17 +5,15 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // A job's present attempt keeps its spec until it has exited, because usage and limits are counted by it. Holds and
 // updates for the next attempt wait in core.Pause.Next.
 
-// levelOfNextAttempts is the feature level from which a job can be held while it runs, and updated while it is requeued.
-const levelOfNextAttempts = 6
-
 // requeuing reports whether a job that holds resources will be pending next. find returns a record by its ID.
 func requeuing(job *core.Job, level uint32, find func(core.JobID) *core.Job) bool {
-	if level < levelOfNextAttempts || !job.State.Allocated() {
+	if level < feature.NextAttempts || !job.State.Allocated() {
 		return false
 	}
 	if id := job.HetLeader(); id != 0 && id != job.ID {

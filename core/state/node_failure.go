@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // ResultsLevel is the feature level from which the result of a job's script counts before a failure of its nodes.
-const ResultsLevel = 6
+const ResultsLevel = feature.Results
 
 // The values of Job.RequeuedBy that name no user.
 const (
@@ -53,7 +54,9 @@ func (e *entry) failJobsAsOf(node string, why core.Message, lost time.Time, spoo
 
 // AwaitsScript reports whether a job that loses a node other than its first keeps its allocation until the first node
 // has reported. Its script may have succeeded already.
-func AwaitsScript(job *core.Job, level uint32) bool { return level >= ResultsLevel && !job.Interactive }
+func AwaitsScript(job *core.Job, level uint32) bool {
+	return level >= feature.Results && !job.Interactive
+}
 
 // stopScript has the first node end a job that has lost another node, unless the job is ending already.
 func (e *entry) stopScript(job *core.Job, why core.Message) {
@@ -91,7 +94,7 @@ func (e *entry) judgeLoss(job *core.Job, end ending) ending {
 	end.State, end.Reason = core.JobNodeFail, core.ReasonNodeDown
 	end.EndedAt = e.backdate(job, end.JobReport)
 	switch {
-	case job.CancelledBy != "" && e.level >= EndsLevel:
+	case job.CancelledBy != "" && e.has(feature.Ends):
 		end.State, end.Reason, job.RequeuedBy = core.JobCancelled, core.ReasonNone, ""
 	case e.hasCancelledComponent(job):
 		job.RequeuedBy = ""

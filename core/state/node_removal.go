@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // eviction names the agent process that was connected when its node was removed. Without it the agent would register
@@ -20,7 +21,7 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 			return core.Refuse(core.NotFound, "node_not_found", name)
 		case node != nil && node.Jobs > 0 && !c.Force:
 			return core.Refuse(core.Conflict, "node_has_jobs", name, node.Jobs)
-		case node != nil && node.RegisteredAt.IsZero() && e.rules.IsCloud(name) && e.level >= levelOfCloudRules:
+		case node != nil && node.RegisteredAt.IsZero() && e.rules.IsCloud(name) && e.has(feature.CloudRules):
 			return core.Refuse(core.Conflict, "node_declared", name)
 		}
 	}
@@ -44,7 +45,7 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 			must(e.txn.Insert(tableEvictions, &eviction{node: name, agent: node.Agent}))
 		}
 	}
-	if e.level >= levelOfCloudRules {
+	if e.has(feature.CloudRules) {
 		e.declareCloudNodes() // one that had registered is as it was declared again
 	}
 	for _, cert := range collect[core.AgentCertificate](e.txn, tableCertificates, indexID, nil) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestNodeFaultsNeverHoldAJob(t *testing.T) {
@@ -27,7 +28,7 @@ func TestLabelLimitFollowsTheFeatureLevel(t *testing.T) {
 		node.Labels[fmt.Sprint("feature.node.kubernetes.io/cpu-cpuid.", i)] = "true"
 	}
 	newReplica(t).accepted(node)
-	if validateRegistration(node, levelOfManyLabels-1) == nil {
+	if validateRegistration(node, feature.ManyLabels-1) == nil {
 		t.Error("accepted at a level where older controllers refuse it")
 	}
 }

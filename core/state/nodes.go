@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Bounds on what one node may say of itself.
@@ -18,10 +19,9 @@ const (
 	maxNodeMemoryMiB  = core.MaxMemoryMiB
 )
 
-// Below levelOfManyLabels a node has at most fewLabels, and they count toward maxNodeFactsBytes.
+// Below feature.ManyLabels a node has at most fewLabels, and they count toward maxNodeFactsBytes.
 const (
-	levelOfManyLabels = 4
-	fewLabels         = 128
+	fewLabels = 128
 )
 
 // registerNode makes a node known, or replaces the facts of one that is. A node that
@@ -65,7 +65,7 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 		return core.Refuse(core.Invalid, "node_shards_uneven", c.Name, maxDividedGPUs)
 	}
 	labelLimit := maxLabels
-	if level < levelOfManyLabels {
+	if level < feature.ManyLabels {
 		labelLimit = fewLabels
 	}
 	if len(c.Labels) > labelLimit {
@@ -76,7 +76,7 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 	for _, key := range slices.Sorted(maps.Keys(c.Labels)) {
 		labelBytes += len(key) + len(c.Labels[key])
 	}
-	if level < levelOfManyLabels {
+	if level < feature.ManyLabels {
 		size += labelBytes
 	} else if labelBytes > maxLabelBytes {
 		return core.Refuse(core.Invalid, "node_labels_too_large", c.Name, labelBytes, maxLabelBytes)

@@ -4,14 +4,13 @@ import (
 	"iter"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-const levelOfOutages = 5
 
 // recordOutage stores the outage that a change of a node ends, in the place of the oldest if there are too many.
 // Either node may be nil.
 func (e *entry) recordOutage(old, node *core.Node) {
-	if old == nil || node != nil && node.ChangedAt.Equal(old.ChangedAt) || e.level < levelOfOutages {
+	if old == nil || node != nil && node.ChangedAt.Equal(old.ChangedAt) || !e.has(feature.Outages) {
 		return
 	}
 	outage, ended := old.Outage()

@@ -6,13 +6,12 @@ import (
 	"encoding/binary"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
-// The digest covers each payload by a hash of its encoding. From this feature level that is XXH64 instead of SHA-256,
-// which took most of the time to load or queue jobs with large environments. The digest detects faults, not forgery.
-const levelOfFastHash = 6
-
-// payloadHasher hashes the encodings of payloads.
+// payloadHasher hashes the encodings of payloads for the digest. From feature.FastHash it uses XXH64: SHA-256 takes
+// most of the time to load or queue jobs with large environments, and the digest detects faults, not forgery.
 type payloadHasher struct {
 	fast     bool
 	previous []byte // the last encoding that SHA-256 hashed; empty: none
@@ -33,7 +32,7 @@ func (h *payloadHasher) sum(encoded []byte) (hash [sha256.Size]byte) {
 // hashedFor returns the same state with the payload hashes of a feature level; v itself if it has them.
 // It calls step for each payload.
 func (v *View) hashedFor(level uint32, step func()) *View {
-	fast := level >= levelOfFastHash
+	fast := level >= feature.FastHash
 	if v.fastHash == fast {
 		return v
 	}

@@ -1,12 +1,13 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+)
 
 // A payload is retired when its last job ends. It stays, so that the job can be requeued and the history can store it,
 // until the job's record is forgotten or newer payloads need the space.
 const (
-	levelOfRetiredPayloads = 4
-
 	maxRetiredBytes = 32 << 20 // part of the feature level: replicas must drop the same payloads
 	payloadOverhead = 256      // bytes that a payload counts for beyond its contents
 )
@@ -41,7 +42,7 @@ func (e *entry) finish(job *core.Job) {
 	stored.unfinished -= elements(job)
 	rules := &e.rules.Spec().Jobs
 	needed := !job.Spec.NoRequeue || rules.StoreScripts || rules.StoreEnvironments
-	if stored.unfinished == 0 && e.level >= levelOfRetiredPayloads && !job.Interactive && needed {
+	if stored.unfinished == 0 && e.has(feature.RetiredPayloads) && !job.Interactive && needed {
 		stored.retired = unixNano(e.at)
 	}
 }

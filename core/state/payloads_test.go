@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -146,7 +147,7 @@ func TestPayloadsOfDifferentUsersShareNothing(t *testing.T) {
 // Controllers of the previous release compare digests with this one, and read its snapshots below level 4.
 func TestPayloadsKeepTheirOlderEncoding(t *testing.T) {
 	r := newReplica(t)
-	r.Reach(levelOfRetiredPayloads - 1)
+	r.Reach(feature.RetiredPayloads - 1)
 	command := submission("key", job(), job())
 	for i := range command.Jobs {
 		command.Jobs[i].Payload = varied(variables(0, 20), i, 3)

@@ -3,11 +3,8 @@ package state
 import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// levelOfAllocationLimits is the feature level from which limits apply to a job's allocation, and to every
-// partition in its list.
-const levelOfAllocationLimits = 4
 
 // permits returns why the rules forbid to start a job now on nodes that could hold it, or
 // nil.
@@ -35,10 +32,10 @@ func (e *entry) permits(job *core.Job, start core.Start) error {
 		return v.Error(core.Conflict)
 	}
 	held := cluster.Held(job.Spec, e.placements(job.Spec, start))
-	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.level >= levelOfAllocationLimits {
+	if v := class.Exceeds(&held); v != (cluster.Verdict{}) && e.has(feature.AllocationLimits) {
 		return v.Error(core.Conflict)
 	}
-	held.OnlyWholeGPUs = e.level < cluster.ShardAllowanceLevel
+	held.OnlyWholeGPUs = !e.has(feature.ShardAllowances)
 	if starts, v := e.rules.Affords(job.Spec, &held, allowancesFor(e.txn, e.rules, job.Spec)); starts == 0 {
 		return v.Error(core.Conflict)
 	}
@@ -61,7 +58,7 @@ func (e *entry) used(count *cluster.Count) uint64 {
 
 // sharesLimitedNodes reports whether a limit on nodes allows these, because each node counts once.
 func (e *entry) sharesLimitedNodes(limit *cluster.Limit, nodes []string) bool {
-	if limit.Measure != cluster.Nodes || e.level < cluster.SharesLevel {
+	if limit.Measure != cluster.Nodes || !e.has(feature.Shares) {
 		return false
 	}
 	return e.usedNodes().With(limit.Count, nodes) <= limit.Most
@@ -143,7 +140,7 @@ func (e *entry) revise(job *core.Job, next *core.JobSpec, update *core.UpdateJob
 	}
 	e.rules.Assign(next)
 	moves := cluster.KeyOf(next) != cluster.KeyOf(job.Spec)
-	if e.level >= levelOfAllocationLimits {
+	if e.has(feature.AllocationLimits) {
 		moves = moves || next.On().Partitions != "" && next.On().Partitions != job.Spec.On().Partitions
 		if p, err := e.rules.Partition(next.Partition); err == nil && p.RequiresReservation {
 			moves = moves || next.On().Reservation != job.Spec.On().Reservation

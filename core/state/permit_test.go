@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // limitedBy has the nodes n1 to n3, and a partition whose QOS has limits.
@@ -29,7 +30,7 @@ func (r *replica) startsOn(spec core.JobSpec, nodes ...string) int {
 }
 
 func TestLimitOnNodesCountsEachNodeOnce(t *testing.T) {
-	for level, c := range map[uint32]struct{ starts, used int }{cluster.SharesLevel - 1: {2, 2}, cluster.SharesLevel: {4, 2}} {
+	for level, c := range map[uint32]struct{ starts, used int }{feature.Shares - 1: {2, 2}, feature.Shares: {4, 2}} {
 		r := limitedBy(t, level, core.Limits{Group: core.Bounds{Nodes: most(2), CPUs: most(9)}})
 		want(t, "starts", r.startsOn(job(), "n1", "n1", "n1", "n2", "n3"), c.starts)
 		for _, l := range r.View().Limits() {
@@ -95,7 +96,7 @@ func TestOversubscribedCPUsAreSharedByAFewJobs(t *testing.T) {
 }
 
 func TestJobIsChargedWholeCoresAndItsBillingWeights(t *testing.T) {
-	for level, billing := range map[uint32]uint64{cluster.SharesLevel - 1: 0, cluster.SharesLevel: 3} {
+	for level, billing := range map[uint32]uint64{feature.Shares - 1: 0, feature.Shares: 3} {
 		r := withNodes(atLevel(level, newReplica(t)))
 		r.specify(func(s *core.ClusterSpec) { s.Partitions[0].Billing.CPU = 3000 })
 		id := r.runAs()
@@ -153,7 +154,7 @@ func TestStartChoosesATimeLimitWithinTheJobsRange(t *testing.T) {
 }
 
 func TestEachPartitionOfAListGivesItsOwnDefaults(t *testing.T) {
-	for level, limit := range map[uint32]time.Duration{levelOfAlternatives - 1: time.Minute, levelOfAlternatives: time.Hour} {
+	for level, limit := range map[uint32]time.Duration{feature.PartitionAlternatives - 1: time.Minute, feature.PartitionAlternatives: time.Hour} {
 		r := withNodes(atLevel(level, newReplica(t)))
 		r.specify(func(s *core.ClusterSpec) {
 			s.Partitions = []core.Partition{

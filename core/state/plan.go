@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // applyPlan admits the starts that still fit, one after another, then has jobs make way, and notes
@@ -173,7 +174,7 @@ func (e *entry) arrayFull(job *core.Job) bool {
 
 // needs returns what a start takes on each of its nodes.
 func (e *entry) needs(spec *core.JobSpec, start core.Start) (needs []core.Resources) {
-	if count := uint32(len(start.Nodes)); e.level < cluster.SharesLevel {
+	if count := uint32(len(start.Nodes)); !e.has(feature.Shares) {
 		needs = slices.Repeat([]core.Resources{spec.PerNode(count)}, int(count))
 	} else {
 		needs = spec.Needs(count, start.Shares)
@@ -248,7 +249,7 @@ func (e *entry) start(start core.Start, plan *core.Plan) core.JobID {
 	job.Placements = e.placements(job.Spec, start)
 	held := cluster.Held(job.Spec, job.Placements)
 	e.drawOnAllowances(job.Spec, &held, 1)
-	if size, weighted := e.rules.Billing(job.Spec, &held); weighted && e.level >= cluster.SharesLevel {
+	if size, weighted := e.rules.Billing(job.Spec, &held); weighted && e.has(feature.Shares) {
 		job.Placed.Billing, job.Placed.Weighted = size/1000, true
 	}
 	for _, placement := range job.Placements {

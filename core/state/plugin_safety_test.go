@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestRollbackRestoresPositionAndOnFailure(t *testing.T) {
@@ -19,7 +20,7 @@ func TestRollbackRestoresPositionAndOnFailure(t *testing.T) {
 		r.activate(core.ActivatePlugin{Plugin: b.Ref(), Position: 1})
 		one[core.Activated](r, core.RollbackPlugin{Name: "b"})
 		want(t, fmt.Sprint("order at level ", level), r.order(core.PluginAdmission), order)
-		if level < core.PluginSafetyLevel {
+		if level < feature.PluginSafety {
 			continue
 		}
 		r.activate(core.ActivatePlugin{Plugin: a.Ref(), OnFailure: "deny"})

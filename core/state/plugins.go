@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // installPlugin makes a plugin of an upload.
@@ -21,7 +22,7 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 			signed := *known
 			signed.Signature = plugin.Signature
 			must(e.txn.Insert(tablePlugins, &signed))
-			if e.level >= core.PluginSafetyLevel {
+			if e.has(feature.PluginSafety) {
 				e.reload(known.Ref())
 			}
 			e.tellPlugins(core.PluginEvent{Action: core.PluginInstalled, PluginRef: known.Ref(), SHA256: known.SHA256, By: plugin.InstalledBy})
@@ -41,7 +42,7 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 		return core.Installed{}, core.Refuse(core.Exhausted, "plugins_too_many", n)
 	}
 	sameName := func(p *core.Plugin) bool { return p.Name == plugin.Name && p.Kind == plugin.Kind }
-	if e.level >= core.OperatorActionsLevel && plugin.Kind == core.PluginAutomation &&
+	if e.has(feature.OperatorActions) && plugin.Kind == core.PluginAutomation &&
 		!slices.ContainsFunc(collect[core.Plugin](e.txn, tablePlugins, indexID, nil), sameName) {
 		e.reserveAnnotations(plugin.Name)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // plugin returns one of a kind.
@@ -146,7 +147,7 @@ func TestActivateRefusesWhatDoesNotFit(t *testing.T) {
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: policy, Grants: []string{"everything"}})
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, Partition: core.DefaultPartition})
 	r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, OnFailure: "drain"})
-	r.Reach(core.PluginSafetyLevel - 1)
+	r.Reach(feature.PluginSafety - 1)
 	if err := r.refused(core.Invalid, core.ActivatePlugin{Plugin: admission, Partition: core.ShadowSlot}); !strings.Contains(err.Error(), "only a policy can run in shadow mode") {
 		t.Errorf("who tries an admission rule beside the policy is told %q", err)
 	}

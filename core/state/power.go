@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func (e *entry) setPower(node *core.Node, state core.PowerState) {
@@ -20,7 +21,7 @@ func (e *entry) setPower(node *core.Node, state core.PowerState) {
 		power.Request == core.PowerUp && (state == core.PoweringUp || state == ""):
 		power.Request = ""
 	}
-	if e.level >= core.OperatorActionsLevel && state == core.PoweredDown && e.rules.IsCloud(node.Name) {
+	if e.has(feature.OperatorActions) && state == core.PoweredDown && e.rules.IsCloud(node.Name) {
 		node.Address, node.Objections = "", nil // those of a machine that no longer exists
 		power.Address, power.Hostname = "", ""
 	}
@@ -68,7 +69,7 @@ func (e *entry) powerNode(node *core.Node, next core.PowerState, undrain bool) e
 
 // addPowerCall queues the command of a step that its nodes have just taken.
 func (e *entry) addPowerCall(call core.CommandCall, step core.PowerState) {
-	if e.level < core.OperatorActionsLevel {
+	if !e.has(feature.OperatorActions) {
 		e.addCall(call)
 		return
 	}

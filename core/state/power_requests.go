@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // unmanaged reports whether no automation can take a node's next power step.
 func (e *entry) unmanaged() bool {
-	return e.level >= core.OperatorActionsLevel && !granted(e.txn, core.ActionPower)
+	return e.has(feature.OperatorActions) && !granted(e.txn, core.ActionPower)
 }
 
 // powerNodes records an operator's order for the automation that powers nodes.
@@ -85,8 +86,8 @@ func (e *entry) requestDown(name string, c *core.PowerNodes) {
 // drainOnRequest is drainNode for an operator. To resume a node also withdraws an order to power it down, and ends the
 // wait for a step whose command has ended.
 func (e *entry) drainOnRequest(c core.DrainNode) error {
-	unregistered := e.node(c.Name) == nil && e.level >= levelOfCloudRules // level 6 creates an empty record
-	if err := e.drainNode(c); err != nil || c.Drain || unregistered || e.level < core.OperatorActionsLevel {
+	unregistered := e.node(c.Name) == nil && e.has(feature.CloudRules) // level 6 creates an empty record
+	if err := e.drainNode(c); err != nil || c.Drain || unregistered || !e.has(feature.OperatorActions) {
 		return err
 	}
 	node := e.editNode(c.Name)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func powerOrder(request core.PowerRequest) core.PowerNodes {
@@ -27,7 +28,7 @@ func TestPowerOrderIsValidated(t *testing.T) {
 		"up":                  {powerOrder(core.PowerUp), ""},
 		"down, unmanaged":     {powerOrder(core.PowerDown), "power_unmanaged"},
 	} {
-		want(t, name, withNodes(atLevel(core.OperatorActionsLevel, newReplica(t))).code(c.order), c.code)
+		want(t, name, withNodes(atLevel(feature.OperatorActions, newReplica(t))).code(c.order), c.code)
 	}
 	r := powered(t, core.Power{State: core.PoweredDown})
 	r.accepted(core.PowerNodes{Names: n1, Addresses: []string{"10.0.0.1"}, Hostnames: []string{"vm1"}})

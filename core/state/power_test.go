@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 var powerStates = []core.PowerState{"", core.PoweringDown, core.PoweredDown, core.PoweringUp, core.Rebooting}
@@ -81,7 +82,7 @@ func TestNodeIsOffOnlyOnceItsCommandHasEnded(t *testing.T) {
 	want(t, "afterwards", r.act("saver", powerStep(core.PoweredDown, "")), "")
 	r = powered(t, core.Power{State: core.PoweringDown, Call: "dropped"})
 	want(t, "with a command that is gone", r.act("saver", powerStep(core.PoweredDown, "")), "")
-	r = atLevel(core.OperatorActionsLevel-1, powered(t, core.Power{}))
+	r = atLevel(feature.OperatorActions-1, powered(t, core.Power{}))
 	r.act("saver", powerStep(core.PoweringDown, "site"))
 	want(t, "below level 6", r.power().Call, "")
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // preempt has running jobs make way for one that waits, if the rules let it take their place and
@@ -108,12 +109,8 @@ func (e *entry) makesWay(id core.JobID, job *core.Job, level cluster.Level) erro
 	return nil
 }
 
-// levelOfOrderedPreemption is the feature level from which preemption has no cycles, and suspended jobs leave freed
-// CPUs to the preemptor.
-const levelOfOrderedPreemption = 6
-
 func (e *entry) preempts(pending, running cluster.Level) bool {
-	if e.level < levelOfOrderedPreemption {
+	if !e.has(feature.OrderedPreemption) {
 		return e.rules.MakesWay(running, pending)
 	}
 	return e.rules.Preempts(pending, running)
@@ -157,10 +154,10 @@ func (e *entry) suffices(name string, victims []core.JobID, need core.Resources,
 }
 
 // LevelOfStartsBesideSuspended is the feature level from which [core.JobSpec.StartsBesideSuspended] applies.
-const LevelOfStartsBesideSuspended = 6
+const LevelOfStartsBesideSuspended = feature.StartsBesideSuspended
 
 func (e *entry) toleratesSuspended(spec *core.JobSpec) bool {
-	return e.level >= LevelOfStartsBesideSuspended && spec.StartsBesideSuspended()
+	return e.has(feature.StartsBesideSuspended) && spec.StartsBesideSuspended()
 }
 
 // toleratedJobs counts the jobs on a node that do not keep a job from starting alone there.

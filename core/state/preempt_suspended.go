@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // A suspended job would resume on the CPUs that the victims of a preemption free, and the preemptor would need new
@@ -13,7 +14,7 @@ const startGrace = 10 * time.Second
 
 // keepSuspended makes the suspended jobs on a preemptor's nodes wait for its start.
 func (e *entry) keepSuspended(nodes []string, preemptor core.JobID) {
-	if e.level < levelOfOrderedPreemption {
+	if !e.has(feature.OrderedPreemption) {
 		return
 	}
 	e.flush()
@@ -30,7 +31,7 @@ func (e *entry) keepSuspended(nodes []string, preemptor core.JobID) {
 // noteFreed records the exit of a preempted job in its preemptor.
 func (e *entry) noteFreed(victim *core.Job) {
 	id := victim.Paused().PreemptedBy
-	if e.level < levelOfOrderedPreemption || id == 0 || victim.State != core.JobCompleting {
+	if !e.has(feature.OrderedPreemption) || id == 0 || victim.State != core.JobCompleting {
 		return
 	}
 	if job := e.job(id); job != nil && job.State == core.JobPending {
@@ -43,7 +44,7 @@ func (e *entry) noteFreed(victim *core.Job) {
 // waitingPreemptors returns the pending jobs for which suspended ones stay suspended.
 func (e *entry) waitingPreemptors(allocated []*core.Job) map[core.JobID]bool {
 	waiting := map[core.JobID]bool{}
-	if e.level < levelOfOrderedPreemption {
+	if !e.has(feature.OrderedPreemption) {
 		return waiting
 	}
 	for _, victim := range allocated {

@@ -7,12 +7,13 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // ReceiptsLevel is the feature level from which writes leave receipts, and the idempotency keys of submissions last
 // at least core.IdempotencyKeyLife.
-const ReceiptsLevel = 6
+const ReceiptsLevel = feature.Receipts
 
 const (
 	maxExpiredAtOnce     = 1024    // receipts that one command removes

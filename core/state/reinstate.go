@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // beginSnapshot makes room for a state, in the place of one that came to nothing.
@@ -64,12 +65,12 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	saved = saved.hashedFor(e.level, e.step)
 	next := newEntry(saved, e.index, e.at, e.hasher, e.codec)
 	next.nextJob = max(next.nextJob, c.NextJob)
-	recorded, stopped := e.level >= levelOfRestoreRecords, uint64(0)
+	recorded, stopped := e.has(feature.RestoreRecords), uint64(0)
 	if recorded {
 		next.level = e.level
 	}
 	since := sinceSave{now: e, history: past, savedAt: saved.at, foreign: c.Foreign}
-	since.known = e.level >= EndsLevel && !c.Foreign && saved.index < e.index
+	since.known = e.has(feature.RestoredResults) && !c.Foreign && saved.index < e.index
 	next.reinstate(&since)
 	replayed := len(next.events)
 	if recorded {
@@ -77,7 +78,7 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	}
 	killed := slices.Clone(next.events[replayed:])
 	var droppedWork string
-	if e.level >= levelOfRestoredWork {
+	if e.has(feature.RestoredWork) {
 		droppedWork = next.keepWork(e, c.Foreign)
 	}
 	if since.known {
@@ -115,11 +116,11 @@ func (e *entry) reinstate(since *sinceSave) {
 	}
 	_, err := e.txn.DeleteAll(tablePromises, indexID+"_prefix", []byte(nil)) // they were made for other jobs that run
 	must(err)
-	if e.level < levelOfRestoredWork {
+	if !e.has(feature.RestoredWork) {
 		e.restartAutomations()
 	}
 	e.keep(now, tableMembers, tableTokens, tableAudit, tableReceipts) // a token that was revoked must not come back
-	if e.level >= EndsLevel {
+	if e.has(feature.RestoredResults) {
 		e.catchUp(since)
 	} else if !since.foreign {
 		e.endWhatEnded(now)
@@ -145,7 +146,7 @@ func (e *entry) keep(now *entry, tables ...string) {
 }
 
 // endWhatEnded ends the jobs whose attempt ran when the state was saved and is over now, and removes
-// those that the state has forgotten. From EndsLevel on, catchUp replaces it.
+// those that the state has forgotten. From feature.RestoredResults on, catchUp replaces it.
 func (e *entry) endWhatEnded(now *entry) {
 	for _, saved := range slices.Collect(e.tables.jobs.in(phaseAllocated)) {
 		present := now.job(saved.ID)
@@ -163,7 +164,7 @@ func (e *entry) endWhatEnded(now *entry) {
 			e.endAttempt(e.editJob(saved.ID), decided(core.JobNodeFail, core.ReasonNone, core.Message{}))
 			e.flush()
 			e.forgetJob(e.job(saved.ID))
-			if e.level >= levelOfRestoredWork { // that end was only the way to remove it
+			if e.has(feature.RestoredWork) { // that end was only the way to remove it
 				e.events = slices.DeleteFunc(e.events, func(event core.AutomationEvent) bool { return event.Job == saved.ID })
 			}
 		}

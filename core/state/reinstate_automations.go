@@ -8,9 +8,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// levelOfRestoredWork is the feature level from which a restore keeps the commands and events of automations.
-const levelOfRestoredWork = 6
-
 // maxDroppedLines bounds core.Restored.DroppedWork. The audit log has the rest.
 const maxDroppedLines = 100
 

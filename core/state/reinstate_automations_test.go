@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func (r *replica) queueCommand(slot string, action core.Action) {
@@ -101,7 +102,7 @@ func TestRestoreKeepsTheEventsOfItsOwnEntry(t *testing.T) {
 }
 
 func TestRestoreKeepsHeldEndsAndSkippedRuns(t *testing.T) {
-	r := atLevel(core.OperatorActionsLevel, newReplica(t))
+	r := atLevel(feature.OperatorActions, newReplica(t))
 	r.automate("mender")
 	r.activate(activationAsOperator("mender"))
 	r.addNode("n1", 4, 0)

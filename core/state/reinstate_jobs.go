@@ -23,10 +23,10 @@ type sinceSave struct {
 	history map[core.JobID][]*core.Job // ended attempts
 	savedAt time.Time
 	foreign bool
-	known   bool // now descends from the snapshot, so it has seen all that has happened; only from EndsLevel
+	known   bool // now descends from the snapshot, so it has seen all that has happened; only from feature.RestoredResults
 }
 
-// SavedAt returns the time of the snapshot that was restored last. It is zero without one, or below EndsLevel.
+// SavedAt returns the time of the snapshot that was restored last. It is zero without one, or below feature.RestoredResults.
 func (v *View) SavedAt() time.Time { return v.savedAt }
 
 // Unsettled yields the records of a snapshot that the history may know better: attempts that had not ended, or whose

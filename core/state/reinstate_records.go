@@ -4,10 +4,8 @@ import (
 	"cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// levelOfRestoreRecords is the feature level from which a restore records the jobs that it ends.
-const levelOfRestoreRecords = 4
 
 // recordReplaced gives the history a record of every job and attempt of now that the restored state e lacks.
 // It returns how many of them were running.
@@ -28,7 +26,7 @@ func (e *entry) recordReplaced(now *entry, by string) (stopped uint64) {
 				// Another cluster's job has this ID. The history tells them apart by an attempt that no job reaches.
 				ended.Attempt = e.restores*core.AttemptsBetweenRestores - 1
 			}
-			if e.keepRecord(ended) && e.level >= levelOfRestoredWork {
+			if e.keepRecord(ended) && e.has(feature.RestoredWork) {
 				event := core.AutomationEvent{Kind: core.EventEnded, Job: ended.ID, Attempt: ended.Attempt}
 				if ended.QueuedAgain() {
 					event.Kind = core.EventRequeued

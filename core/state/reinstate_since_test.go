@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestRestoreEndsAJobWhenItReallyEnded(t *testing.T) {
@@ -125,7 +126,7 @@ func TestRestoreDropsANotificationForAForgottenJob(t *testing.T) {
 }
 
 func TestRestoreGivesAnAutomationTheEndOfALaterAttemptOnce(t *testing.T) {
-	r := withNodes(atLevel(levelOfRestoredWork, newReplica(t)))
+	r := withNodes(atLevel(feature.RestoredWork, newReplica(t)))
 	r.automate("watcher")
 	id := r.submit(job())[0]
 	saved := snapshot(t, r.Store)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -103,7 +104,7 @@ func TestRestoredQueueIsTheSavedOne(t *testing.T) {
 }
 
 func TestJobsThatRanWhenTheStateWasSaved(t *testing.T) {
-	r := atLevel(EndsLevel-1, newReplica(t))
+	r := atLevel(feature.RestoredResults-1, newReplica(t))
 	r.addNode("n1", 8, 0)
 	runs, ended, forgotten := r.run("n1"), r.run("n1"), r.run("n1")
 	inArray := r.submit(job(array(t, "0-3%2")))[0]

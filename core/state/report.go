@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // reportJobs ends the jobs whose current attempt an agent saw end.
@@ -52,7 +53,7 @@ func (e *entry) reportJobs(c core.ReportJobs) (core.Reported, error) {
 }
 
 // CompletingLevel is the feature level from which a job is COMPLETING while its epilogs run.
-const CompletingLevel = 5
+const CompletingLevel = feature.Completing
 
 // complete fixes the result of a job whose processes have exited. It keeps its resources until the final report.
 func (e *entry) complete(job *core.Job, report core.JobReport) {
@@ -67,9 +68,6 @@ func (e *entry) complete(job *core.Job, report core.JobReport) {
 	job.Result, job.ExitCode, job.Signal = report.State, report.ExitCode, report.Signal
 	e.explain(job, report.Reason, core.Text(report.Message))
 }
-
-// levelOfRemotePrologs is the feature level from which a failed prolog on another node than the first can hold a job.
-const levelOfRemotePrologs = 6
 
 // requeueAfterScript requeues a job that a node other than its first has failed, and reports false if
 // the job is to end instead. The job stays COMPLETING until its script is gone, so attempts never overlap.
@@ -87,7 +85,7 @@ func (e *entry) requeueAfterScript(job *core.Job, report core.JobReport) bool {
 	job = e.editJob(job.ID)
 	e.transition(job, core.JobCompleting)
 	job.RequeuedBy = "agent"
-	if report.State == core.JobBootFail && e.level >= levelOfRemotePrologs { // a failed prolog counts as on the first node
+	if report.State == core.JobBootFail && e.has(feature.RemotePrologs) { // a failed prolog counts as on the first node
 		job.FailedStarts = min(job.FailedStarts, 254) + 1
 		if e.startsOf(job) >= *e.rules.JobRules(job.Spec.Partition).MaxFailedStarts {
 			job.Held = core.HeldByOperator
@@ -107,17 +105,11 @@ func (e *entry) drainAsReported(name, reason string) {
 	node.Drain, node.DrainReason, node.DrainedBy, node.ChangedAt = true, shorten(reason, maxMessageBytes), "agent", e.at
 }
 
-// levelOfStartCounts is the feature level from which the attempt numbers that a restore skips do not count as starts.
-const levelOfStartCounts = 4
-
-// levelOfFailedStarts is the feature level from which only failed starts count.
-const levelOfFailedStarts = 5
-
 func (e *entry) startsOf(job *core.Job) uint32 {
-	if e.level >= levelOfFailedStarts {
+	if e.has(feature.FailedStarts) {
 		return uint32(job.FailedStarts)
 	}
-	if e.level < levelOfStartCounts {
+	if !e.has(feature.StartCounts) {
 		return job.Attempt
 	}
 	return job.Attempt % core.AttemptsBetweenRestores
@@ -145,7 +137,7 @@ func (e *entry) judgeReport(job *core.Job, report ending) (_ ending, succeeded b
 		report.ExitCode, report.Signal = job.ExitCode, job.Signal
 		job.Result, job.ExitCode, job.Signal = 0, 0, 0
 	}
-	if report.Unstarted && report.FaultyNode == "" && e.level >= levelOfFailedStarts {
+	if report.Unstarted && report.FaultyNode == "" && e.has(feature.FailedStarts) {
 		job.FailedStarts = min(job.FailedStarts, 254) + 1
 	}
 	report.EndedAt = e.backdate(job, report.JobReport)
@@ -154,12 +146,12 @@ func (e *entry) judgeReport(job *core.Job, report ending) (_ ending, succeeded b
 	unprompted := job.Paused().PreemptedBy == 0 || report.Ran > 0 || job.Result != 0
 	unprompted = unprompted && (job.Paused().PreemptedBy == 0 || job.Paused().Grace.Until.IsZero())
 	unprompted = unprompted && job.Spec.On().HetOffset == 0 // such a component has no script
-	succeeded = e.level >= ResultsLevel && report.State == core.JobCompleted && unprompted && !requeuedOnRequest(job)
+	succeeded = e.has(feature.Results) && report.State == core.JobCompleted && unprompted && !requeuedOnRequest(job)
 	switch {
 	case held: // the attempt keeps its result, also if it is requeued
 	case succeeded: // the script exited by itself before an order to stop reached it
 		job.RequeuedBy = ""
-	case e.level >= ResultsLevel && lostNode && job.CancelledBy == "" && !requeuedOnRequest(job):
+	case e.has(feature.Results) && lostNode && job.CancelledBy == "" && !requeuedOnRequest(job):
 		report.State, report.Reason, report.why = core.JobNodeFail, job.Reason, job.CodedMessage()
 		report.ExitCode, report.Signal = 0, 0
 	case job.State == core.JobCompleting && job.Paused().PreemptedBy != 0:

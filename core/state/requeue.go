@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // requeueJobs has running jobs ended and queued again, and finished ones queued at once.
@@ -89,13 +90,10 @@ func (e *entry) requeue(job *core.Job, end ending) {
 	}
 }
 
-// levelOfBackoff is the feature level from which quick requeues delay a job.
-const levelOfBackoff = 6
-
 // backoffAfter returns the backoff of a job that is requeued, given the end of its last attempt.
 func (e *entry) backoffAfter(job *core.Job, ended time.Time) core.Backoff {
 	backoff := job.Paused().Backoff
-	if e.level < levelOfBackoff || job.StartedAt.IsZero() { // it was cancelled while pending
+	if !e.has(feature.Backoff) || job.StartedAt.IsZero() { // it was cancelled while pending
 		return backoff
 	}
 	return backoff.After(job.Ran(ended), ended, e.rules.MaxRequeueDelay(job.Spec.Partition))

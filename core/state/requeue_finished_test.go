@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func retiringReplica(t *testing.T) *replica {
 	r := newReplica(t)
-	r.Reach(levelOfRetiredPayloads)
+	r.Reach(feature.RetiredPayloads)
 	r.addNode("n1", 8, 0)
 	return r
 }

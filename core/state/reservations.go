@@ -6,20 +6,15 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// levelOfReservationEnds is the feature level from which a running job ends with its reservation.
-const levelOfReservationEnds = 6
-
-// levelOfReservationLists is the feature level from which a job can name several reservations, and root's any.
-const levelOfReservationLists = 7
 
 // reserved returns why a staged spec cannot use a reservation that it names, now or later.
 func (e *entry) reserved(spec *core.JobSpec) cluster.Verdict {
 	names := spec.Reservations()
-	root := e.level >= levelOfReservationLists && spec.UID == 0 && spec.User == "root"
+	root := e.has(feature.ReservationLists) && spec.UID == 0 && spec.User == "root"
 	mark(spec, core.OmittedReservationAccess, root && len(names) > 0)
-	if len(names) > 1 && e.level < levelOfReservationLists {
+	if len(names) > 1 && !e.has(feature.ReservationLists) {
 		return cluster.Why(core.ReasonReservationDeleted, "reservation_not_found", spec.On().Reservation)
 	}
 	return e.rules.Reserved(spec, e.at)
@@ -43,7 +38,7 @@ func (e *entry) refusesParts(spec *core.JobSpec, start core.Start) cluster.Verdi
 
 // attracted returns a spec in the first magnetic or listed reservation that allows a start, or else spec itself.
 func (e *entry) attracted(spec *core.JobSpec, start core.Start) *core.JobSpec {
-	if e.level < levelOfReservationLists && spec.On().Reservation != "" {
+	if !e.has(feature.ReservationLists) && spec.On().Reservation != "" {
 		return spec
 	}
 	for inside := range e.rules.Attracted(spec, e.at) {
@@ -79,7 +74,7 @@ func (e *entry) refuseReservation(job *core.Job, next *core.JobSpec) error {
 	name, class := next.On().Reservation, e.classes.Of(e.rules, next)
 	end, bound := e.rules.ReservationEnd(next, e.at)
 	switch v := e.reserved(next); {
-	case e.level < levelOfReservationEnds:
+	case !e.has(feature.ReservationEnds):
 		return core.Refuse(core.Conflict, "update_job_started", job.DisplayID(), job.State, "name, comment and time limit")
 	case name == job.Spec.On().Reservation:
 	case v != (cluster.Verdict{}):
@@ -100,7 +95,7 @@ func (e *entry) refuseReservation(job *core.Job, next *core.JobSpec) error {
 // endWithReservation lowers the time limit of a started job that would outlast its reservation.
 func (e *entry) endWithReservation(job *core.Job) {
 	end, bound := e.rules.ReservationEnd(job.Spec, e.at)
-	if !bound || e.level < levelOfReservationEnds || job.State != core.JobRunning && job.State != core.JobSuspended {
+	if !bound || !e.has(feature.ReservationEnds) || job.State != core.JobRunning && job.State != core.JobSuspended {
 		return
 	}
 	left := min(job.Ran(e.at)+min(end.Sub(e.at), core.MaxTimeLimit), core.MaxTimeLimit)
@@ -113,7 +108,7 @@ func (e *entry) endWithReservation(job *core.Job) {
 
 // endWithReservations is endWithReservation for all jobs.
 func (e *entry) endWithReservations() {
-	if e.rules.Reserves() && e.level >= levelOfReservationEnds {
+	if e.rules.Reserves() && e.has(feature.ReservationEnds) {
 		for job := range e.tables.jobs.in(phaseAllocated) {
 			e.endWithReservation(job)
 		}

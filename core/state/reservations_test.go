@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // newReservingReplica has the reservations a on n1 and b on n2 for the usual user, which end in an hour.
@@ -31,7 +32,7 @@ func inReservations(list string) func(*core.JobSpec) {
 }
 
 func TestJobStartsInOneOfItsReservations(t *testing.T) {
-	r := newReservingReplica(t, levelOfReservationLists)
+	r := newReservingReplica(t, feature.ReservationLists)
 	id := r.submit(job(inReservations("a,b")))[0]
 	want(t, "refused starts outside", len(r.plan(core.Start{Job: id, Nodes: []string{"n3"}}).Refused), 1)
 	want(t, "while it waits", r.View().Job(id).Spec.On().Reservation, "a,b")
@@ -53,7 +54,7 @@ func TestListsAndRootsAccessNeedTheirLevel(t *testing.T) {
 		"only its name":       {job(inReservations("a"), as("root", 7)), "reservation_denied", "reservation_denied"},
 		"a claim to its mark": {job(inReservations("a"), as("eve", 7), func(s *core.JobSpec) { s.SetOmitted(core.OmittedReservationAccess) }), "reservation_denied", "reservation_denied"},
 	} {
-		for level, code := range map[uint32]core.Code{levelOfReservationLists - 1: c.before, levelOfReservationLists: c.since} {
+		for level, code := range map[uint32]core.Code{feature.ReservationLists - 1: c.before, feature.ReservationLists: c.since} {
 			refusal, _ := newReservingReplica(t, level).apply(submission("k", c.spec))[0].(error)
 			want(t, name, core.CodeOf(refusal), code)
 		}
@@ -62,7 +63,7 @@ func TestListsAndRootsAccessNeedTheirLevel(t *testing.T) {
 
 func TestJobEndsWithItsShortenedReservation(t *testing.T) {
 	for limit, left := range map[time.Duration]time.Duration{time.Minute: time.Minute, 50 * time.Minute: 10 * time.Minute} {
-		r := newReservingReplica(t, levelOfReservationEnds)
+		r := newReservingReplica(t, feature.ReservationEnds)
 		id := r.submit(job(inReservations("a"), func(s *core.JobSpec) { s.TimeLimit = limit }))[0]
 		r.mustStart(id, "n1")
 		r.specify(func(s *core.ClusterSpec) {
@@ -74,7 +75,7 @@ func TestJobEndsWithItsShortenedReservation(t *testing.T) {
 }
 
 func TestJobWithoutALimitEndsWithTheReservationThatItJoins(t *testing.T) {
-	r := newReservingReplica(t, levelOfReservationEnds)
+	r := newReservingReplica(t, feature.ReservationEnds)
 	id := r.submit(job(func(s *core.JobSpec) { s.TimeLimit = core.Unlimited }))[0]
 	r.mustStart(id, "n3")
 	want(t, "refusal", r.updateAs(nil, id, core.JobChanges{Reservation: new("a")}), "")
@@ -87,7 +88,7 @@ func TestRunningJobKeepsAReservationThatIsRequired(t *testing.T) {
 		"partition_needs_reservation": func(s *core.ClusterSpec) { s.Partitions[0].RequiresReservation = true },
 		"qos_requires_reservation":    func(s *core.ClusterSpec) { s.QOS = []core.QOS{{Name: "booked", RequiresReservation: true}} },
 	} {
-		r := newReservingReplica(t, levelOfReservationLists)
+		r := newReservingReplica(t, feature.ReservationLists)
 		r.specify(require)
 		id := r.submit(job(inReservations("a"), func(s *core.JobSpec) { s.QOS = "booked" }))[0]
 		r.mustStart(id, "n1")

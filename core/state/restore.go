@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-memdb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/readahead"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -271,7 +272,7 @@ func (b *restoration) addHeader(h *wire.SnapshotHeader) error {
 		return errors.New("the next job has no ID")
 	}
 	b.kind = headerRecord
-	b.fastHash = h.GetVersion() >= snapshotVersions[levelOfFastHash-1]
+	b.fastHash = h.GetVersion() >= snapshotVersions[feature.FastHash-1]
 	b.codec.hasher.fast = b.fastHash
 	b.index, b.edition, b.revoked = h.GetIndex(), new(Edition), new(Edition)
 	b.at = fromUnixNano(h.GetTimeUnixNano())

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestRunningSelectsJobsWithProcesses(t *testing.T) {
@@ -80,7 +81,7 @@ func TestControlCommandsCountOnlyWhatTheyChange(t *testing.T) {
 	want(t, "no user", r.code(core.CancelJobs{JobSelection: pending}), "requester_missing")
 	want(t, "a resumption of a pending job", r.code(core.ResumeJobs{JobSelection: pending, By: "ada"}), "resume_not_suspended")
 	want(t, "a hold of a cancelled job", r.code(hold(requeuing)), "job_not_pending")
-	for level, code := range map[uint32]core.Code{levelOfNextAttempts - 1: "job_not_pending", levelOfNextAttempts: ""} {
+	for level, code := range map[uint32]core.Code{feature.NextAttempts - 1: "job_not_pending", feature.NextAttempts: ""} {
 		r = withNodes(atLevel(level, newReplica(t)))
 		elements := r.submit(job(array(t, "1")))[0]
 		r.mustStart(elements, "n1")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // EndedCalls yields the failed and skipped runs that are kept, oldest first.
@@ -22,7 +23,7 @@ func endedAs(call *core.CommandCall, state core.RunState, why string) core.Comma
 // keepEnded stores failed and skipped runs of named commands, and drops the oldest beyond the bounds.
 func (e *entry) keepEnded(calls []core.CommandCall) {
 	calls = slices.DeleteFunc(calls, func(c core.CommandCall) bool { return c.Internal() })
-	if len(calls) == 0 || e.level < core.OperatorActionsLevel {
+	if len(calls) == 0 || !e.has(feature.OperatorActions) {
 		return
 	}
 	for _, call := range calls {
@@ -45,7 +46,7 @@ func (e *entry) keepEnded(calls []core.CommandCall) {
 func (e *entry) dropCalls(calls []*core.CommandCall, by string) {
 	var skipped []core.CommandCall
 	for _, call := range calls {
-		if e.level < core.OperatorActionsLevel {
+		if !e.has(feature.OperatorActions) {
 			must(e.txn.Delete(tableCalls, call))
 		} else if e.call(call.ID) != nil {
 			e.finishCall(call, core.CommandOutcome{ExitCode: -1, Error: string(core.RunSkipped)})

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/go-memdb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // activatePlugin puts a plugin into its slot. That it works, the leader has tried.
@@ -191,7 +192,7 @@ func (e *entry) retire(slot *core.PluginSlot) {
 		return
 	}
 	slot.Before = slices.Insert(slices.Clone(slot.Before), 0, *slot.Active)
-	if e.level >= core.PluginSafetyLevel {
+	if e.has(feature.PluginSafety) {
 		slot.Before[0].Position = slot.Position
 	}
 	slot.Before = slot.Before[:min(len(slot.Before), core.MaxUndo)]
@@ -202,15 +203,11 @@ func (e *entry) fill(slot *core.PluginSlot, a core.Activation, by string) {
 	slot.Active = &a
 }
 
-// levelOfShadowEvents is the feature level from which a shadow automation has a position in the events. Without one,
-// it is never called.
-const levelOfShadowEvents = 6
-
 // place inserts a slot, and the neighbours that move: those of admissions and checks
 // that are active count from 1 without gaps. Position 0 stays where the slot is, or goes
 // to the end if it was empty.
 func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
-	if slot.Kind == core.PluginAutomation && (slot.Name != core.ShadowSlot || e.level >= levelOfShadowEvents) {
+	if slot.Kind == core.PluginAutomation && (slot.Name != core.ShadowSlot || e.has(feature.ShadowEvents)) {
 		e.followAutomation(slot)
 	}
 	if slot.Kind == core.PluginPolicy || slot.Name == core.ShadowSlot {

@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // withSlots has the policy "strict" in the partition "gpu", the check "disk", the admission rule "cap" in shadow mode,
 // and an empty slot of the rule "old".
 func withSlots(t *testing.T) *replica {
-	r := withNodes(atLevel(core.PluginSafetyLevel, newReplica(t)))
+	r := withNodes(atLevel(feature.PluginSafety, newReplica(t)))
 	r.specify(func(s *core.ClusterSpec) { s.Partitions = append(s.Partitions, core.Partition{Name: "gpu"}) })
 	r.install(strict("1.0.0"), "strict")
 	r.activate(core.ActivatePlugin{Plugin: strictRef("1.0.0"), Partition: "gpu"})
@@ -192,7 +193,7 @@ func TestCheckClaimsOnlyNodesThatCanRunIt(t *testing.T) {
 }
 
 func TestNodeChangesWithItsFirstAndLastObjection(t *testing.T) {
-	r := withNodes(atLevel(core.PluginSafetyLevel-1, newReplica(t)))
+	r := withNodes(atLevel(feature.PluginSafety-1, newReplica(t)))
 	r.check("a", core.Routine{})
 	r.check("b", core.Routine{})
 	for i, step := range []struct {

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -44,7 +45,7 @@ func restored(t testing.TB) *replica {
 // busyWithHeldJobs adds what the fourth format brought.
 func busyWithHeldJobs(t testing.TB) *replica {
 	r := busy(t)
-	r.Reach(core.CodesLevel - 1)
+	r.Reach(feature.Codes - 1)
 	defer r.Reach(wire.FeatureLevel)
 	r.submit(job(func(s *core.JobSpec) { s.Hold, s.Requeue = true, true }), job(func(s *core.JobSpec) { s.NoRequeue = true }))
 	id := r.run("n1")
@@ -56,7 +57,7 @@ func busyWithHeldJobs(t testing.TB) *replica {
 // specification.
 func busyWithTerms(t testing.TB) *replica {
 	r := busyWithHeldJobs(t)
-	r.Reach(levelOfSpecLevels - 1)
+	r.Reach(feature.SpecLevels - 1)
 	defer r.Reach(wire.FeatureLevel)
 	r.specify(func(s *core.ClusterSpec) {
 		s.Licenses = "matlab:2"
@@ -81,7 +82,7 @@ func busyWithTerms(t testing.TB) *replica {
 // busyWithAttempts has one that ended while its job goes on, and another whose use is known.
 func busyWithAttempts(t testing.TB) *replica {
 	r := busyWithChecks(t)
-	r.Reach(levelOfRetiredPayloads - 1)
+	r.Reach(feature.RetiredPayloads - 1)
 	r.addNode("n5", 8, 1000)
 	id := r.run("n5")
 	r.accepted(core.MarkNodes{Marks: []core.NodeMark{{Name: "g1", Down: true, Reason: "gone"}}})
@@ -103,7 +104,7 @@ func busyWithAttempts(t testing.TB) *replica {
 // busyWithJobs is what the first format could hold of it.
 func busyWithJobs(t testing.TB) *replica {
 	r := newReplica(t)
-	r.Reach(levelOfRetiredPayloads - 1) // as the versions that wrote the older snapshots
+	r.Reach(feature.RetiredPayloads - 1) // as the versions that wrote the older snapshots
 	defer r.Reach(wire.FeatureLevel)
 	r.accepted(core.AnnounceMember{Member: core.Member{ServerID: "a#1", Name: "a", APIAddress: "a:6817"}})
 	r.accepted(core.RegisterNode{Name: "n1", Capacity: core.Resources{CPUs: 8}, Labels: map[string]string{"b": "2", "a": "1", "c": "3"}})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -50,14 +51,8 @@ func (v *View) Spec() (spec core.ClusterSpec, index uint64) {
 	return spec, index
 }
 
-// levelOfPreservedKeys is the feature level from which the specification shows the defaults that an upgrade has kept.
-const levelOfPreservedKeys = 7
-
 // Preserves reports whether every specification of the cluster gets core.ClusterSpec.PreserveStrictDefaults.
-func (v *View) Preserves() bool { return v.level >= levelOfPreservedKeys && v.rules.Denies() }
-
-// levelOfSpecLevels is the feature level from which a specification records the level of its last change.
-const levelOfSpecLevels = 6
+func (v *View) Preserves() bool { return v.Has(feature.PreservedKeys) && v.rules.Denies() }
 
 // SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
 // below level 6, or if there was none.
@@ -71,7 +66,7 @@ func (v *View) SpecLevel() uint32 {
 // noteSpecLevel is called after each replacement or edit.
 func (e *entry) noteSpecLevel() {
 	stored := *first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey))
-	if e.level >= levelOfSpecLevels && (stored.level != e.level || stored.denies != e.rules.Denies()) {
+	if e.has(feature.SpecLevels) && (stored.level != e.level || stored.denies != e.rules.Denies()) {
 		stored.level, stored.denies = e.level, e.rules.Denies()
 		must(e.txn.Insert(tableSpec, &stored))
 	}
@@ -79,7 +74,7 @@ func (e *entry) noteSpecLevel() {
 
 // rulesOf returns the rules of the next specification.
 func (e *entry) rulesOf(spec *core.ClusterSpec) *cluster.Rules {
-	return cluster.NewDenying(spec, e.level < levelOfSpecLevels || e.rules.Denies())
+	return cluster.NewDenying(spec, !e.has(feature.SpecLevels) || e.rules.Denies())
 }
 
 func specOf(txn *memdb.Txn, rules *cluster.Rules) (spec core.ClusterSpec, index uint64) {
@@ -142,7 +137,7 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	}
 	e.flush()
 	before, index := specOf(e.txn, e.rules)
-	if e.level >= levelOfPreservedKeys && e.rules.Denies() {
+	if e.has(feature.PreservedKeys) && e.rules.Denies() {
 		before.PreserveStrictDefaults()
 		spec.PreserveStrictDefaults()
 	}

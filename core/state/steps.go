@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -21,7 +22,7 @@ const (
 )
 
 // StepsLevel is the feature level from which steps are recorded.
-const StepsLevel = 4
+const StepsLevel = feature.Steps
 
 type stepBatch struct {
 	core.StepBatch

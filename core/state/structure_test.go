@@ -17,7 +17,7 @@ func TestApplyHasNoHiddenInputs(t *testing.T) {
 		"io": true, "iter": true, "maps": true, "math": true, "slices": true, "sync": true, "sync/atomic": true, "time": true,
 		"cmp": true, "encoding/json": true, "strings": true, "unicode/utf8": true, "github.com/hashicorp/go-memdb": true, "github.com/rowelhq/rowel/core/state/internal/btree": true, "google.golang.org/protobuf/encoding/protowire": true,
 		"google.golang.org/protobuf/proto": true, "github.com/rowelhq/rowel/core": true, "github.com/rowelhq/rowel/core/cluster": true,
-		"github.com/rowelhq/rowel/core/wire": true, "github.com/rowelhq/rowel/core/state/internal/delta": true,
+		"github.com/rowelhq/rowel/core/wire": true, "github.com/rowelhq/rowel/core/internal/feature": true, "github.com/rowelhq/rowel/core/state/internal/delta": true,
 		"google.golang.org/protobuf/encoding/protodelim": true,
 		"github.com/cespare/xxhash/v2":                   true, "github.com/rowelhq/rowel/core/state/internal/readahead": true,
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // submitJobs queues all jobs or none. It checks what the API and admission have checked
@@ -88,7 +89,7 @@ func (e *entry) queue(s *core.Submission) core.JobID {
 		Priority:    cmp.Or(spec.On().Priority, spec.Priority()),
 		SubmittedAt: e.at,
 		Awaits:      awaits,
-		Interactive: e.level >= StepsLevel && len(s.Payload.Script) == 0 &&
+		Interactive: e.has(feature.Steps) && len(s.Payload.Script) == 0 &&
 			slices.Equal(s.Payload.Argv, []string{core.HoldCommand}),
 	})
 	if awaits != nil {

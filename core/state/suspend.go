@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // suspendJobs stops running jobs until somebody resumes them. One that is suspended because
@@ -77,7 +78,7 @@ func (e *entry) suspend(job *core.Job) {
 		e.editNode(placement.Node).Allocated.CPUs -= placement.CPUs
 	}
 	pause := job.Paused()
-	pause.Since, pause.Unbilled = e.at, e.level >= core.BudgetLevel
+	pause.Since, pause.Unbilled = e.at, e.has(feature.Budgets)
 	job.SetPause(pause)
 	e.charge(job, starts)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // spread returns a replica with a job that runs on n1 and n2.
@@ -22,7 +23,7 @@ func used(id core.JobID, node string, seconds time.Duration, maxRSS uint64) core
 // busyWithUsage returns a replica with a job that is over and has used both its nodes.
 func busyWithUsage(t testing.TB) *replica {
 	r := newReplica(t)
-	r.Reach(levelOfRetiredPayloads - 1) // as the version that wrote snapshot 7
+	r.Reach(feature.RetiredPayloads - 1) // as the version that wrote snapshot 7
 	id := spread(t, r)
 	one[core.Reported](r, core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobCompleted, Usage: core.Usage{CPUTime: time.Second, MaxRSS: 7}}}})
 	r.accepted(used(id, "n2", 2, 5))

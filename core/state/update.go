@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // updateJobs gives jobs what they ask for anew. Records that shared a spec share the
@@ -133,7 +134,7 @@ func (e *entry) leadsTo(list []core.Dependency, job *core.Job, c *core.UpdateJob
 			return true
 		}
 		on := e.job(d.On.ID)
-		if d.On.Index != nil && e.level >= levelOfElementDependencies {
+		if d.On.Index != nil && e.has(feature.ElementDependencies) {
 			on, _ = e.firstReferred(d.On) // nil if it is forgotten
 		}
 		if on == nil || on.Awaits == nil || seen[on.ID] {

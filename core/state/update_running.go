@@ -4,10 +4,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// levelOfRepeatedValues is the feature level from which an update may name a running job's own partition and QOS.
-const levelOfRepeatedValues = 6
 
 // updatableWhileRunning returns why an update cannot be applied to a job that has started.
 func updatableWhileRunning(job *core.Job, c *core.UpdateJobs, level uint32) error {
@@ -20,7 +18,7 @@ func updatableWhileRunning(job *core.Job, c *core.UpdateJobs, level uint32) erro
 	if others.Reservation != nil && job.State == core.JobRunning { // see refuseReservation
 		others.Reservation, others.Groups = nil, nil
 	}
-	if level >= levelOfRepeatedValues && job.State == core.JobRunning {
+	if level >= feature.RepeatedValues && job.State == core.JobRunning {
 		if p := others.Partition; p != nil && *p != "" && (*p == job.Spec.Partition || *p == job.Spec.On().Partitions) {
 			others.Partition, others.Groups = nil, nil
 		}

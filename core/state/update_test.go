@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestWhatCanBeUpdatedInEachState(t *testing.T) {
@@ -119,7 +120,7 @@ func TestUpdateIsCheckedAgainstTheRulesThatItMovesAJobUnder(t *testing.T) {
 	id := r.submit(job(in("long")))[0]
 	want(t, "into a full partition", r.updateAs(nil, id, core.JobChanges{Partition: new("short")}), "submit_limit_reached")
 	want(t, "within it", r.updateAs(nil, 1, core.JobChanges{TimeLimit: new(time.Minute)}), "")
-	r = newReservingReplica(t, levelOfReservationLists)
+	r = newReservingReplica(t, feature.ReservationLists)
 	r.specify(func(s *core.ClusterSpec) {
 		s.Partitions = append(s.Partitions, core.Partition{Name: "booked", RequiresReservation: true})
 		s.QOS = []core.QOS{{Name: "booked", RequiresReservation: true}}

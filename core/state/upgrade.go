@@ -1,15 +1,13 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
-
-// levelOfCloudRules is the feature level from which a declared cloud node always exists, and counts for the drain limit
-// only while it is powered up.
-const levelOfCloudRules = 7
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+)
 
 // upgrade migrates the records of a lower feature level, in the entry that raises it.
 func (e *entry) upgrade(from uint32) {
-	const levelOfImpersonation = 6 // until core.ActsForLevel, the tokens of some users had this right without asking
-	if from < levelOfImpersonation && e.level >= core.ActsForLevel {
+	if from < feature.Impersonation && e.has(feature.ActsFor) {
 		for _, known := range collect[core.Token](e.txn, tableTokens, indexID, nil) {
 			if token := *known; token.Role == core.TokenUser {
 				token.ActsFor = core.ActsForSelf
@@ -17,7 +15,7 @@ func (e *entry) upgrade(from uint32) {
 			}
 		}
 	}
-	if from < levelOfCloudRules && e.level >= levelOfCloudRules {
+	if from < feature.CloudRules && e.has(feature.CloudRules) {
 		e.declareCloudNodes()
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Usage is what jobs take of one limited count at the moment.
@@ -73,7 +74,7 @@ func (v *View) limits(timed map[cluster.Count]uint64) []LimitUsage {
 		}
 	}) {
 		used := limit.Shown(v.Used(&limit.Count) + timed[limit.Count])
-		if limit.Measure == cluster.Nodes && v.Level() >= cluster.SharesLevel {
+		if limit.Measure == cluster.Nodes && v.Has(feature.Shares) {
 			used = inUse().With(limit.Count, nil)
 		}
 		limit.Most = limit.Shown(limit.Most)

@@ -23,6 +23,9 @@ type View struct {
 // Level returns the cluster's feature level as of the view's index; 0 for a view without a store.
 func (v *View) Level() uint32 { return v.level }
 
+// Has reports whether the cluster has reached the level of a feature, such as StepsLevel.
+func (v *View) Has(feature uint32) bool { return v.level >= feature }
+
 // Index returns the Raft index of the last entry in the view, 0 before the first.
 func (v *View) Index() uint64 { return v.index }
 

@@ -1,11 +1,14 @@
 package state
 
-import "github.com/rowelhq/rowel/core"
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+)
 
 // worded returns the two fields in which a record holds a message. The digest covers the code if there is one, and
-// else the text. Below core.CodesLevel there is none, and the text has the wording of that level's release.
+// else the text. Below feature.Codes there is none, and the text has the wording of that level's release.
 func (e *entry) worded(m core.Message) (string, core.Message) {
-	if e.level < core.CodesLevel || m.Code() == core.CodeOther {
+	if !e.has(feature.Codes) || m.Code() == core.CodeOther {
 		return shorten(m.SentenceAt(e.level), maxMessageBytes), core.Message{}
 	}
 	m = m.Shortened(maxMessageBytes)

@@ -9,6 +9,7 @@ import (
 	_ "unsafe" // for linkname
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -96,9 +97,9 @@ func auditedLog(t *testing.T, log []logEntry, keyed bool) (audited []logEntry) {
 
 func TestRewordingChangesNoDigest(t *testing.T) {
 	random, _ := randomLog(t, 1000)
-	for _, level := range []uint32{3, 5, core.CodesLevel} {
+	for _, level := range []uint32{3, 5, feature.Codes} {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			log, earlier, later := auditedLog(t, random, level >= ReceiptsLevel), New(), New()
+			log, earlier, later := auditedLog(t, random, level >= feature.Receipts), New(), New()
 			earlier.Reach(level)
 			later.Reach(level)
 			replay(t, earlier, 0, log)
@@ -117,7 +118,7 @@ func TestRewordingChangesNoDigest(t *testing.T) {
 				t.Errorf("the log has only %d refusals: it proves little", len(refusals))
 			}
 			for _, event := range refusals {
-				if strings.HasPrefix(event.Refused, "REWORDED") != (level >= core.CodesLevel) {
+				if strings.HasPrefix(event.Refused, "REWORDED") != (level >= feature.Codes) {
 					t.Fatalf("the later release shows %q", event.Refused)
 				}
 			}
@@ -127,7 +128,7 @@ func TestRewordingChangesNoDigest(t *testing.T) {
 
 func TestJobMessageIsStoredAsACode(t *testing.T) {
 	r := newReplica(t)
-	r.Reach(core.CodesLevel)
+	r.Reach(feature.Codes)
 	id := r.submit(job())[0]
 	one[core.Controlled](r, core.HoldJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, Hold: core.HeldByUser, By: "ann"})
 	want(t, "code", r.View().Job(id).Coded.Code(), "held")

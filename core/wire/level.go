@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
@@ -104,11 +105,11 @@ func EncodeCommandFor(command core.Command, level uint32) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if level >= levelOfRepeatedVariables {
+	if level >= feature.RepeatedVariables {
 		omitRepeatedVariables(message.GetSubmitJobs())
 	}
 	for _, wait := range message.GetApplyPlan().GetWaits() {
-		if level >= core.CodesLevel && wait.GetCoded() != nil {
+		if level >= feature.Codes && wait.GetCoded() != nil {
 			wait.Message = ""
 		}
 	}
@@ -154,7 +155,7 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 		return nil
 	}
 	switch {
-	case name == "rowel.v1.ReplaceSpec.spec" && known.level < 5 && len(value.Bytes()) > maxSpecBytesBefore5:
+	case name == "rowel.v1.ReplaceSpec.spec" && known.level < feature.LargeSpecs && len(value.Bytes()) > maxSpecBytesBefore5:
 		err = notKnown("specifications over 4 MiB")
 	case name == "rowel.v1.ReplaceSpec.spec", name == "rowel.v1.SpecEdit.blocks":
 		err = known.checkSpec(value.Bytes())
@@ -174,7 +175,7 @@ func reduceValue(field protoreflect.FieldDescriptor, value protoreflect.Value, k
 
 // checkConfigSize refuses a plugin configuration that is too large for feature levels below 4.
 func (s *schema) checkConfigSize(size int) error {
-	if s.level < 4 && size > core.MaxPluginConfigBytes {
+	if s.level < feature.LargePluginFiles && size > core.MaxPluginConfigBytes {
 		return notKnown("plugin files over 64 KiB")
 	}
 	return nil

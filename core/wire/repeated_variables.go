@@ -5,8 +5,6 @@ import "github.com/rowelhq/rowel/core"
 // The jobs of one request usually have nearly equal environments, which would be most of the log. See
 // SubmitJobs.repeated_variables.
 const (
-	levelOfRepeatedVariables = 5
-
 	leastOmittedBytes = 1 << 10 // of a command; fewer are not worth it
 	mostOmittedBytes  = 4 << 20 // of a command, so that its size still bounds the time to apply it
 	variableOverhead  = 16      // bytes that a variable counts for beyond its text

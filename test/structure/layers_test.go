@@ -141,8 +141,12 @@ type component struct {
 	part, layer int
 }
 
-// componentOf returns the component of a package, or the zero value. Package core does not include those below it.
+// componentOf returns the component of a package, or the zero value. Package core does not include those below it,
+// except its table of features.
 func componentOf(pkg string) component {
+	if pkg == "core/internal/feature" {
+		pkg = "core"
+	}
 	for name := pkg; name != "." && (name != "core" || name == pkg); name = path.Dir(name) {
 		for i, p := range parts {
 			if layer, listed := p.layers[name]; listed {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -221,7 +222,7 @@ func withoutIdleWarnings(view *state.View, slot string, actions []abi.Action) []
 			kept = append(kept, actions[i])
 		}
 	}
-	if warning != nil && warning.Reason != view.EventCursor(slot).Warning && view.Level() >= core.OperatorActionsLevel {
+	if warning != nil && warning.Reason != view.EventCursor(slot).Warning && view.Has(feature.OperatorActions) {
 		kept = append(kept, *warning)
 	}
 	return kept

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestGPUHoursCountShardsByTheirFraction(t *testing.T) {
 	s := newSite(t, 0)
-	s.store.Reach(cluster.ShardAllowanceLevel)
+	s.store.Reach(feature.ShardAllowances)
 	s.must(core.RegisterNode{Name: "n0", Capacity: core.Resources{CPUs: 4, Gres: "gpu:1,shard:4"}.Divided(), Agent: "a"})
 	s.specify(func(spec *core.ClusterSpec) { spec.Accounts = []core.Account{{Name: "lab"}} })
 	s.shipped("budget", `{"accounts": {"lab": {"gpu_hours": 1}}}`)
