@@ -24,7 +24,7 @@ func allowanceKey(a *core.Allowance) []byte {
 
 // Allowance returns the stored allowance of a budget in the specification, or nil.
 func (v *View) Allowance(holder, resource string) *core.Allowance {
-	return first[core.Allowance](v.read(), tableAllowances, indexID, allowanceKey(&core.Allowance{Holder: holder, Resource: resource}))
+	return tableAllowances.get(v.read(), allowanceKey(&core.Allowance{Holder: holder, Resource: resource}))
 }
 
 // AllowancesFor returns the allowances that a job draws on: those of AllowancesOf, and those of its budgets.
@@ -35,7 +35,7 @@ func (v *View) AllowancesFor(job *core.JobSpec) []*core.Allowance {
 func allowancesFor(txn *memdb.Txn, rules *cluster.Rules, job *core.JobSpec) []*core.Allowance {
 	budgets := rules.BudgetsOf(job)
 	for _, a := range budgets {
-		if stored := first[core.Allowance](txn, tableAllowances, indexID, allowanceKey(a)); stored != nil {
+		if stored := tableAllowances.get(txn, allowanceKey(a)); stored != nil {
 			a.Slot, a.Left = stored.Slot, stored.Left
 		}
 	}
@@ -44,7 +44,7 @@ func allowancesFor(txn *memdb.Txn, rules *cluster.Rules, job *core.JobSpec) []*c
 
 // Allowances yields all allowances by account and resource.
 func (v *View) Allowances() iter.Seq[*core.Allowance] {
-	return all[core.Allowance](v, tableAllowances, indexID, nil)
+	return tableAllowances.all(v.read(), nil)
 }
 
 // AllowancesOf returns the allowances that the jobs of an account draw on.
@@ -53,11 +53,11 @@ func (v *View) AllowancesOf(account string) []*core.Allowance {
 }
 
 func allowancesOf(txn *memdb.Txn, rules *cluster.Rules, account string) (found []*core.Allowance) {
-	if account == "" || first[core.Allowance](txn, tableAllowances, indexID+"_prefix", nil) == nil {
+	if account == "" || tableAllowances.first(txn) == nil {
 		return nil
 	}
 	for name := range rules.AccountPath(account) {
-		found = append(found, collect[core.Allowance](txn, tableAllowances, indexID, ownerKey(name))...)
+		found = append(found, tableAllowances.list(txn, ownerKey(name))...)
 	}
 	return found
 }
@@ -69,12 +69,12 @@ func (e *entry) allow(by *actor, a *core.Action) error {
 	if a.Holder != "" {
 		next.Account, next.Holder, exists = "", a.Holder, e.rules.Holder(a.Holder).Minutes.Of(a.Resource) >= 0
 	}
-	known := first[core.Allowance](e.txn, tableAllowances, indexID, allowanceKey(&next))
+	known := tableAllowances.get(e.txn, allowanceKey(&next))
 	switch {
 	case known != nil && known.Slot != by.Name:
 		return core.Refuse(core.Conflict, "allowance_owned", a.Resource, cmp.Or(a.Holder, a.Account), known.Slot)
 	case known != nil && a.Remove:
-		must(e.txn.Delete(tableAllowances, known))
+		tableAllowances.remove(e.txn, known)
 		return nil
 	case a.Holder != "" && (a.Remove || !exists):
 		return core.Refuse(core.NotFound, "budget_unknown", a.Resource, a.Holder)
@@ -85,14 +85,14 @@ func (e *entry) allow(by *actor, a *core.Action) error {
 	}
 	bounded := func(n int64) int64 { return min(max(n, -maxAllowance), maxAllowance) }
 	next.Left = bounded(next.Left + bounded(a.Seconds))
-	must(e.txn.Insert(tableAllowances, &next))
+	tableAllowances.put(e.txn, &next)
 	return nil
 }
 
 func (e *entry) dropAllowances(slot string) {
-	for _, a := range collect[core.Allowance](e.txn, tableAllowances, indexID, nil) {
+	for _, a := range tableAllowances.list(e.txn, nil) {
 		if a.Slot == slot {
-			must(e.txn.Delete(tableAllowances, a))
+			tableAllowances.remove(e.txn, a)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func (e *entry) drawOnAllowances(spec *core.JobSpec, held *cluster.Demand, count
 	for _, a := range allowancesFor(e.txn, e.rules, spec) {
 		if next := *a; next.Slot != "" {
 			next.Left, next.Budget = next.Left-count*e.rules.Draws(spec, held, a), 0
-			must(e.txn.Insert(tableAllowances, &next))
+			tableAllowances.put(e.txn, &next)
 		}
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/hashicorp/go-memdb"
-
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -45,7 +43,7 @@ func (e *entry) applyAudited(c core.Audited) core.Result {
 func (e *entry) recordEvents(events []core.AuditEvent) {
 	for _, event := range events {
 		event.Number = 1
-		if last := lastAudit(e.txn, auditKind(&event)); last != nil {
+		if last := tableAudit.last(e.txn, []byte{auditKind(&event)}); last != nil {
 			event.Number = last.Number + 1
 		}
 		if event.At.IsZero() || event.At.After(e.at) {
@@ -54,36 +52,27 @@ func (e *entry) recordEvents(events []core.AuditEvent) {
 		event.User, event.From = shorten(event.User, core.MaxNameBytes), shorten(event.From, core.MaxNameBytes)
 		event.Call, event.Target = shorten(event.Call, core.MaxNameBytes), shorten(event.Target, core.MaxNameBytes)
 		event.Refused, event.Coded = e.worded(cmp.Or(event.Coded, core.Text(event.Refused)))
-		must(e.txn.Insert(tableAudit, &event))
+		tableAudit.put(e.txn, &event)
 		most := uint64(core.MaxAuditEvents)
 		if event.Denied {
 			most = core.MaxAuditDenials
 		}
 		if event.Number > most {
-			_, err := e.txn.DeleteAll(tableAudit, indexID, auditKey(&event, event.Number-most))
-			must(err)
+			tableAudit.removeAll(e.txn, auditKey(&event, event.Number-most))
 		}
 	}
-}
-
-func lastAudit(txn *memdb.Txn, kind byte) *core.AuditEvent {
-	iterator, err := txn.GetReverse(tableAudit, indexID+"_prefix", []byte{kind})
-	must(err)
-	if record := iterator.Next(); record != nil {
-		return record.(*core.AuditEvent)
-	}
-	return nil
 }
 
 // AuditEvents returns the newest events that keep passes, newest first and at most limit.
 func (v *View) AuditEvents(limit int, keep func(*core.AuditEvent) bool) []*core.AuditEvent {
 	var events []*core.AuditEvent
 	for _, kind := range []byte{auditDone, auditDenied, auditAutomatic} {
-		iterator, err := v.read().GetReverse(tableAudit, indexID+"_prefix", []byte{kind})
-		must(err)
 		n := 0
-		for record := iterator.Next(); record != nil && n < limit; record = iterator.Next() {
-			if event := record.(*core.AuditEvent); keep(event) {
+		for event := range tableAudit.reversed(v.read(), []byte{kind}) {
+			if n >= limit {
+				break
+			}
+			if keep(event) {
 				events = append(events, event)
 				n++
 			}

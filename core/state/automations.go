@@ -37,12 +37,12 @@ func (e *entry) applyAutomationCommand(command core.Command) core.Result {
 // followAutomation gives a slot a position in the events when it is filled, and skips all that it has left pending
 // when it is emptied. A new version or configuration continues where the last one stopped.
 func (e *entry) followAutomation(slot *core.PluginSlot) {
-	cursor := first[core.EventCursor](e.txn, tableCursors, indexID, []byte(slot.Name))
+	cursor := tableCursors.get(e.txn, []byte(slot.Name))
 	switch {
 	case slot.Active != nil && cursor == nil:
-		must(e.txn.Insert(tableCursors, &core.EventCursor{Slot: slot.Name, Next: nextEvent(e.txn)}))
+		tableCursors.put(e.txn, &core.EventCursor{Slot: slot.Name, Next: nextEvent(e.txn)})
 	case slot.Active == nil && cursor != nil:
-		must(e.txn.Delete(tableCursors, cursor))
+		tableCursors.remove(e.txn, cursor)
 		e.dropCalls(e.callsOf(slot.Name), core.PluginUserPrefix+slot.Name)
 		e.dropAllowances(slot.Name)
 	}
@@ -51,11 +51,10 @@ func (e *entry) followAutomation(slot *core.PluginSlot) {
 // restartAutomations drops the events and commands of a restored state, and tells its automations that events are
 // lost. From feature.RestoredWork on, keepWork replaces it.
 func (e *entry) restartAutomations() {
-	_, err := e.txn.DeleteAll(tableCalls, indexID+"_prefix", []byte(nil))
-	must(err)
+	tableCalls.removeAll(e.txn, nil)
 	next := nextEvent(e.txn)
-	for _, cursor := range collect[core.EventCursor](e.txn, tableCursors, indexID, nil) {
-		must(e.txn.Insert(tableCursors, &core.EventCursor{Slot: cursor.Slot, Next: next}))
+	for _, cursor := range tableCursors.list(e.txn, nil) {
+		tableCursors.put(e.txn, &core.EventCursor{Slot: cursor.Slot, Next: next})
 		e.events = []core.AutomationEvent{{Kind: core.EventLost}}
 	}
 }
@@ -64,7 +63,7 @@ func (e *entry) restartAutomations() {
 func (v *View) Granted(action string) bool { return granted(v.read(), action) }
 
 func granted(txn *memdb.Txn, action string) bool {
-	slots := collect[core.PluginSlot](txn, tableSlots, indexID, slotKey(core.PluginAutomation, ""))
+	slots := tableSlots.list(txn, slotKey(core.PluginAutomation, ""))
 	return slices.ContainsFunc(slots, func(s *core.PluginSlot) bool {
 		return s.Name != core.ShadowSlot && s.Active != nil && slices.Contains(s.Active.Grants, "action:"+action)
 	})
@@ -82,7 +81,7 @@ type actor struct {
 
 func (e *entry) applyActions(c core.ApplyActions) error {
 	slot := e.slot(core.PluginAutomation, c.Slot)
-	cursor := first[core.EventCursor](e.txn, tableCursors, indexID, []byte(c.Slot))
+	cursor := tableCursors.get(e.txn, []byte(c.Slot))
 	switch {
 	case slot == nil || slot.Active == nil || slot.Active.Index != c.Activation || cursor.Next != c.From:
 		return core.Refuse(core.Conflict, "automation_changed", c.Slot)
@@ -98,7 +97,7 @@ func (e *entry) applyActions(c core.ApplyActions) error {
 	for i := range c.Actions {
 		e.audit(by, &c.Actions[i], e.act(by, &c.Actions[i]))
 	}
-	must(e.txn.Insert(tableCursors, by.cursor))
+	tableCursors.put(e.txn, by.cursor)
 	e.releaseSeenEnds(c)
 	return nil
 }

@@ -11,21 +11,21 @@ import (
 
 // CommandCalls yields the unfinished runs of named commands, oldest first.
 func (v *View) CommandCalls() iter.Seq[*core.CommandCall] {
-	return all[core.CommandCall](v, tableCalls, indexID, nil)
+	return tableCalls.all(v.read(), nil)
 }
 
 func (e *entry) callsOf(slot string) []*core.CommandCall {
-	calls := collect[core.CommandCall](e.txn, tableCalls, indexID, nil)
+	calls := tableCalls.list(e.txn, nil)
 	return slices.DeleteFunc(calls, func(c *core.CommandCall) bool { return c.Slot != slot })
 }
 
 // CommandCall returns an unfinished run, or nil.
 func (v *View) CommandCall(id string) *core.CommandCall {
-	return first[core.CommandCall](v.read(), tableCalls, indexID, []byte(id))
+	return tableCalls.get(v.read(), []byte(id))
 }
 
 func (e *entry) call(id string) *core.CommandCall {
-	return first[core.CommandCall](e.txn, tableCalls, indexID, []byte(id))
+	return tableCalls.get(e.txn, []byte(id))
 }
 
 // addCall queues a run, and returns its ID.
@@ -35,7 +35,7 @@ func (e *entry) addCall(call core.CommandCall) string {
 	if e.has(feature.OperatorActions) {
 		call.At = e.at
 	}
-	must(e.txn.Insert(tableCalls, &call))
+	tableCalls.put(e.txn, &call)
 	return call.ID
 }
 
@@ -103,7 +103,7 @@ func (e *entry) finishCalls(c core.FinishCalls) {
 }
 
 func (e *entry) finishCall(call *core.CommandCall, outcome core.CommandOutcome) {
-	must(e.txn.Delete(tableCalls, call))
+	tableCalls.remove(e.txn, call)
 	switch {
 	case call.Command == core.EndCommand:
 		e.releaseEnd(call.Job)

@@ -47,7 +47,7 @@ func (e *entry) recordCertificate(c core.RecordCertificate) error {
 		}
 	}
 	record.Certificate, record.Retired = c.Certificate, e.eviction(c.Certificate.Name) != nil
-	must(e.txn.Insert(tableCertificates, &record))
+	tableCertificates.put(e.txn, &record)
 	return nil
 }
 
@@ -60,9 +60,9 @@ func (e *entry) enrolAgent(c core.EnrolAgent) error {
 	if err := checkEnrolment(e.txn, token, c.Certificate); err != nil {
 		return err
 	}
-	must(e.txn.Insert(tableCertificates, &core.AgentCertificate{
+	tableCertificates.put(e.txn, &core.AgentCertificate{
 		Certificate: c.Certificate, FirstSerial: c.Certificate.Serial, Token: token.ID, EnrolledAt: c.Certificate.IssuedAt,
-	}))
+	})
 	return nil
 }
 
@@ -79,7 +79,7 @@ func checkEnrolment(txn *memdb.Txn, token *core.Token, cert core.Certificate) er
 	if cert.Role != token.Role || !slices.Contains(hosts, cert.Name) {
 		return core.Refuse(core.Denied, "join_token_scope", token.Role, token.Name, cert.Role, cert.Name)
 	}
-	for _, r := range collect[core.Revocation](txn, tableRevocations, indexID, holderKey(cert.Role, cert.Name)) {
+	for _, r := range tableRevocations.list(txn, holderKey(cert.Role, cert.Name)) {
 		if !r.RevokedAt.Before(token.CreatedAt) { // a lost machine may hold the token too
 			return core.Refuse(core.Denied, "join_token_too_old", cert.Role, cert.Name, r.RevokedAt.Format(time.RFC3339))
 		}
@@ -93,7 +93,7 @@ func checkEnrolment(txn *memdb.Txn, token *core.Token, cert core.Certificate) er
 }
 
 func agentCertificate(txn *memdb.Txn, name string) *core.AgentCertificate {
-	return first[core.AgentCertificate](txn, tableCertificates, indexID, []byte(name))
+	return tableCertificates.get(txn, []byte(name))
 }
 
 // AgentCertificate returns the last known certificate of a node's agent, or nil. It may be retired.
@@ -103,7 +103,7 @@ func (v *View) AgentCertificate(name string) *core.AgentCertificate {
 
 // AgentCertificates yields the last known certificate of every agent by name, including retired ones.
 func (v *View) AgentCertificates() iter.Seq[*core.AgentCertificate] {
-	return all[core.AgentCertificate](v, tableCertificates, indexID, nil)
+	return tableCertificates.all(v.read(), nil)
 }
 
 // CheckedAgentCertificates is AgentCertificates with the result of CheckCertificate for each, but much faster.
@@ -126,16 +126,16 @@ func (v *View) CheckedAgentCertificates() iter.Seq2[*core.AgentCertificate, erro
 // keepCertificates merges the present certificates and revocations into a restored state. Certificates outlive the
 // cluster that revoked them, so the revocations of both states count.
 func (e *entry) keepCertificates(now *entry) {
-	for _, present := range collect[core.AgentCertificate](now.txn, tableCertificates, indexID, nil) {
-		must(e.txn.Insert(tableCertificates, present))
+	for _, present := range tableCertificates.list(now.txn, nil) {
+		tableCertificates.put(e.txn, present)
 	}
-	for _, present := range collect[core.Revocation](now.txn, tableRevocations, indexID, nil) {
-		saved := first[core.Revocation](e.txn, tableRevocations, indexID, revocationKey(present))
+	for _, present := range tableRevocations.list(now.txn, nil) {
+		saved := tableRevocations.get(e.txn, revocationKey(present))
 		if saved == nil || saved.RevokedAt.Before(present.RevokedAt) {
-			must(e.txn.Insert(tableRevocations, present))
+			tableRevocations.put(e.txn, present)
 		}
 	}
-	e.keep(now, tableEvictions)
+	tableEvictions.replace(e.txn, now.txn)
 }
 
 func fromAgentCertificate(c *core.AgentCertificate) *wire.StoredCertificate {

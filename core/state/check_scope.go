@@ -44,7 +44,7 @@ func (e *entry) allNodes() []*core.Node {
 
 // enforceScopes is enforceScope for every check.
 func (e *entry) enforceScopes(nodes []*core.Node) {
-	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(core.PluginCheck, "")) {
+	for _, slot := range tableSlots.list(e.txn, slotKey(core.PluginCheck, "")) {
 		if slot.Name != core.ShadowSlot {
 			e.enforceScope(slot.Active, nodes)
 		}

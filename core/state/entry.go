@@ -108,12 +108,12 @@ func (e *entry) commit() *View {
 	e.trimRetired()
 	e.storeEvents()
 	changes := e.txn.Changes()
-	if slices.ContainsFunc(changes, func(c memdb.Change) bool { return c.Table == tableSlots }) {
+	if slices.ContainsFunc(changes, func(c memdb.Change) bool { return c.Table == string(tableSlots) }) {
 		e.edition = new(Edition)
 	}
 	for _, c := range changes {
 		e.wrote(c.Before, c.After)
-		if c.Table == tableRevocations {
+		if c.Table == string(tableRevocations) {
 			e.revoked = new(Edition)
 		}
 	}
@@ -256,27 +256,6 @@ func (e *entry) breaks(format string, args ...any) {
 	if e.broken == nil {
 		e.broken = fmt.Errorf("broken invariant: "+format, args...)
 	}
-}
-
-// first returns the record with a key, or nil.
-func first[R any](txn *memdb.Txn, table, index string, key []byte) *R {
-	record, err := txn.First(table, index, key)
-	must(err)
-	if record == nil {
-		return nil
-	}
-	return record.(*R)
-}
-
-// collect returns the records whose keys begin with prefix, in key order.
-func collect[R any](txn *memdb.Txn, table, index string, prefix []byte) []*R {
-	iterator, err := txn.Get(table, index+"_prefix", prefix)
-	must(err)
-	var records []*R
-	for record := iterator.Next(); record != nil; record = iterator.Next() {
-		records = append(records, record.(*R))
-	}
-	return records
 }
 
 // setLevel sets the cluster's feature level, before the first command.

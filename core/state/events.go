@@ -18,7 +18,7 @@ const eventsPerBatch = 256
 
 // automated reports whether any automation is active.
 func (e *entry) automated() bool {
-	return e.has(feature.Automations) && first[core.EventCursor](e.txn, tableCursors, indexID+"_prefix", nil) != nil
+	return e.has(feature.Automations) && tableCursors.first(e.txn) != nil
 }
 
 // noteJob adds the events that lead from one record of a job to the next. old is nil for a new record.
@@ -89,30 +89,25 @@ func (e *entry) storeEvents() {
 	next := nextEvent(e.txn)
 	for some := range slices.Chunk(e.events, eventsPerBatch) {
 		batch := &core.EventBatch{First: next, Index: e.index, At: e.at, Events: some}
-		must(e.txn.Insert(tableBatches, batch))
+		tableBatches.put(e.txn, batch)
 		next = batch.End()
 	}
 	needed := next
-	for _, cursor := range collect[core.EventCursor](e.txn, tableCursors, indexID, nil) {
+	for _, cursor := range tableCursors.list(e.txn, nil) {
 		needed = min(needed, cursor.Next)
 	}
 	needed = max(needed, next-min(next, core.MaxAutomationEvents))
-	for oldest := oldestBatch(e.txn); oldest != nil && oldest.End() <= needed; oldest = oldestBatch(e.txn) {
-		must(e.txn.Delete(tableBatches, oldest))
+	for oldest := tableBatches.first(e.txn); oldest != nil && oldest.End() <= needed; oldest = tableBatches.first(e.txn) {
+		tableBatches.remove(e.txn, oldest)
 	}
-}
-
-func oldestBatch(txn *memdb.Txn) *core.EventBatch {
-	return first[core.EventBatch](txn, tableBatches, indexID+"_prefix", nil)
 }
 
 // nextEvent returns the number that the next event gets.
 func nextEvent(txn *memdb.Txn) (next uint64) {
-	last, err := txn.Last(tableBatches, indexID+"_prefix", []byte(nil))
-	if must(err); last != nil {
-		return last.(*core.EventBatch).End()
+	if last := tableBatches.last(txn, nil); last != nil {
+		return last.End()
 	}
-	for _, cursor := range collect[core.EventCursor](txn, tableCursors, indexID, nil) {
+	for _, cursor := range tableCursors.list(txn, nil) {
 		next = max(next, cursor.Next)
 	}
 	return next
@@ -120,7 +115,7 @@ func nextEvent(txn *memdb.Txn) (next uint64) {
 
 // EventCursor returns the position of the automation in a slot, or nil if none is active.
 func (v *View) EventCursor(slot string) *core.EventCursor {
-	return first[core.EventCursor](v.read(), tableCursors, indexID, []byte(slot))
+	return tableCursors.get(v.read(), []byte(slot))
 }
 
 // NextEvent returns the number that the next event gets.
@@ -131,19 +126,9 @@ func (v *View) EventsFrom(number uint64) iter.Seq[*core.EventBatch] {
 	return eventsFrom(v.read(), number)
 }
 
-func eventsFrom(txn *memdb.Txn, number uint64) iter.Seq[*core.EventBatch] {
-	return func(yield func(*core.EventBatch) bool) {
-		batches, err := txn.LowerBound(tableBatches, indexID, numberKey(number+1))
-		must(err)
-		for batch := batches.Next(); batch != nil && yield(batch.(*core.EventBatch)); {
-			batch = batches.Next()
-		}
-	}
-}
-
 // ConsumedIndex returns the log index up to which every automation has consumed the events.
 func (v *View) ConsumedIndex() uint64 {
-	if oldest := oldestBatch(v.read()); oldest != nil {
+	if oldest := tableBatches.first(v.read()); oldest != nil {
 		return oldest.Index - 1
 	}
 	return v.index
@@ -186,4 +171,9 @@ func (t tables) recordOf(index uint64, event *core.AutomationEvent) *core.Job {
 		return job
 	}
 	return t.findAttempt(event.Job, event.Attempt) // a later entry has changed it
+}
+
+// eventsFrom yields the batches that have events with this number or a higher one.
+func eventsFrom(txn *memdb.Txn, number uint64) iter.Seq[*core.EventBatch] {
+	return tableBatches.from(txn, numberKey(number+1))
 }

@@ -10,8 +10,6 @@ import (
 
 // The jobs of another batch system take part in dependencies. An array can have elements in both systems.
 
-const indexName = "name"
-
 // skipToFirstJobID raises the next job ID to that of the specification.
 func (e *entry) skipToFirstJobID() {
 	if first := core.JobID(e.rules.Spec().FirstJobID); first > e.nextJob {
@@ -32,11 +30,7 @@ func (h *head) skippedIDs() []core.IDRange {
 
 // ExternalJobs yields the known jobs of another batch system by ID, from an ID on.
 func (v *View) ExternalJobs(from core.JobID) iter.Seq[*core.ExternalJob] {
-	return func(yield func(*core.ExternalJob) bool) {
-		iterator, err := v.read().LowerBound(tableExternal, indexID, numberKey(uint64(from)))
-		must(err)
-		drain(iterator, yield)
-	}
+	return tableExternal.from(v.read(), numberKey(uint64(from)))
 }
 
 func (h *head) isSkipped(id core.JobID) bool {
@@ -46,7 +40,7 @@ func (h *head) isSkipped(id core.JobID) bool {
 // external returns what is known of an ID in the other system, never nil.
 func (e *entry) external(id core.JobID) *core.ExternalJob {
 	if e.isSkipped(id) {
-		if x := first[core.ExternalJob](e.txn, tableExternal, indexID, numberKey(uint64(id))); x != nil {
+		if x := tableExternal.get(e.txn, numberKey(uint64(id))); x != nil {
 			return x
 		}
 	}
@@ -71,9 +65,9 @@ func externalNameKey(x *core.ExternalJob) []byte {
 func (e *entry) putExternal(x core.ExternalJob) {
 	old := e.external(x.ID)
 	if x.Name = shorten(x.Name, core.MaxNameBytes); !x.Empty() || !x.Moved.Empty() {
-		must(e.txn.Insert(tableExternal, &x))
+		tableExternal.put(e.txn, &x)
 	} else if old != noExternalJob {
-		must(e.txn.Delete(tableExternal, old))
+		tableExternal.remove(e.txn, old)
 	}
 	for key, job := range e.tables.jobs.waiting.from(triple{major: uint64(x.ID)}) {
 		if e.step(); key.major != uint64(x.ID) {
@@ -133,10 +127,8 @@ func (e *entry) precededExternally(job *core.Job) bool {
 		return false
 	}
 	id := job.WholeID()
-	iterator, err := e.txn.Get(tableExternal, indexName+"_prefix", externalName(job.Spec.UID, job.Spec.Name))
-	must(err)
-	for record := iterator.Next(); record != nil; record = iterator.Next() {
-		if x := record.(*core.ExternalJob); x.ID < id || x.ID > id && !x.Running.Empty() {
+	for x := range tableExternal.allBy(e.txn, indexName, externalName(job.Spec.UID, job.Spec.Name)) {
+		if x.ID < id || x.ID > id && !x.Running.Empty() {
 			return true
 		}
 	}

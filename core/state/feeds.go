@@ -15,13 +15,13 @@ import (
 func (v *View) Feed(name string) (*core.Feed, error) { return findFeed(v.read(), name) }
 
 // Feeds yields the data feeds by name.
-func (v *View) Feeds() iter.Seq[*core.Feed] { return all[core.Feed](v, tableFeeds, indexID, nil) }
+func (v *View) Feeds() iter.Seq[*core.Feed] { return tableFeeds.all(v.read(), nil) }
 
 // CheckFeed returns why a feed of this name and size would be refused, or nil.
 func (v *View) CheckFeed(name string, size uint64) error { return checkFeed(v.read(), name, size) }
 
 func findFeed(txn *memdb.Txn, name string) (*core.Feed, error) {
-	if feed := first[core.Feed](txn, tableFeeds, indexID, ownerKey(name)); feed != nil {
+	if feed := tableFeeds.get(txn, ownerKey(name)); feed != nil {
 		return feed, nil
 	}
 	return nil, core.Refuse(core.NotFound, "feed_not_found", name)
@@ -29,7 +29,7 @@ func findFeed(txn *memdb.Txn, name string) (*core.Feed, error) {
 
 func checkFeed(txn *memdb.Txn, name string, size uint64) error {
 	count, total := 1, size
-	for _, other := range collect[core.Feed](txn, tableFeeds, indexID, nil) {
+	for _, other := range tableFeeds.list(txn, nil) {
 		if other.Name != name {
 			count, total = count+1, total+other.Size
 		}
@@ -50,13 +50,13 @@ func (e *entry) beginFeed(c core.BeginUpload) error {
 	if c.Packed == 0 || c.Packed > core.MaxFeedBytes {
 		return core.Refuse(core.Exhausted, "feed_upload_size", core.MaxFeedBytes, c.Packed)
 	}
-	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
+	for _, u := range tableUploads.list(e.txn, nil) {
 		if u.feed {
 			e.dropUpload(u.name)
 		}
 	}
 	e.expireUploads()
-	must(e.txn.Insert(tableUploads, &storedUpload{name: c.Upload, sha256: c.SHA256, packed: c.Packed, at: e.at, feed: true}))
+	tableUploads.put(e.txn, &storedUpload{name: c.Upload, sha256: c.SHA256, packed: c.Packed, at: e.at, feed: true})
 	return nil
 }
 
@@ -75,7 +75,7 @@ func (e *entry) putFeed(c core.PutFeed) (core.Feed, error) {
 	if c.Upload != "" {
 		e.dropUpload(c.Upload)
 	}
-	must(e.txn.Insert(tableFeeds, &feed))
+	tableFeeds.put(e.txn, &feed)
 	return feed, nil
 }
 
@@ -87,7 +87,7 @@ func (e *entry) feedContent(c core.PutFeed) ([]byte, error) {
 	content := c.Content
 	if upload := e.upload(c.Upload); upload != nil && upload.feed {
 		content = make([]byte, 0, upload.received)
-		for _, piece := range collect[storedPiece](e.txn, tablePieces, indexID, ownerKey(uploadOwner(c.Upload))) {
+		for _, piece := range tablePieces.list(e.txn, ownerKey(uploadOwner(c.Upload))) {
 			content = append(content, piece.data...)
 		}
 	}
@@ -100,7 +100,7 @@ func (e *entry) feedContent(c core.PutFeed) ([]byte, error) {
 func (e *entry) removeFeed(c core.RemoveFeed) error {
 	feed, err := findFeed(e.txn, c.Name)
 	if err == nil {
-		must(e.txn.Delete(tableFeeds, feed))
+		tableFeeds.remove(e.txn, feed)
 	}
 	return err
 }

@@ -157,8 +157,8 @@ func TestRevocationsAndFailedRunsAreBoundedInNumber(t *testing.T) {
 		calls[i] = core.CommandCall{ID: fmt.Sprint(i), Slot: "mender", Command: "site"}
 	}
 	e.keepEnded(calls)
-	want(t, "failed runs", len(collect[core.CommandCall](e.txn, tableEndedCalls, indexID, nil)), core.MaxEndedRuns)
-	must(e.txn.Insert(tableEdits, &storedEdit{EditedBlock: core.EditedBlock{BlockKey: totalsKey}, bytes: 7}))
+	want(t, "failed runs", len(tableEndedCalls.list(e.txn, nil)), core.MaxEndedRuns)
+	tableEdits.put(e.txn, &storedEdit{EditedBlock: core.EditedBlock{BlockKey: totalsKey}, bytes: 7})
 	want(t, "the size of an edited specification", e.specBytes(), 7)
 }
 
@@ -168,7 +168,7 @@ func TestFullSpecificationCanOnlyShrink(t *testing.T) {
 	for shares, code := range map[uint32]core.Code{2: "", 11: "", 100: "specification_too_large"} {
 		_, edit := r.changedSpec(func(s *core.ClusterSpec) { s.Accounts[0].Shares = shares })
 		e := r.staged()
-		must(e.txn.Insert(tableEdits, &storedEdit{EditedBlock: core.EditedBlock{BlockKey: totalsKey}, index: edit.Seen, bytes: wire.MaxSpecBytes}))
+		tableEdits.put(e.txn, &storedEdit{EditedBlock: core.EditedBlock{BlockKey: totalsKey}, index: edit.Seen, bytes: wire.MaxSpecBytes})
 		_, err := e.editSpec(edit)
 		wantCode(t, err, code)
 		e.txn.Abort()

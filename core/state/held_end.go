@@ -21,11 +21,11 @@ func endHoldID(job core.JobID, slot string) string { return fmt.Sprintf("end-%d-
 
 // endHold returns the call by which an automation holds a job's end open, or nil.
 func (e *entry) endHold(job core.JobID, slot string) *core.CommandCall {
-	return first[core.CommandCall](e.txn, tableCalls, indexID, []byte(endHoldID(job, slot)))
+	return tableCalls.get(e.txn, []byte(endHoldID(job, slot)))
 }
 
 func (e *entry) endHolds(job core.JobID) []*core.CommandCall {
-	return collect[core.CommandCall](e.txn, tableCalls, indexID, []byte(endHoldID(job, "")))
+	return tableCalls.list(e.txn, []byte(endHoldID(job, "")))
 }
 
 // endHolders returns the automations that get the event core.EventEnding, including one in shadow mode.
@@ -33,7 +33,7 @@ func (e *entry) endHolders() (names []string) {
 	if !e.has(feature.OperatorActions) {
 		return nil
 	}
-	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(core.PluginAutomation, "")) {
+	for _, slot := range tableSlots.list(e.txn, slotKey(core.PluginAutomation, "")) {
 		if slot.Active != nil && slices.Contains(slot.Active.Grants, "action:"+core.ActionHoldEnd) {
 			names = append(names, slot.Name)
 		}
@@ -51,9 +51,9 @@ func (e *entry) holdEnd(job *core.Job, report core.JobReport, holders []string) 
 		e.events = append(e.events, core.AutomationEvent{Kind: core.EventEnding, Slot: name, Job: job.ID, Attempt: job.Attempt})
 		if name != core.ShadowSlot {
 			held = true
-			must(e.txn.Insert(tableCalls, &core.CommandCall{
+			tableCalls.put(e.txn, &core.CommandCall{
 				ID: endHoldID(job.ID, name), Slot: name, Command: core.EndCommand, Job: job.ID, At: e.at, Wait: endAnswerTime,
-			}))
+			})
 		}
 	}
 	if !held {
@@ -75,7 +75,7 @@ func (e *entry) holdEnd(job *core.Job, report core.JobReport, holders []string) 
 // takeHeldEnd moves what holdEnd has kept from a staged record back into a report.
 func (e *entry) takeHeldEnd(job *core.Job) ending {
 	for _, call := range e.endHolds(job.ID) {
-		must(e.txn.Delete(tableCalls, call))
+		tableCalls.remove(e.txn, call)
 	}
 	pause := job.Paused()
 	report := core.JobReport{Usage: job.Usage, EndedAt: pause.End.ExitedAt, Ran: pause.End.Ran}
@@ -109,10 +109,10 @@ func (e *entry) extendEnd(by *actor, a *core.Action, job *core.Job) error {
 	extended.At, extended.Wait = e.at, min(time.Duration(a.Seconds)*time.Second, left)
 	extended.Attempt = job.Attempt // it no longer ends with the event
 	if extended.Wait > 0 {
-		must(e.txn.Insert(tableCalls, &extended))
+		tableCalls.put(e.txn, &extended)
 		return nil
 	}
-	must(e.txn.Delete(tableCalls, call))
+	tableCalls.remove(e.txn, call)
 	e.releaseEnd(job.ID)
 	return nil
 }
@@ -133,7 +133,7 @@ func (e *entry) releaseSeenEnds(c core.ApplyActions) {
 	for _, event := range seen {
 		call, job := e.endHold(event.Job, c.Slot), e.job(event.Job)
 		if call != nil && call.Attempt == 0 && job != nil && job.Attempt == event.Attempt {
-			must(e.txn.Delete(tableCalls, call))
+			tableCalls.remove(e.txn, call)
 			e.releaseEnd(job.ID)
 		}
 	}

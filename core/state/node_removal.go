@@ -42,15 +42,15 @@ func (e *entry) removeNodes(c core.RemoveNodes) error {
 		e.wrote(node, nil)
 		e.recordOutage(node, nil)
 		if _, found := slices.BinarySearch(connected, name); found {
-			must(e.txn.Insert(tableEvictions, &eviction{node: name, agent: node.Agent}))
+			tableEvictions.put(e.txn, &eviction{node: name, agent: node.Agent})
 		}
 	}
 	if e.has(feature.CloudRules) {
 		e.declareCloudNodes() // one that had registered is as it was declared again
 	}
-	for _, cert := range collect[core.AgentCertificate](e.txn, tableCertificates, indexID, nil) {
+	for _, cert := range tableCertificates.list(e.txn, nil) {
 		if cert.Retired && cert.ExpiresAt.Before(e.at) {
-			must(e.txn.Delete(tableCertificates, cert))
+			tableCertificates.remove(e.txn, cert)
 		}
 	}
 	return nil
@@ -62,7 +62,7 @@ func (e *entry) readmit(c core.RegisterNode) error {
 		if err := evicted.check(c); err != nil {
 			return err
 		}
-		must(e.txn.Delete(tableEvictions, evicted))
+		tableEvictions.remove(e.txn, evicted)
 	}
 	e.retireCertificate(c.Name, false)
 	return nil
@@ -72,16 +72,16 @@ func (e *entry) retireCertificate(name string, retired bool) {
 	if known := agentCertificate(e.txn, name); known != nil && known.Retired != retired {
 		cert := *known
 		cert.Retired = retired
-		must(e.txn.Insert(tableCertificates, &cert))
+		tableCertificates.put(e.txn, &cert)
 	}
 }
 
 func (e *entry) eviction(node string) *eviction {
-	return first[eviction](e.txn, tableEvictions, indexID, []byte(node))
+	return tableEvictions.get(e.txn, []byte(node))
 }
 
 func (v *View) eviction(node string) *eviction {
-	return first[eviction](v.read(), tableEvictions, indexID, []byte(node))
+	return tableEvictions.get(v.read(), []byte(node))
 }
 
 // Evicted reports whether a node was removed while its agent was connected, and has not registered since.

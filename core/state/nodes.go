@@ -154,6 +154,6 @@ func (e *entry) announceMember(member core.Member) error {
 	if member.ServerID == "" || size > maxNodeFactsBytes {
 		return core.Refuse(core.Invalid, "member_invalid", maxNodeFactsBytes)
 	}
-	must(e.txn.Insert(tableMembers, &member))
+	tableMembers.put(e.txn, &member)
 	return nil
 }

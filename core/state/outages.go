@@ -17,27 +17,25 @@ func (e *entry) recordOutage(old, node *core.Node) {
 	if !ended {
 		return
 	}
-	last, err := e.txn.Last(tableOutages, indexID)
-	if must(err); last != nil {
-		outage.Number = last.(*core.Outage).Number
+	if last := tableOutages.last(e.txn, nil); last != nil {
+		outage.Number = last.Number
 	}
 	outage.Number, outage.End, outage.Reason = outage.Number+1, e.at, shorten(outage.Reason, core.MaxNameBytes)
-	must(e.txn.Insert(tableOutages, &outage))
+	tableOutages.put(e.txn, &outage)
 	if outage.Number > core.MaxOutages {
-		_, err := e.txn.DeleteAll(tableOutages, indexID, numberKey(outage.Number-core.MaxOutages))
-		must(err)
+		tableOutages.removeAll(e.txn, numberKey(outage.Number-core.MaxOutages))
 	}
 }
 
 // Outages yields the finished outages of nodes, then those that last.
 func (v *View) Outages() iter.Seq[core.Outage] {
 	return func(yield func(core.Outage) bool) {
-		for outage := range all[core.Outage](v, tableOutages, indexID, nil) {
+		for outage := range tableOutages.all(v.read(), nil) {
 			if !yield(*outage) {
 				return
 			}
 		}
-		for drain := range all[pendingDrain](v, tableDrains, indexID, nil) {
+		for drain := range tableDrains.all(v.read(), nil) {
 			if !yield(core.Outage(*drain)) {
 				return
 			}

@@ -6,23 +6,23 @@ import "github.com/rowelhq/rowel/core"
 type pendingDrain core.Outage
 
 func findPendingDrain(e *entry, node string) *pendingDrain {
-	return first[pendingDrain](e.txn, tableDrains, indexID, []byte(node))
+	return tableDrains.get(e.txn, []byte(node))
 }
 
 // HasPendingDrain reports whether a node will be drained when it registers.
 func (v *View) HasPendingDrain(node string) bool {
-	return first[pendingDrain](v.read(), tableDrains, indexID, []byte(node)) != nil
+	return tableDrains.get(v.read(), []byte(node)) != nil
 }
 
 // deferDrain stores an imported drain of an unknown node, or withdraws it.
 func (e *entry) deferDrain(c core.DrainNode) error {
 	switch pending := findPendingDrain(e, c.Name); {
 	case c.Drain && !c.Since.IsZero() && core.ValidateNodeName(c.Name) == nil:
-		must(e.txn.Insert(tableDrains, &pendingDrain{
+		tableDrains.put(e.txn, &pendingDrain{
 			Node: c.Name, Start: c.Since, Down: c.Down, Reason: shorten(c.Reason, maxMessageBytes), By: shorten(c.By, core.MaxNameBytes),
-		}))
+		})
 	case !c.Drain && pending != nil:
-		must(e.txn.Delete(tableDrains, pending))
+		tableDrains.remove(e.txn, pending)
 	default:
 		return core.Refuse(core.NotFound, "node_not_found", c.Name)
 	}
@@ -32,7 +32,7 @@ func (e *entry) deferDrain(c core.DrainNode) error {
 // applyPendingDrain drains a node that has just become known, in the same log entry.
 func (e *entry) applyPendingDrain(node string) {
 	if d := findPendingDrain(e, node); d != nil {
-		must(e.txn.Delete(tableDrains, d))
+		tableDrains.remove(e.txn, d)
 		must(e.drainNode(core.DrainNode{Name: node, Drain: true, Reason: d.Reason, By: d.By, Down: d.Down, Since: d.Start}))
 	}
 }

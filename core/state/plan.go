@@ -82,11 +82,10 @@ func (e *entry) accrue(a core.Accrual) {
 func (e *entry) promise(p *core.Promise) {
 	job := e.job(p.Job)
 	if p.Nodes != "" && job != nil && job.State == core.JobPending {
-		must(e.txn.Insert(tablePromises, p))
+		tablePromises.put(e.txn, p)
 		return
 	}
-	_, err := e.txn.DeleteAll(tablePromises, indexID, numberKey(uint64(p.Job)))
-	must(err)
+	tablePromises.removeAll(e.txn, numberKey(uint64(p.Job)))
 }
 
 // admits returns why the start may not happen now, in a sentence, or nil.

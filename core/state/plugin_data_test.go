@@ -139,7 +139,7 @@ func TestFeedIsReplacedOnlyByAWholeUpload(t *testing.T) {
 	r.accepted(core.UploadPiece{Upload: "u", Offset: 2, Data: []byte("r2")})
 	one[core.Feed](r, put)
 	want(t, "data", r.pluginData(), "racks:r1r2")
-	want(t, "pieces left", len(collect[storedPiece](r.View().read(), tablePieces, indexID, nil)), 0)
+	want(t, "pieces left", len(tablePieces.list(r.View().read(), nil)), 0)
 	r.refused(core.Invalid, putFeed("../racks", "x"))
 	r.refused(core.NotFound, core.RemoveFeed{Name: "rack"})
 }
@@ -148,7 +148,7 @@ func TestFeedLimits(t *testing.T) {
 	for _, size := range []uint64{1, core.MaxFeedBytes} {
 		txn := newDB().Txn(true)
 		for i := range min(core.MaxFeeds, core.MaxTotalFeedBytes/size) {
-			must(txn.Insert(tableFeeds, &core.Feed{Name: fmt.Sprint(i), Size: size}))
+			tableFeeds.put(txn, &core.Feed{Name: fmt.Sprint(i), Size: size})
 		}
 		want(t, "replacement", checkFeed(txn, "0", size), nil)
 		want(t, "one more", core.KindOf(checkFeed(txn, "more", 1)), core.Exhausted)

@@ -25,13 +25,13 @@ func (v *View) PluginState(plugin string) core.StateInfo { return pluginState(v.
 
 // PluginStates yields the states that are not empty, by plugin.
 func (v *View) PluginStates() iter.Seq[*core.StateInfo] {
-	return all[core.StateInfo](v, tableStates, indexID, nil)
+	return tableStates.all(v.read(), nil)
 }
 
 // StateEntries yields a plugin's state by key. The caller must not change the values.
 func (v *View) StateEntries(plugin string) iter.Seq[core.StateEntry] {
 	return func(yield func(core.StateEntry) bool) {
-		for stored := range all[storedEntry](v, tableEntries, indexID, ownerKey(plugin)) {
+		for stored := range tableEntries.all(v.read(), ownerKey(plugin)) {
 			if !yield(stored.StateEntry) {
 				return
 			}
@@ -40,7 +40,7 @@ func (v *View) StateEntries(plugin string) iter.Seq[core.StateEntry] {
 }
 
 func pluginState(txn *memdb.Txn, plugin string) core.StateInfo {
-	if known := first[core.StateInfo](txn, tableStates, indexID, ownerKey(plugin)); known != nil {
+	if known := tableStates.get(txn, ownerKey(plugin)); known != nil {
 		return *known
 	}
 	return core.StateInfo{Plugin: plugin}
@@ -70,7 +70,7 @@ func (e *entry) checkState(c core.StateChange) error {
 		if next.Key <= previous || len(next.Key) > core.MaxStateKeyBytes {
 			return core.Refuse(core.Invalid, "plugin_state_key_invalid", next.Key, c.Plugin)
 		}
-		if old := first[storedEntry](e.txn, tableEntries, indexID, entryKey(c.Plugin, next.Key)); old != nil {
+		if old := tableEntries.get(e.txn, entryKey(c.Plugin, next.Key)); old != nil {
 			state.Size -= old.Size()
 		}
 		state.Size, previous = state.Size+next.Size(), next.Key
@@ -85,13 +85,13 @@ func (e *entry) writeStates(changes []core.StateChange) {
 	for _, c := range changes {
 		state := pluginState(e.txn, c.Plugin)
 		for _, next := range c.Entries {
-			if old := first[storedEntry](e.txn, tableEntries, indexID, entryKey(c.Plugin, next.Key)); old != nil {
+			if old := tableEntries.get(e.txn, entryKey(c.Plugin, next.Key)); old != nil {
 				state.Size -= old.Size()
-				must(e.txn.Delete(tableEntries, old))
+				tableEntries.remove(e.txn, old)
 			}
 			if len(next.Value) > 0 {
 				state.Size += next.Size()
-				must(e.txn.Insert(tableEntries, &storedEntry{c.Plugin, next}))
+				tableEntries.put(e.txn, &storedEntry{c.Plugin, next})
 			}
 		}
 		if state.Size == 0 {
@@ -99,15 +99,14 @@ func (e *entry) writeStates(changes []core.StateChange) {
 			continue
 		}
 		state.Version, state.UpdatedAt = e.index, e.at
-		must(e.txn.Insert(tableStates, &state))
+		tableStates.put(e.txn, &state)
 	}
 }
 
 func (e *entry) clearState(plugin string) {
-	if known := first[core.StateInfo](e.txn, tableStates, indexID, ownerKey(plugin)); known != nil {
-		must(e.txn.Delete(tableStates, known))
-		_, err := e.txn.DeleteAll(tableEntries, indexID+"_prefix", ownerKey(plugin))
-		must(err)
+	if known := tableStates.get(e.txn, ownerKey(plugin)); known != nil {
+		tableStates.remove(e.txn, known)
+		tableEntries.removeAll(e.txn, ownerKey(plugin))
 	}
 }
 

@@ -21,7 +21,7 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 		if plugin.Signature != "" && plugin.Signature != known.Signature {
 			signed := *known
 			signed.Signature = plugin.Signature
-			must(e.txn.Insert(tablePlugins, &signed))
+			tablePlugins.put(e.txn, &signed)
 			if e.has(feature.PluginSafety) {
 				e.reload(known.Ref())
 			}
@@ -38,24 +38,24 @@ func (e *entry) installPlugin(c core.InstallPlugin) (core.Installed, error) {
 	case upload.received != upload.packed:
 		return core.Installed{}, core.Refuse(core.Conflict, "upload_incomplete", c.Upload, upload.received, upload.packed)
 	}
-	if n := len(collect[core.Plugin](e.txn, tablePlugins, indexID, nil)); n >= core.MaxPlugins {
+	if n := len(tablePlugins.list(e.txn, nil)); n >= core.MaxPlugins {
 		return core.Installed{}, core.Refuse(core.Exhausted, "plugins_too_many", n)
 	}
 	sameName := func(p *core.Plugin) bool { return p.Name == plugin.Name && p.Kind == plugin.Kind }
 	if e.has(feature.OperatorActions) && plugin.Kind == core.PluginAutomation &&
-		!slices.ContainsFunc(collect[core.Plugin](e.txn, tablePlugins, indexID, nil), sameName) {
+		!slices.ContainsFunc(tablePlugins.list(e.txn, nil), sameName) {
 		e.reserveAnnotations(plugin.Name)
 	}
 	e.adoptPieces(c.Upload, plugin.SHA256)
 	plugin.InstalledAt = e.at
 	plugin.InstalledBy = shorten(plugin.InstalledBy, core.MaxNameBytes)
-	must(e.txn.Insert(tablePlugins, &plugin))
+	tablePlugins.put(e.txn, &plugin)
 	e.tellPlugins(core.PluginEvent{Action: core.PluginInstalled, PluginRef: plugin.Ref(), SHA256: plugin.SHA256, By: plugin.InstalledBy})
 	return core.Installed{}, nil
 }
 
 func (e *entry) plugin(ref core.PluginRef) *core.Plugin {
-	return first[core.Plugin](e.txn, tablePlugins, indexID, pluginKey(ref))
+	return tablePlugins.get(e.txn, pluginKey(ref))
 }
 
 // removePlugin forgets a plugin, also as something to go back to.
@@ -64,7 +64,7 @@ func (e *entry) removePlugin(c core.RemovePlugin) error {
 	if known == nil {
 		return noSuchPlugin(c.Plugin)
 	}
-	slots := collect[core.PluginSlot](e.txn, tableSlots, indexID, nil)
+	slots := tableSlots.list(e.txn, nil)
 	for _, slot := range slots {
 		if slot.Active != nil && slot.Active.PluginRef == c.Plugin {
 			return core.Refuse(core.Conflict, "plugin_active", c.Plugin, slot.Title())
@@ -75,12 +75,12 @@ func (e *entry) removePlugin(c core.RemovePlugin) error {
 		if slices.ContainsFunc(slot.Before, is) {
 			next := e.editSlot(slot)
 			next.Before = slices.DeleteFunc(slices.Clone(slot.Before), is)
-			must(e.txn.Insert(tableSlots, next))
+			tableSlots.put(e.txn, next)
 		}
 	}
-	must(e.txn.Delete(tablePlugins, known))
+	tablePlugins.remove(e.txn, known)
 	e.dropPieces(moduleOwner(known.SHA256))
-	if len(collect[core.Plugin](e.txn, tablePlugins, indexID, ownerKey(known.Name))) == 0 {
+	if len(tablePlugins.list(e.txn, ownerKey(known.Name))) == 0 {
 		e.clearState(known.Name) // with its last version
 	}
 	e.tellPlugins(core.PluginEvent{Action: core.PluginRemoved, PluginRef: c.Plugin, SHA256: known.SHA256, By: c.By})
@@ -103,14 +103,13 @@ func (e *entry) sealSeeds(c core.SealSeeds) error {
 // tellPlugins adds a line to the history of plugins, which forgets its oldest.
 func (e *entry) tellPlugins(event core.PluginEvent) {
 	event.Number = 1
-	if last := lastEvent(e.txn); last != nil {
+	if last := tableEvents.last(e.txn, nil); last != nil {
 		event.Number = last.Number + 1
 	}
 	event.At = e.at
 	event.By = shorten(event.By, core.MaxNameBytes)
-	must(e.txn.Insert(tableEvents, &event))
+	tableEvents.put(e.txn, &event)
 	if event.Number > core.MaxPluginEvents {
-		_, err := e.txn.DeleteAll(tableEvents, indexID, numberKey(event.Number-core.MaxPluginEvents))
-		must(err)
+		tableEvents.removeAll(e.txn, numberKey(event.Number-core.MaxPluginEvents))
 	}
 }

@@ -3,7 +3,6 @@ package state
 import (
 	"slices"
 
-	"github.com/hashicorp/go-memdb"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
@@ -26,7 +25,7 @@ const OmittedError = "?"
 // applyKeyed applies a command and stores its receipt. A command that changed nothing needs none: to apply its repeat
 // is the same as to apply it for the first time.
 func (e *entry) applyKeyed(c core.Keyed) core.Result {
-	if first[core.Receipt](e.txn, tableReceipts, indexKey, []byte(c.Key)) != nil {
+	if tableReceipts.getBy(e.txn, indexKey, []byte(c.Key)) != nil {
 		return core.Refuse(core.Unknown, "request_already_applied")
 	}
 	result := e.apply(c.Command)
@@ -37,7 +36,7 @@ func (e *entry) applyKeyed(c core.Keyed) core.Result {
 		return result
 	}
 	receipt := &core.Receipt{Number: 1, Key: c.Key, At: e.at, Sealed: c.Sealed}
-	if last := lastReceipt(e.txn); last != nil {
+	if last := tableReceipts.last(e.txn, nil); last != nil {
 		receipt.Number = last.Number + 1
 	}
 	if reply := e.replyTo(c.Command, result); reply != nil {
@@ -45,7 +44,7 @@ func (e *entry) applyKeyed(c core.Keyed) core.Result {
 		receipt.Result, err = proto.MarshalOptions{Deterministic: true}.Marshal(reply)
 		must(err)
 	}
-	must(e.txn.Insert(tableReceipts, receipt))
+	tableReceipts.put(e.txn, receipt)
 	e.expireReceipts()
 	return result
 }
@@ -99,26 +98,19 @@ func controlReply(c core.Controlled) *wire.ControlResponse {
 	return reply
 }
 
-func lastReceipt(txn *memdb.Txn) *core.Receipt {
-	record, err := txn.Last(tableReceipts, indexID)
-	must(err)
-	last, _ := record.(*core.Receipt)
-	return last
-}
-
 // expireReceipts removes the oldest receipts, while they are too old or too many.
 func (e *entry) expireReceipts() {
-	last := lastReceipt(e.txn)
+	last := tableReceipts.last(e.txn, nil)
 	for range maxExpiredAtOnce {
-		oldest := first[core.Receipt](e.txn, tableReceipts, indexID+"_prefix", nil)
+		oldest := tableReceipts.first(e.txn)
 		if oldest == nil || e.at.Sub(oldest.At) <= core.IdempotencyKeyLife && last.Number-oldest.Number < core.MaxReceipts {
 			return
 		}
-		must(e.txn.Delete(tableReceipts, oldest))
+		tableReceipts.remove(e.txn, oldest)
 	}
 }
 
 // Receipt returns the receipt with a key, or nil.
 func (v *View) Receipt(key string) *core.Receipt {
-	return first[core.Receipt](v.read(), tableReceipts, indexKey, []byte(key))
+	return tableReceipts.getBy(v.read(), indexKey, []byte(key))
 }

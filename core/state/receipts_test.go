@@ -88,7 +88,7 @@ func TestReceiptsAreBounded(t *testing.T) {
 
 	e := newEntry(r.View(), r.index+1, r.now, &r.hasher, r.codec)
 	for _, number := range []uint64{2, core.MaxReceipts + 1} {
-		must(e.txn.Insert(tableReceipts, &core.Receipt{Number: number, Key: fmt.Sprint(number), At: r.now}))
+		tableReceipts.put(e.txn, &core.Receipt{Number: number, Key: fmt.Sprint(number), At: r.now})
 	}
 	e.expireReceipts()
 	if v := e.commit(); v.Receipt("many errors") != nil || v.Receipt("2") == nil {

@@ -16,13 +16,13 @@ func (e *entry) beginSnapshot(c core.BeginUpload) error {
 	if c.Packed == 0 || c.Packed > core.MaxSnapshotBytes {
 		return core.Refuse(core.Exhausted, "restore_size_invalid", core.MaxSnapshotBytes, c.Packed)
 	}
-	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
+	for _, u := range tableUploads.list(e.txn, nil) {
 		if u.snapshot {
 			e.dropUpload(u.name)
 		}
 	}
 	e.expireUploads()
-	must(e.txn.Insert(tableUploads, &storedUpload{name: c.Upload, sha256: c.SHA256, packed: c.Packed, at: e.at, snapshot: true}))
+	tableUploads.put(e.txn, &storedUpload{name: c.Upload, sha256: c.SHA256, packed: c.Packed, at: e.at, snapshot: true})
 	return nil
 }
 
@@ -85,7 +85,7 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 		next.keepUsage(e, killed)
 	}
 	dropped := uint64(0)
-	for token := range all[core.Token](saved, tableTokens, indexID, nil) {
+	for token := range tableTokens.all(saved.read(), nil) {
 		if e.token(token.ID) == nil && token.ExpiresAt.After(e.at) {
 			dropped++
 		}
@@ -98,7 +98,7 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 // uploaded reads the pieces of an upload one after another.
 func (e *entry) uploaded(upload string) io.Reader {
 	var readers []io.Reader
-	for _, piece := range collect[storedPiece](e.txn, tablePieces, indexID, ownerKey(uploadOwner(upload))) {
+	for _, piece := range tablePieces.list(e.txn, ownerKey(uploadOwner(upload))) {
 		readers = append(readers, bytes.NewReader(piece.data))
 	}
 	return io.MultiReader(readers...)
@@ -111,15 +111,17 @@ func (e *entry) reinstate(since *sinceSave) {
 	e.nextJob = max(e.nextJob, now.nextJob)
 	e.seeded, e.edition = e.seeded || now.seeded, new(Edition)
 	e.restored, e.restores = e.index, max(e.restores, now.restores)+1
-	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
+	for _, u := range tableUploads.list(e.txn, nil) {
 		e.dropUpload(u.name) // whoever sent it is gone
 	}
-	_, err := e.txn.DeleteAll(tablePromises, indexID+"_prefix", []byte(nil)) // they were made for other jobs that run
-	must(err)
+	tablePromises.removeAll(e.txn, nil) // they were made for other jobs that run
 	if !e.has(feature.RestoredWork) {
 		e.restartAutomations()
 	}
-	e.keep(now, tableMembers, tableTokens, tableAudit, tableReceipts) // a token that was revoked must not come back
+	tableMembers.replace(e.txn, now.txn)
+	tableTokens.replace(e.txn, now.txn) // a token that was revoked must not come back
+	tableAudit.replace(e.txn, now.txn)
+	tableReceipts.replace(e.txn, now.txn)
 	if e.has(feature.RestoredResults) {
 		e.catchUp(since)
 	} else if !since.foreign {
@@ -130,19 +132,6 @@ func (e *entry) reinstate(since *sinceSave) {
 	e.keepNodes(now, since.known)
 	e.forgetChecks() // the saved state may have other ones at work
 	e.flush()
-}
-
-// keep takes over tables that no saved state can speak for.
-func (e *entry) keep(now *entry, tables ...string) {
-	for _, table := range tables {
-		_, err := e.txn.DeleteAll(table, indexID+"_prefix", []byte(nil))
-		must(err)
-		iterator, err := now.txn.Get(table, indexID)
-		must(err)
-		for record := iterator.Next(); record != nil; record = iterator.Next() {
-			must(e.txn.Insert(table, record))
-		}
-	}
 }
 
 // endWhatEnded ends the jobs whose attempt ran when the state was saved and is over now, and removes

@@ -22,16 +22,16 @@ type restoredWork struct {
 // keepWork is the last step of a restore. It returns what it has dropped, one item on each line.
 func (e *entry) keepWork(now *entry, foreign bool) string {
 	w := restoredWork{e: e, now: now, foreign: foreign}
-	for _, batch := range collect[core.EventBatch](e.txn, tableBatches, indexID, nil) {
+	for _, batch := range tableBatches.list(e.txn, nil) {
 		renewed := *batch
 		renewed.Index = e.index // like the records of its jobs
-		must(e.txn.Insert(tableBatches, &renewed))
+		tableBatches.put(e.txn, &renewed)
 	}
 	w.reviewSavedCalls()
 	w.keepPresentCalls()
 	w.keepPresentEvents()
-	for _, call := range collect[core.CommandCall](now.txn, tableEndedCalls, indexID, nil) {
-		must(e.txn.Insert(tableEndedCalls, call))
+	for _, call := range tableEndedCalls.list(now.txn, nil) {
+		tableEndedCalls.put(e.txn, call)
 	}
 	if e.automated() {
 		e.events = append(e.events, core.AutomationEvent{Kind: core.EventRestored})
@@ -46,13 +46,13 @@ func (e *entry) keepWork(now *entry, foreign bool) string {
 
 // reviewSavedCalls keeps the snapshot's commands, except those that were meant for a node or a job as it was then.
 func (w *restoredWork) reviewSavedCalls() {
-	for _, call := range collect[core.CommandCall](w.e.txn, tableCalls, indexID, nil) {
-		present := first[core.CommandCall](w.now.txn, tableCalls, indexID, []byte(call.ID))
+	for _, call := range tableCalls.list(w.e.txn, nil) {
+		present := tableCalls.get(w.now.txn, []byte(call.ID))
 		queuedNow := call.ID > w.e.callID(0)
 		if call.Nodes == "" && call.Job == 0 || call.Command == core.EndCommand || present != nil && *present == *call || queuedNow {
 			continue
 		}
-		must(w.e.txn.Delete(tableCalls, call))
+		tableCalls.remove(w.e.txn, call)
 		if call.Tag != "" { // the restored plugin state waits for it
 			reason, coded := w.e.worded(core.NewMessage("dropped_by_restore"))
 			w.e.events = append(w.e.events, core.AutomationEvent{
@@ -67,8 +67,8 @@ func (w *restoredWork) reviewSavedCalls() {
 
 // keepPresentCalls takes over the unfinished commands that the restored automations have the grants for.
 func (w *restoredWork) keepPresentCalls() {
-	for _, call := range collect[core.CommandCall](w.now.txn, tableCalls, indexID, nil) {
-		switch saved := first[core.CommandCall](w.e.txn, tableCalls, indexID, []byte(call.ID)); {
+	for _, call := range tableCalls.list(w.now.txn, nil) {
+		switch saved := tableCalls.get(w.e.txn, []byte(call.ID)); {
 		case saved != nil && *saved == *call, call.Command == core.EndCommand:
 		case saved != nil && !w.foreign: // it was replayed
 		case !w.mayRun(call):
@@ -76,7 +76,7 @@ func (w *restoredWork) keepPresentCalls() {
 		case saved != nil: // the other cluster has used the same ID
 			w.e.addCall(*call)
 		default:
-			must(w.e.txn.Insert(tableCalls, call))
+			tableCalls.put(w.e.txn, call)
 		}
 	}
 }
@@ -103,14 +103,14 @@ func (w *restoredWork) mayRun(call *core.CommandCall) bool {
 // The events of nodes follow from the difference between the two states.
 func (w *restoredWork) keepPresentEvents() {
 	w.now.storeEvents() // of this entry's earlier commands
-	cursors := collect[core.EventCursor](w.now.txn, tableCursors, indexID, nil)
-	for _, batch := range collect[core.EventBatch](w.now.txn, tableBatches, indexID, nil) {
+	cursors := tableCursors.list(w.now.txn, nil)
+	for _, batch := range tableBatches.list(w.now.txn, nil) {
 		for i, event := range batch.Events {
 			var kept, removed []string // the automations that wait for it
 			for _, cursor := range cursors {
 				switch {
 				case cursor.Next > batch.First+uint64(i) || cursor.Slot == core.ShadowSlot:
-				case first[core.EventCursor](w.e.txn, tableCursors, indexID, []byte(cursor.Slot)) != nil:
+				case tableCursors.get(w.e.txn, []byte(cursor.Slot)) != nil:
 					kept = append(kept, cursor.Slot)
 				default:
 					removed = append(removed, cursor.Slot)

@@ -23,18 +23,18 @@ func (e *entry) keepUsage(now *entry, killed []core.AutomationEvent) {
 	e.storeEvents()
 	e.events = nil
 	next := nextEvent(e.txn)
-	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(core.PluginAutomation, "")) {
+	for _, slot := range tableSlots.list(e.txn, slotKey(core.PluginAutomation, "")) {
 		if !keepsAllowances(slot) || !keepsAllowances(now.slot(core.PluginAutomation, slot.Name)) {
 			continue
 		}
 		e.keepLedger(now, slot.Name)
-		cursor := *first[core.EventCursor](now.txn, tableCursors, indexID, []byte(slot.Name))
+		cursor := *tableCursors.get(now.txn, []byte(slot.Name))
 		for _, event := range slices.Concat(e.uncounted(now, &cursor), killed, []core.AutomationEvent{{Kind: core.EventRestored}}) {
 			event.Slot = slot.Name
 			e.events = append(e.events, event)
 		}
 		cursor.Next = next // it has counted the ends that the restored state repeats
-		must(e.txn.Insert(tableCursors, &cursor))
+		tableCursors.put(e.txn, &cursor)
 	}
 }
 
@@ -47,14 +47,14 @@ func keepsAllowances(slot *core.PluginSlot) bool {
 func (e *entry) keepLedger(now *entry, name string) {
 	e.clearState(name)
 	change := core.StateChange{Plugin: name}
-	for _, stored := range collect[storedEntry](now.txn, tableEntries, indexID, ownerKey(name)) {
+	for _, stored := range tableEntries.list(now.txn, ownerKey(name)) {
 		change.Entries = append(change.Entries, stored.StateEntry)
 	}
 	e.writeStates([]core.StateChange{change})
 	e.dropAllowances(name)
-	for _, a := range collect[core.Allowance](now.txn, tableAllowances, indexID, nil) {
+	for _, a := range tableAllowances.list(now.txn, nil) {
 		if a.Slot == name {
-			must(e.txn.Insert(tableAllowances, a))
+			tableAllowances.put(e.txn, a)
 		}
 	}
 }

@@ -315,11 +315,11 @@ func (b *restoration) addRequest(m *wire.StoredRequest) error {
 }
 
 // insert adds a record of memdb that comes after all before it.
-func (b *restoration) insert(kind recordKind, table, key string, record any) error {
+func (b *restoration) insert(kind recordKind, table anyTable, key string, record any) error {
 	if err := b.take(kind, key, record); err != nil {
 		return err
 	}
-	return b.txn.Insert(table, record)
+	return b.txn.Insert(string(table.Untyped()), record)
 }
 
 // take counts a record that comes after all before it.

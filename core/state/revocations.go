@@ -9,12 +9,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// The secondary indexes of the revocation list.
-const (
-	indexSerial = "serial"
-	indexKey    = "key"
-)
-
 func revocationTable() *memdb.TableSchema {
 	by := func(name string, field func(*core.Revocation) string) *memdb.IndexSchema {
 		return unique(name, func(r *core.Revocation) []byte {
@@ -24,7 +18,7 @@ func revocationTable() *memdb.TableSchema {
 			return append([]byte(field(r)+"\x00"), revocationKey(r)...)
 		})
 	}
-	return table(tableRevocations, unique(indexID, revocationKey),
+	return describe(tableRevocations, revocationKey,
 		by(indexSerial, func(r *core.Revocation) string { return r.Serial }),
 		by(indexKey, func(r *core.Revocation) string { return r.Key }))
 }
@@ -48,7 +42,7 @@ func (e *entry) revokeCertificates(revocations []core.Revocation) error {
 		}
 	}
 	var expired []*core.Revocation
-	known := collect[core.Revocation](e.txn, tableRevocations, indexID, nil)
+	known := tableRevocations.list(e.txn, nil)
 	for _, r := range known {
 		if r.ExpiresAt.Before(e.at) {
 			expired = append(expired, r)
@@ -58,11 +52,11 @@ func (e *entry) revokeCertificates(revocations []core.Revocation) error {
 		return core.Refuse(core.Exhausted, "revocations_too_many", core.MaxRevocations)
 	}
 	for _, r := range expired {
-		must(e.txn.Delete(tableRevocations, r))
+		tableRevocations.remove(e.txn, r)
 	}
 	for _, r := range revocations {
 		r.RevokedAt, r.Reason, r.By = e.at, shorten(r.Reason, core.MaxNameBytes), shorten(r.By, core.MaxNameBytes)
-		must(e.txn.Insert(tableRevocations, &r))
+		tableRevocations.put(e.txn, &r)
 	}
 	return nil
 }
@@ -104,20 +98,20 @@ func checkReplaced(known *core.AgentCertificate, cert core.Certificate) error {
 }
 
 func hasRevocations(txn *memdb.Txn) bool {
-	return first[core.Revocation](txn, tableRevocations, indexID+"_prefix", nil) != nil
+	return tableRevocations.first(txn) != nil
 }
 
 func revocationOf(txn *memdb.Txn, cert core.Certificate) *core.Revocation {
 	if !hasRevocations(txn) {
 		return nil // the usual case, and each agent's certificate is checked every few seconds
 	}
-	if r := first[core.Revocation](txn, tableRevocations, indexKey+"_prefix", []byte(cert.Key+"\x00")); r != nil {
+	if r := tableRevocations.getBy(txn, indexKey+"_prefix", []byte(cert.Key+"\x00")); r != nil {
 		return r
 	}
-	if r := first[core.Revocation](txn, tableRevocations, indexSerial+"_prefix", []byte(cert.Serial+"\x00")); r != nil {
+	if r := tableRevocations.getBy(txn, indexSerial+"_prefix", []byte(cert.Serial+"\x00")); r != nil {
 		return r
 	}
-	for _, r := range collect[core.Revocation](txn, tableRevocations, indexID, holderKey(cert.Role, cert.Name)) {
+	for _, r := range tableRevocations.list(txn, holderKey(cert.Role, cert.Name)) {
 		if r.All && !cert.IssuedAt.After(r.RevokedAt) {
 			return r
 		}
@@ -127,7 +121,7 @@ func revocationOf(txn *memdb.Txn, cert core.Certificate) *core.Revocation {
 
 // Revocations yields the revocation list by role and name. Some entries may have expired.
 func (v *View) Revocations() iter.Seq[*core.Revocation] {
-	return all[core.Revocation](v, tableRevocations, indexID, nil)
+	return tableRevocations.all(v.read(), nil)
 }
 
 // RevocationsEdition returns a value that changes whenever the revocation list may have.

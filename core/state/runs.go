@@ -11,7 +11,7 @@ import (
 
 // EndedCalls yields the failed and skipped runs that are kept, oldest first.
 func (v *View) EndedCalls() iter.Seq[*core.CommandCall] {
-	return all[core.CommandCall](v, tableEndedCalls, indexID, nil)
+	return tableEndedCalls.all(v.read(), nil)
 }
 
 func endedAs(call *core.CommandCall, state core.RunState, why string) core.CommandCall {
@@ -28,15 +28,15 @@ func (e *entry) keepEnded(calls []core.CommandCall) {
 	}
 	for _, call := range calls {
 		call.At = e.at
-		must(e.txn.Insert(tableEndedCalls, &call))
+		tableEndedCalls.put(e.txn, &call)
 	}
-	kept := collect[core.CommandCall](e.txn, tableEndedCalls, indexID, nil)
+	kept := tableEndedCalls.list(e.txn, nil)
 	slices.SortStableFunc(kept, func(a, b *core.CommandCall) int { return b.At.Compare(a.At) })
 	size := 0
 	for i, call := range kept {
 		size += len(call.Stdin)
 		if i >= core.MaxEndedRuns || size > core.MaxEndedRunBytes || e.at.Sub(call.At) > core.EndedRunLifetime {
-			must(e.txn.Delete(tableEndedCalls, call))
+			tableEndedCalls.remove(e.txn, call)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func (e *entry) dropCalls(calls []*core.CommandCall, by string) {
 	var skipped []core.CommandCall
 	for _, call := range calls {
 		if !e.has(feature.OperatorActions) {
-			must(e.txn.Delete(tableCalls, call))
+			tableCalls.remove(e.txn, call)
 		} else if e.call(call.ID) != nil {
 			e.finishCall(call, core.CommandOutcome{ExitCode: -1, Error: string(core.RunSkipped)})
 			skipped = append(skipped, endedAs(call, core.RunSkipped, by))
@@ -61,7 +61,7 @@ func (e *entry) controlRuns(c core.ControlRuns) error {
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(c.IDs))) {
 		if call := e.call(id); call != nil {
 			unfinished = append(unfinished, call)
-		} else if call := first[core.CommandCall](e.txn, tableEndedCalls, indexID, []byte(id)); call != nil {
+		} else if call := tableEndedCalls.get(e.txn, []byte(id)); call != nil {
 			ended = append(ended, call)
 		}
 	}
@@ -88,13 +88,13 @@ func (e *entry) replayCalls(unfinished, ended []*core.CommandCall) error {
 		}
 	}
 	for _, call := range ended {
-		must(e.txn.Delete(tableEndedCalls, call))
+		tableEndedCalls.remove(e.txn, call)
 	}
 	for _, call := range slices.Concat(unfinished, ended) {
 		if !call.Internal() {
 			again := *call
 			again.At, again.Ended, again.Error = e.at, "", ""
-			must(e.txn.Insert(tableCalls, &again))
+			tableCalls.put(e.txn, &again)
 		}
 	}
 	return nil
@@ -125,7 +125,7 @@ func (e *entry) splitCall(call *core.CommandCall) {
 	if !call.Split || call.Power != "" || len(lines) < 2 {
 		return
 	}
-	must(e.txn.Delete(tableCalls, call))
+	tableCalls.remove(e.txn, call)
 	for half := range slices.Chunk(lines, (len(lines)+1)/2) {
 		part := *call
 		part.Stdin = strings.Join(half, "")

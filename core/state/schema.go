@@ -9,103 +9,89 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// The tables of memdb and their index. What there is much of has tables of its own.
+// The tables of memdb. Jobs, nodes and other numerous records are in B-trees instead.
 const (
-	tableMembers = "members"
-	tableSpec    = "spec"  // at most one
-	tableEdits   = "edits" // of the specification
-	tablePlugins = "plugins"
-	tableSlots   = "slots"
-	tableEvents  = "events" // the history of plugins
-	tableUploads = "uploads"
-	tablePieces  = "pieces" // of modules and uploads
-	tableTokens  = "tokens"
-	tableAudit   = "audit"
-	tableOutages = "outages"
+	tableMembers table[*core.Member]      = "members"
+	tableSpec    table[*storedSpec]       = "spec"  // at most one
+	tableEdits   table[*storedEdit]       = "edits" // of the specification
+	tablePlugins table[*core.Plugin]      = "plugins"
+	tableSlots   table[*core.PluginSlot]  = "slots"
+	tableEvents  table[*core.PluginEvent] = "events" // the history of plugins
+	tableUploads table[*storedUpload]     = "uploads"
+	tablePieces  table[*storedPiece]      = "pieces" // of modules and uploads
+	tableTokens  table[*core.Token]       = "tokens"
+	tableAudit   table[*core.AuditEvent]  = "audit"
+	tableOutages table[*core.Outage]      = "outages"
 
-	tableReceipts = "receipts"
-	tableExternal = "external" // jobs of another batch system
+	tableReceipts table[*core.Receipt]     = "receipts"
+	tableExternal table[*core.ExternalJob] = "external" // jobs of another batch system
 
-	tablePromises = "promises" // to jobs that wait
+	tablePromises table[*core.Promise] = "promises" // to jobs that wait
 
-	tableFeeds   = "feeds"
-	tableStates  = "states"  // of plugins
-	tableEntries = "entries" // of those states
+	tableFeeds   table[*core.Feed]      = "feeds"
+	tableStates  table[*core.StateInfo] = "states"  // of plugins
+	tableEntries table[*storedEntry]    = "entries" // of those states
 
-	tableCertificates = "certificates" // of agents
-	tableRevocations  = "revocations"
-	tableEvictions    = "evictions"
-	tableDrains       = "drains" // of nodes that have not registered
+	tableCertificates table[*core.AgentCertificate] = "certificates" // of agents
+	tableRevocations  table[*core.Revocation]       = "revocations"
+	tableEvictions    table[*eviction]              = "evictions"
+	tableDrains       table[*pendingDrain]          = "drains" // of nodes that have not registered
 
-	tableCursors    = "cursors" // of automations
-	tableBatches    = "batches" // of their events
-	tableCalls      = "calls"
-	tableAllowances = "allowances"
-	tableEndedCalls = "ended_calls"
+	tableCursors    table[*core.EventCursor] = "cursors" // of automations
+	tableBatches    table[*core.EventBatch]  = "batches" // of their events
+	tableCalls      table[*core.CommandCall] = "calls"
+	tableAllowances table[*core.Allowance]   = "allowances"
+	tableEndedCalls table[*core.CommandCall] = "ended_calls"
+)
 
-	indexID = "id"
+// The indexes. Every table has indexID.
+const (
+	indexID     = "id"
+	indexKey    = "key"
+	indexName   = "name"
+	indexSerial = "serial"
 )
 
 func schema() *memdb.DBSchema {
-	return &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{
-		tableMembers: table(tableMembers,
-			unique(indexID, func(m *core.Member) []byte { return []byte(m.ServerID) })),
-		tableCursors: table(tableCursors,
-			unique(indexID, func(c *core.EventCursor) []byte { return []byte(c.Slot) })),
-		tableBatches: table(tableBatches,
-			unique(indexID, func(b *core.EventBatch) []byte { return numberKey(b.End()) })),
-		tableCalls: table(tableCalls,
-			unique(indexID, func(c *core.CommandCall) []byte { return []byte(c.ID) })),
-		tableEndedCalls: table(tableEndedCalls,
-			unique(indexID, func(c *core.CommandCall) []byte { return []byte(c.ID) })),
-		tableAllowances: table(tableAllowances, unique(indexID, allowanceKey)),
-		tableSpec: table(tableSpec,
-			unique(indexID, func(*storedSpec) []byte { return []byte(specKey) })),
-		tableEdits: table(tableEdits,
-			unique(indexID, func(e *storedEdit) []byte { return editKey(e.BlockKey) })),
-		tablePlugins: table(tablePlugins,
-			unique(indexID, func(p *core.Plugin) []byte { return pluginKey(p.Ref()) })),
-		tableSlots: table(tableSlots,
-			unique(indexID, func(s *core.PluginSlot) []byte { return slotKey(s.Kind, s.Name) })),
-		tableEvents: table(tableEvents,
-			unique(indexID, func(e *core.PluginEvent) []byte { return numberKey(e.Number) })),
-		tableUploads: table(tableUploads,
-			unique(indexID, func(u *storedUpload) []byte { return []byte(u.name) })),
-		tablePieces: table(tablePieces,
-			unique(indexID, func(p *storedPiece) []byte { return pieceKey(p.owner, p.offset) })),
-		tableTokens: table(tableTokens,
-			unique(indexID, func(t *core.Token) []byte { return []byte(t.ID) })),
-		tableCertificates: table(tableCertificates,
-			unique(indexID, func(c *core.AgentCertificate) []byte { return []byte(c.Name) })),
-		tableRevocations: revocationTable(),
-		tableEvictions: table(tableEvictions,
-			unique(indexID, func(e *eviction) []byte { return []byte(e.node) })),
-		tableDrains: table(tableDrains,
-			unique(indexID, func(d *pendingDrain) []byte { return []byte(d.Node) })),
-		tableOutages: table(tableOutages,
-			unique(indexID, func(o *core.Outage) []byte { return numberKey(o.Number) })),
-		tableAudit: table(tableAudit,
-			unique(indexID, func(a *core.AuditEvent) []byte { return auditKey(a, a.Number) })),
-		tableReceipts: table(tableReceipts,
-			unique(indexID, func(r *core.Receipt) []byte { return numberKey(r.Number) }),
+	all := &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{}}
+	for _, t := range []*memdb.TableSchema{
+		describe(tableMembers, func(m *core.Member) []byte { return []byte(m.ServerID) }),
+		describe(tableCursors, func(c *core.EventCursor) []byte { return []byte(c.Slot) }),
+		describe(tableBatches, func(b *core.EventBatch) []byte { return numberKey(b.End()) }),
+		describe(tableCalls, func(c *core.CommandCall) []byte { return []byte(c.ID) }),
+		describe(tableEndedCalls, func(c *core.CommandCall) []byte { return []byte(c.ID) }),
+		describe(tableAllowances, allowanceKey),
+		describe(tableSpec, func(*storedSpec) []byte { return []byte(specKey) }),
+		describe(tableEdits, func(e *storedEdit) []byte { return editKey(e.BlockKey) }),
+		describe(tablePlugins, func(p *core.Plugin) []byte { return pluginKey(p.Ref()) }),
+		describe(tableSlots, func(s *core.PluginSlot) []byte { return slotKey(s.Kind, s.Name) }),
+		describe(tableEvents, func(e *core.PluginEvent) []byte { return numberKey(e.Number) }),
+		describe(tableUploads, func(u *storedUpload) []byte { return []byte(u.name) }),
+		describe(tablePieces, func(p *storedPiece) []byte { return pieceKey(p.owner, p.offset) }),
+		describe(tableTokens, func(t *core.Token) []byte { return []byte(t.ID) }),
+		describe(tableCertificates, func(c *core.AgentCertificate) []byte { return []byte(c.Name) }),
+		revocationTable(),
+		describe(tableEvictions, func(e *eviction) []byte { return []byte(e.node) }),
+		describe(tableDrains, func(d *pendingDrain) []byte { return []byte(d.Node) }),
+		describe(tableOutages, func(o *core.Outage) []byte { return numberKey(o.Number) }),
+		describe(tableAudit, func(a *core.AuditEvent) []byte { return auditKey(a, a.Number) }),
+		describe(tableReceipts, func(r *core.Receipt) []byte { return numberKey(r.Number) },
 			unique(indexKey, func(r *core.Receipt) []byte { return []byte(r.Key) })),
-		tableExternal: table(tableExternal,
-			unique(indexID, func(x *core.ExternalJob) []byte { return numberKey(uint64(x.ID)) }),
+		describe(tableExternal, func(x *core.ExternalJob) []byte { return numberKey(uint64(x.ID)) },
 			unique(indexName, externalNameKey)),
-		tablePromises: table(tablePromises,
-			unique(indexID, func(p *core.Promise) []byte { return numberKey(uint64(p.Job)) })),
-		tableFeeds: table(tableFeeds,
-			unique(indexID, func(f *core.Feed) []byte { return ownerKey(f.Name) })),
-		tableStates: table(tableStates,
-			unique(indexID, func(s *core.StateInfo) []byte { return ownerKey(s.Plugin) })),
-		tableEntries: table(tableEntries,
-			unique(indexID, func(e *storedEntry) []byte { return entryKey(e.plugin, e.Key) })),
-	}}
+		describe(tablePromises, func(p *core.Promise) []byte { return numberKey(uint64(p.Job)) }),
+		describe(tableFeeds, func(f *core.Feed) []byte { return ownerKey(f.Name) }),
+		describe(tableStates, func(s *core.StateInfo) []byte { return ownerKey(s.Plugin) }),
+		describe(tableEntries, func(e *storedEntry) []byte { return entryKey(e.plugin, e.Key) }),
+	} {
+		all.Tables[t.Name] = t
+	}
+	return all
 }
 
-func table(name string, indexes ...*memdb.IndexSchema) *memdb.TableSchema {
-	t := &memdb.TableSchema{Name: name, Indexes: make(map[string]*memdb.IndexSchema, len(indexes))}
-	for _, index := range indexes {
+func describe[T any](name table[*T], key func(*T) []byte, further ...*memdb.IndexSchema) *memdb.TableSchema {
+	t := &memdb.TableSchema{Name: string(name), Indexes: map[string]*memdb.IndexSchema{indexID: unique(indexID, key)}}
+	for _, index := range further {
 		t.Indexes[index.Name] = index
 	}
 	return t

@@ -100,7 +100,7 @@ func (e *entry) rollbackPlugin(c core.RollbackPlugin) (core.Activated, error) {
 // resetPlugin closes the circuit of a plugin in each of its slots.
 func (e *entry) resetPlugin(c core.ResetPlugin) error {
 	var slots []*core.PluginSlot
-	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, nil) {
+	for _, slot := range tableSlots.list(e.txn, nil) {
 		if slot.Active != nil && slot.Active.Name == c.Name || c.Fallback && slot.Kind == core.PluginPolicy && slot.Name == "" {
 			slots = append(slots, slot)
 		}
@@ -114,7 +114,7 @@ func (e *entry) resetPlugin(c core.ResetPlugin) error {
 	for _, slot := range slots {
 		next := e.editSlot(slot)
 		next.ResetIndex = e.index
-		must(e.txn.Insert(tableSlots, next))
+		tableSlots.put(e.txn, next)
 	}
 	e.tellPlugins(core.PluginEvent{Action: core.PluginReset, PluginRef: core.PluginRef{Name: shorten(c.Name, core.MaxNameBytes)}, By: c.By})
 	return nil
@@ -122,17 +122,17 @@ func (e *entry) resetPlugin(c core.ResetPlugin) error {
 
 // reload makes controllers and agents retry a plugin that they could not load.
 func (e *entry) reload(ref core.PluginRef) {
-	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, nil) {
+	for _, slot := range tableSlots.list(e.txn, nil) {
 		if slot.Active != nil && slot.Active.PluginRef == ref {
 			next := e.editSlot(slot)
 			next.ResetIndex = e.index
-			must(e.txn.Insert(tableSlots, next))
+			tableSlots.put(e.txn, next)
 		}
 	}
 }
 
 func (e *entry) slot(kind core.PluginKind, name string) *core.PluginSlot {
-	return first[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(kind, name))
+	return tableSlots.get(e.txn, slotKey(kind, name))
 }
 
 // slotOf returns the slot that a plugin is in, or was in last; nil if there is none.
@@ -142,7 +142,7 @@ func (e *entry) slotOf(plugin, partition string) *core.PluginSlot {
 
 func slotOf(txn *memdb.Txn, plugin, partition string) *core.PluginSlot {
 	slot := func(kind core.PluginKind, name string) *core.PluginSlot {
-		return first[core.PluginSlot](txn, tableSlots, indexID, slotKey(kind, name))
+		return tableSlots.get(txn, slotKey(kind, name))
 	}
 	candidates := []*core.PluginSlot{slot(core.PluginPolicy, partition)}
 	if partition == "" || partition == core.ShadowSlot {
@@ -168,7 +168,7 @@ func (e *entry) notActive(name, partition string) error {
 	if partition != "" {
 		where = " in partition " + shorten(partition, core.MaxNameBytes)
 	}
-	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, nil) {
+	for _, slot := range tableSlots.list(e.txn, nil) {
 		if slot.Active != nil && slot.Active.Name == name && slot.Name != core.ShadowSlot {
 			if slot.Kind == core.PluginCheck {
 				return core.Refuse(core.NotFound, "check_partition_given", name)
@@ -211,11 +211,11 @@ func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
 		e.followAutomation(slot)
 	}
 	if slot.Kind == core.PluginPolicy || slot.Name == core.ShadowSlot {
-		must(e.txn.Insert(tableSlots, slot))
+		tableSlots.put(e.txn, slot)
 		return
 	}
 	var list []*core.PluginSlot
-	for _, other := range collect[core.PluginSlot](e.txn, tableSlots, indexID, slotKey(slot.Kind, "")) {
+	for _, other := range tableSlots.list(e.txn, slotKey(slot.Kind, "")) {
 		if other.Name != slot.Name && other.Name != core.ShadowSlot && other.Active != nil {
 			list = append(list, other)
 		}
@@ -223,7 +223,7 @@ func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
 	slices.SortStableFunc(list, inOrder)
 	if slot.Active == nil {
 		slot.Position = 0
-		must(e.txn.Insert(tableSlots, slot))
+		tableSlots.put(e.txn, slot)
 	} else {
 		at := len(list)
 		switch {
@@ -242,7 +242,7 @@ func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
 			other = e.editSlot(other)
 		}
 		other.Position = uint32(i + 1)
-		must(e.txn.Insert(tableSlots, other))
+		tableSlots.put(e.txn, other)
 	}
 	if slot.Kind == core.PluginCheck {
 		e.forgetChecks()

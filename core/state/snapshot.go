@@ -114,20 +114,16 @@ func (v *View) everything() iter.Seq[any] {
 }
 
 // stored yields what is in memdb's tables, and returns whether to go on.
-func (v *View) stored(yield func(any) bool, tables ...string) bool {
+func (v *View) stored(yield func(any) bool, tables ...anyTable) bool {
 	for _, table := range tables {
-		iterator, err := v.read().Get(table, indexID)
-		must(err)
-		for record := iterator.Next(); record != nil; record = iterator.Next() {
-			if !yield(record) {
-				return false
-			}
+		if !passed(yield, table.Untyped().all(v.read(), nil)) {
+			return false
 		}
 	}
 	return true
 }
 
-func passed[R any](yield func(any) bool, records iter.Seq[*R]) bool {
+func passed[R any](yield func(any) bool, records iter.Seq[R]) bool {
 	for record := range records {
 		if !yield(record) {
 			return false

@@ -57,7 +57,7 @@ func (v *View) Preserves() bool { return v.Has(feature.PreservedKeys) && v.rules
 // SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
 // below level 6, or if there was none.
 func (v *View) SpecLevel() uint32 {
-	if stored := first[storedSpec](v.read(), tableSpec, indexID, []byte(specKey)); stored != nil {
+	if stored := tableSpec.get(v.read(), []byte(specKey)); stored != nil {
 		return stored.level
 	}
 	return 0
@@ -65,10 +65,10 @@ func (v *View) SpecLevel() uint32 {
 
 // noteSpecLevel is called after each replacement or edit.
 func (e *entry) noteSpecLevel() {
-	stored := *first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey))
+	stored := *tableSpec.get(e.txn, []byte(specKey))
 	if e.has(feature.SpecLevels) && (stored.level != e.level || stored.denies != e.rules.Denies()) {
 		stored.level, stored.denies = e.level, e.rules.Denies()
-		must(e.txn.Insert(tableSpec, &stored))
+		tableSpec.put(e.txn, &stored)
 	}
 }
 
@@ -80,13 +80,13 @@ func (e *entry) rulesOf(spec *core.ClusterSpec) *cluster.Rules {
 func specOf(txn *memdb.Txn, rules *cluster.Rules) (spec core.ClusterSpec, index uint64) {
 	spec = *rules.Spec()
 	spec.Partitions = slices.Clone(spec.Partitions)
-	if stored := first[storedSpec](txn, tableSpec, indexID, []byte(specKey)); stored != nil {
+	if stored := tableSpec.get(txn, []byte(specKey)); stored != nil {
 		index = stored.index
 	}
-	if totals := first[storedEdit](txn, tableEdits, indexID, editKey(totalsKey)); totals != nil {
+	if totals := tableEdits.get(txn, editKey(totalsKey)); totals != nil {
 		index = totals.index
 	}
-	slots := collect[core.PluginSlot](txn, tableSlots, indexID, nil)
+	slots := tableSlots.list(txn, nil)
 	slices.SortStableFunc(slots, func(a, b *core.PluginSlot) int {
 		return cmp.Or(cmp.Compare(kindOrder(a.Kind), kindOrder(b.Kind)), inOrder(a, b))
 	})
@@ -168,7 +168,7 @@ func (e *entry) replaceSpec(c core.ReplaceSpec) (core.SpecReplaced, error) {
 }
 
 func (e *entry) storeSpec(spec *core.ClusterSpec, by string, billing bool) {
-	must(e.txn.Insert(tableSpec, &storedSpec{spec: *spec, index: e.index, by: shorten(by, core.MaxNameBytes), at: e.at, billing: billing}))
+	tableSpec.put(e.txn, &storedSpec{spec: *spec, index: e.index, by: shorten(by, core.MaxNameBytes), at: e.at, billing: billing})
 }
 
 // useRules brings the jobs, their usage and their bills under other rules.

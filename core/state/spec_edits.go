@@ -30,7 +30,7 @@ func editKey(key core.BlockKey) []byte { return []byte(key.Kind + "\x00" + key.N
 // EditedBlocks yields the blocks that commands have changed.
 func (v *View) EditedBlocks() iter.Seq[core.EditedBlock] {
 	return func(yield func(core.EditedBlock) bool) {
-		for edit := range all[storedEdit](v, tableEdits, indexID, nil) {
+		for edit := range tableEdits.all(v.read(), nil) {
 			if edit.BlockKey != totalsKey && !yield(edit.EditedBlock) {
 				return
 			}
@@ -67,20 +67,21 @@ func (e *entry) editSpec(c core.EditSpec) (core.SpecReplaced, error) {
 	if err != nil {
 		return core.SpecReplaced{}, err
 	}
-	stored := first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey))
+	stored := tableSpec.get(e.txn, []byte(specKey))
 	for _, key := range c.Keys {
 		edit := &storedEdit{EditedBlock: core.EditedBlock{BlockKey: key, By: shorten(c.By, core.MaxNameBytes), At: e.at}, text: textOf(&next, key)}
-		if must(e.txn.Insert(tableEdits, edit)); bytes.Equal(edit.text, textOf(&next)) && bytes.Equal(edit.text, textOf(&stored.spec, key)) {
-			must(e.txn.Delete(tableEdits, edit)) // commands have added and removed it
+		tableEdits.put(e.txn, edit)
+		if bytes.Equal(edit.text, textOf(&next)) && bytes.Equal(edit.text, textOf(&stored.spec, key)) {
+			tableEdits.remove(e.txn, edit) // commands have added and removed it
 		}
 	}
-	must(e.txn.Insert(tableEdits, &totals))
+	tableEdits.put(e.txn, &totals)
 	e.noteSpecLevel()
 	return core.SpecReplaced{Index: e.index}, nil
 }
 
 func (e *entry) specBytes() int64 {
-	if totals := first[storedEdit](e.txn, tableEdits, indexID, editKey(totalsKey)); totals != nil {
+	if totals := tableEdits.get(e.txn, editKey(totalsKey)); totals != nil {
 		return totals.bytes
 	}
 	text, _ := json.Marshal(e.rules.Spec())
@@ -137,7 +138,7 @@ func (e *entry) editRules(next, before *core.ClusterSpec, by string) error {
 		return err
 	}
 	billing := e.billing
-	if first[storedSpec](e.txn, tableSpec, indexID, []byte(specKey)) == nil {
+	if tableSpec.get(e.txn, []byte(specKey)) == nil {
 		billing = true
 		e.storeSpec(e.rules.Spec(), by, billing)
 	}
@@ -149,9 +150,9 @@ func (e *entry) editRules(next, before *core.ClusterSpec, by string) error {
 
 // dropEdits forgets the edits that a whole specification replaces.
 func (e *entry) dropEdits(next *core.ClusterSpec) {
-	for _, edit := range collect[storedEdit](e.txn, tableEdits, indexID, nil) {
+	for _, edit := range tableEdits.list(e.txn, nil) {
 		if e.step(); !bytes.Equal(edit.text, textOf(next, edit.BlockKey)) {
-			must(e.txn.Delete(tableEdits, edit))
+			tableEdits.remove(e.txn, edit)
 		}
 	}
 }

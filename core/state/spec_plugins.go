@@ -56,7 +56,7 @@ func (e *entry) usePlugins(plan []plannedPlugin, by string) {
 	for _, c := range plan {
 		wanted[string(slotKey(c.Slot(e.plugin(c.Plugin))))] = true
 	}
-	for _, slot := range collect[core.PluginSlot](e.txn, tableSlots, indexID, nil) {
+	for _, slot := range tableSlots.list(e.txn, nil) {
 		if slot.Active != nil && slot.Name != core.ShadowSlot && !wanted[string(slotKey(slot.Kind, slot.Name))] {
 			e.empty(slot, by)
 		}
@@ -88,5 +88,5 @@ func (e *entry) noteSource(slot *core.PluginSlot, use *core.PluginUse) {
 	active.Source, active.Pinned = use.Source, use.SHA256 != ""
 	slot = e.editSlot(slot)
 	slot.Active = &active
-	must(e.txn.Insert(tableSlots, slot))
+	tableSlots.put(e.txn, slot)
 }

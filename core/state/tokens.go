@@ -28,19 +28,19 @@ func (e *entry) createToken(t core.Token) error {
 		return core.Refuse(core.Conflict, "token_exists", t.ID)
 	}
 	n := 0
-	for _, known := range collect[core.Token](e.txn, tableTokens, indexID, nil) {
+	for _, known := range tableTokens.list(e.txn, nil) {
 		if known.ExpiresAt.After(e.at) {
 			n++
 			continue
 		}
-		must(e.txn.Delete(tableTokens, known))
+		tableTokens.remove(e.txn, known)
 	}
 	if n >= core.MaxTokens {
 		return core.Refuse(core.Exhausted, "tokens_too_many", n)
 	}
 	t.CreatedAt = e.at
 	t.Name, t.Comment, t.CreatedBy = shorten(t.Name, core.MaxNameBytes), shorten(t.Comment, core.MaxNameBytes), shorten(t.CreatedBy, core.MaxNameBytes)
-	must(e.txn.Insert(tableTokens, &t))
+	tableTokens.put(e.txn, &t)
 	return nil
 }
 
@@ -49,7 +49,7 @@ func (e *entry) revokeToken(c core.RevokeToken) error {
 	if known == nil || c.Owner != "" && !standsFor(known, c.Owner) {
 		return core.Refuse(core.NotFound, "token_not_found", c.ID)
 	}
-	must(e.txn.Delete(tableTokens, known))
+	tableTokens.remove(e.txn, known)
 	return nil
 }
 
@@ -62,23 +62,23 @@ func (e *entry) redeemToken(c core.RedeemToken) (core.Redeemed, error) {
 	if known == nil || known.Role == core.TokenUser || known.Hosts != "" || known.Hash != c.Hash || !known.ExpiresAt.After(e.at) {
 		return core.Redeemed{}, core.Refuse(core.Denied, "join_token_invalid")
 	}
-	must(e.txn.Delete(tableTokens, known))
+	tableTokens.remove(e.txn, known)
 	return core.Redeemed{Role: known.Role, Name: known.Name}, nil
 }
 
 func (e *entry) token(id string) *core.Token {
-	return first[core.Token](e.txn, tableTokens, indexID, []byte(id))
+	return tableTokens.get(e.txn, []byte(id))
 }
 
 // Token returns a token by its ID, also one that has expired, or nil.
 func (v *View) Token(id string) *core.Token {
-	return first[core.Token](v.read(), tableTokens, indexID, []byte(id))
+	return tableTokens.get(v.read(), []byte(id))
 }
 
 // Tokens returns the tokens of a user, all if it is empty, by ID. Some may have expired.
 func (v *View) Tokens(user string) []*core.Token {
 	var tokens []*core.Token
-	for t := range all[core.Token](v, tableTokens, indexID, nil) {
+	for t := range tableTokens.all(v.read(), nil) {
 		if user == "" || standsFor(t, user) {
 			tokens = append(tokens, t)
 		}

@@ -117,25 +117,18 @@ func TestReservedCoresAreCountedWithinOnePlan(t *testing.T) {
 func TestKeptRecordsAreBounded(t *testing.T) {
 	r := withNodes(newReplica(t))
 	e := r.staged()
-	count := func(table string) (n int) {
-		records, err := e.txn.Get(table, indexID)
-		for must(err); records.Next() != nil; {
-			n++
-		}
-		return n
-	}
-	must(e.txn.Insert(tableOutages, &core.Outage{Number: 1}))
-	must(e.txn.Insert(tableOutages, &core.Outage{Number: core.MaxOutages}))
+	tableOutages.put(e.txn, &core.Outage{Number: 1})
+	tableOutages.put(e.txn, &core.Outage{Number: core.MaxOutages})
 	e.recordOutage(&core.Node{Drain: true}, nil)
-	want(t, "outages", count(tableOutages), 2)
+	want(t, "outages", len(tableOutages.list(e.txn, nil)), 2)
 	input := string(make([]byte, core.MaxEndedRunBytes))
 	e.keepEnded([]core.CommandCall{{ID: "a", Slot: "mender", Command: "site", Stdin: input}})
-	want(t, "the most input of failed runs", count(tableEndedCalls), 1)
+	want(t, "the most input of failed runs", len(tableEndedCalls.list(e.txn, nil)), 1)
 	e.keepEnded([]core.CommandCall{{ID: "b", Slot: "mender", Command: "site", Stdin: "x"}})
-	want(t, "one byte more", count(tableEndedCalls), 1)
+	want(t, "one byte more", len(tableEndedCalls.list(e.txn, nil)), 1)
 	token := core.Token{Hash: "h", Role: core.TokenUser, Name: "ann", ExpiresAt: r.now.Add(time.Hour)}
 	for i := range core.MaxTokens - 1 {
-		must(e.txn.Insert(tableTokens, &core.Token{ID: fmt.Sprint(i), ExpiresAt: token.ExpiresAt}))
+		tableTokens.put(e.txn, &core.Token{ID: fmt.Sprint(i), ExpiresAt: token.ExpiresAt})
 	}
 	for _, code := range []core.Code{"", "tokens_too_many"} {
 		token.ID = "last" + string(code)

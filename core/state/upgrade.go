@@ -8,10 +8,10 @@ import (
 // upgrade migrates the records of a lower feature level, in the entry that raises it.
 func (e *entry) upgrade(from uint32) {
 	if from < feature.Impersonation && e.has(feature.ActsFor) {
-		for _, known := range collect[core.Token](e.txn, tableTokens, indexID, nil) {
+		for _, known := range tableTokens.list(e.txn, nil) {
 			if token := *known; token.Role == core.TokenUser {
 				token.ActsFor = core.ActsForSelf
-				must(e.txn.Insert(tableTokens, &token))
+				tableTokens.put(e.txn, &token)
 			}
 		}
 	}

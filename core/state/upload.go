@@ -60,7 +60,7 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 		return core.Refuse(core.Exhausted, "module_size_invalid", 2*core.MaxPluginBytes, c.Packed)
 	}
 	uploads, bytes := 0, c.Packed
-	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
+	for _, u := range tableUploads.list(e.txn, nil) {
 		if !u.expired(e.at) && !u.snapshot && !u.feed {
 			uploads++
 			bytes += u.packed
@@ -69,14 +69,14 @@ func (e *entry) beginUpload(c core.BeginUpload) error {
 	if uploads >= core.MaxUploads {
 		return core.Refuse(core.Exhausted, "installations_too_many", uploads)
 	}
-	for _, piece := range collect[storedPiece](e.txn, tablePieces, indexID, []byte(moduleOwner(""))) {
+	for _, piece := range tablePieces.list(e.txn, []byte(moduleOwner(""))) {
 		bytes += uint64(len(piece.data))
 	}
 	if bytes > core.MaxPackedBytes {
 		return core.Refuse(core.Exhausted, "plugin_storage_full", bytes>>20, core.MaxPackedBytes>>20)
 	}
 	e.expireUploads()
-	must(e.txn.Insert(tableUploads, &storedUpload{name: c.Upload, sha256: c.SHA256, packed: c.Packed, at: e.at}))
+	tableUploads.put(e.txn, &storedUpload{name: c.Upload, sha256: c.SHA256, packed: c.Packed, at: e.at})
 	return nil
 }
 
@@ -98,19 +98,19 @@ func (e *entry) uploadPiece(c core.UploadPiece) error {
 	}
 	next := *known
 	next.received, next.at = end, e.at
-	must(e.txn.Insert(tableUploads, &next))
-	must(e.txn.Insert(tablePieces, &storedPiece{owner: uploadOwner(c.Upload), offset: c.Offset, data: c.Data}))
+	tableUploads.put(e.txn, &next)
+	tablePieces.put(e.txn, &storedPiece{owner: uploadOwner(c.Upload), offset: c.Offset, data: c.Data})
 	return nil
 }
 
 func (e *entry) upload(name string) *storedUpload {
-	return first[storedUpload](e.txn, tableUploads, indexID, []byte(name))
+	return tableUploads.get(e.txn, []byte(name))
 }
 
 // dropUpload forgets an upload and what came of it.
 func (e *entry) dropUpload(name string) {
 	if known := e.upload(name); known != nil {
-		must(e.txn.Delete(tableUploads, known))
+		tableUploads.remove(e.txn, known)
 		e.dropPieces(uploadOwner(name))
 	}
 }
@@ -118,22 +118,22 @@ func (e *entry) dropUpload(name string) {
 // adoptPieces makes an upload's bytes those of a module.
 func (e *entry) adoptPieces(upload, sha256 string) {
 	for _, piece := range e.dropPieces(uploadOwner(upload)) {
-		must(e.txn.Insert(tablePieces, &storedPiece{owner: moduleOwner(sha256), offset: piece.offset, data: piece.data}))
+		tablePieces.put(e.txn, &storedPiece{owner: moduleOwner(sha256), offset: piece.offset, data: piece.data})
 	}
-	must(e.txn.Delete(tableUploads, e.upload(upload)))
+	tableUploads.remove(e.txn, e.upload(upload))
 }
 
 func (e *entry) dropPieces(owner string) []*storedPiece {
-	pieces := collect[storedPiece](e.txn, tablePieces, indexID, ownerKey(owner))
+	pieces := tablePieces.list(e.txn, ownerKey(owner))
 	for _, piece := range pieces {
-		must(e.txn.Delete(tablePieces, piece))
+		tablePieces.remove(e.txn, piece)
 	}
 	return pieces
 }
 
 // expireUploads forgets the uploads that nobody goes on with.
 func (e *entry) expireUploads() {
-	for _, u := range collect[storedUpload](e.txn, tableUploads, indexID, nil) {
+	for _, u := range tableUploads.list(e.txn, nil) {
 		if u.expired(e.at) {
 			e.dropUpload(u.name)
 		}

@@ -63,7 +63,7 @@ func (v *View) DownNodesWithJobs() iter.Seq[*core.Node] { return records(v.table
 
 // Member returns the controller with a Raft server ID, and false if none announced it.
 func (v *View) Member(serverID string) (core.Member, bool) {
-	member := first[core.Member](v.read(), tableMembers, indexID, []byte(serverID))
+	member := tableMembers.get(v.read(), []byte(serverID))
 	if member == nil {
 		return core.Member{}, false
 	}
@@ -74,7 +74,7 @@ func (v *View) Member(serverID string) (core.Member, bool) {
 // them are members of the Raft configuration now, consensus knows.
 func (v *View) Members() []core.Member {
 	var members []core.Member
-	for member := range all[core.Member](v, tableMembers, indexID, nil) {
+	for member := range tableMembers.all(v.read(), nil) {
 		members = append(members, *member)
 	}
 	return members
@@ -106,20 +106,3 @@ func (v *View) TrySubmit(job core.Submission, at time.Time) (*core.Job, error) {
 
 // read returns a transaction for one lookup: memdb promises nothing about sharing one.
 func (v *View) read() *memdb.Txn { return v.db.Txn(false) }
-
-// all yields the records whose keys begin with prefix, in key order.
-func all[R any](v *View, table, index string, prefix []byte) iter.Seq[*R] {
-	return func(yield func(*R) bool) {
-		iterator, err := v.read().Get(table, index+"_prefix", prefix)
-		must(err)
-		drain(iterator, yield)
-	}
-}
-
-func drain[R any](iterator memdb.ResultIterator, yield func(*R) bool) {
-	for record := iterator.Next(); record != nil; record = iterator.Next() {
-		if !yield(record.(*R)) {
-			return
-		}
-	}
-}

@@ -56,7 +56,7 @@ func (v *View) JobsModifiedSince(index uint64) iter.Seq[*core.Job] {
 // since.
 func (v *View) Promises() iter.Seq[core.Promise] {
 	return func(yield func(core.Promise) bool) {
-		for promise := range all[core.Promise](v, tablePromises, indexID, nil) {
+		for promise := range tablePromises.all(v.read(), nil) {
 			if !yield(*promise) {
 				return
 			}

@@ -5,26 +5,24 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hashicorp/go-memdb"
-
 	"github.com/rowelhq/rowel/core"
 )
 
 // Plugin returns the plugin of a name and version, or nil.
 func (v *View) Plugin(ref core.PluginRef) *core.Plugin {
-	return first[core.Plugin](v.read(), tablePlugins, indexID, pluginKey(ref))
+	return tablePlugins.get(v.read(), pluginKey(ref))
 }
 
 // Plugins yields all installed plugins by name and version.
 func (v *View) Plugins() iter.Seq[*core.Plugin] {
-	return all[core.Plugin](v, tablePlugins, indexID, nil)
+	return tablePlugins.all(v.read(), nil)
 }
 
 // PackedModule returns the bytes of an installed module as they were uploaded,
 // compressed, or nil.
 func (v *View) PackedModule(sha256 string) []byte {
 	var packed []byte
-	for piece := range all[storedPiece](v, tablePieces, indexID, ownerKey(moduleOwner(sha256))) {
+	for piece := range tablePieces.all(v.read(), ownerKey(moduleOwner(sha256))) {
 		packed = append(packed, piece.data...)
 	}
 	return packed
@@ -32,7 +30,7 @@ func (v *View) PackedModule(sha256 string) []byte {
 
 // PluginSlot returns a slot, or nil if it was never used.
 func (v *View) PluginSlot(kind core.PluginKind, name string) *core.PluginSlot {
-	return first[core.PluginSlot](v.read(), tableSlots, indexID, slotKey(kind, name))
+	return tableSlots.get(v.read(), slotKey(kind, name))
 }
 
 // PluginSlotOf returns the slot that a plugin is in, or was in last, nil if there is none.
@@ -44,7 +42,7 @@ func (v *View) PluginSlotOf(plugin, partition string) *core.PluginSlot {
 // PluginSlots returns the slots of a kind, also empty ones and the shadow slot: policies by partition, the
 // cluster's first; admissions and checks in the order in which they are asked.
 func (v *View) PluginSlots(kind core.PluginKind) []*core.PluginSlot {
-	slots := slices.Collect(all[core.PluginSlot](v, tableSlots, indexID, slotKey(kind, "")))
+	slots := slices.Collect(tableSlots.all(v.read(), slotKey(kind, "")))
 	slices.SortStableFunc(slots, inOrder)
 	return slots
 }
@@ -66,11 +64,12 @@ func (v *View) PluginSlotsEdition() *Edition { return v.edition }
 // PluginEvents returns the last events about plugins of a name, of all if it is empty,
 // newest first and at most limit.
 func (v *View) PluginEvents(name string, limit int) []*core.PluginEvent {
-	iterator, err := v.read().GetReverse(tableEvents, indexID)
-	must(err)
 	var events []*core.PluginEvent
-	for record := iterator.Next(); record != nil && len(events) < limit; record = iterator.Next() {
-		if event := record.(*core.PluginEvent); name == "" || event.Name == name {
+	for event := range tableEvents.reversed(v.read(), nil) {
+		if len(events) >= limit {
+			break
+		}
+		if name == "" || event.Name == name {
 			events = append(events, event)
 		}
 	}
@@ -82,19 +81,10 @@ func (v *View) PluginsSeeded() bool { return v.seeded }
 
 // UploadExpired reports whether an upload would be forgotten at a time.
 func (v *View) UploadExpired(at time.Time) bool {
-	for u := range all[storedUpload](v, tableUploads, indexID, nil) {
+	for u := range tableUploads.all(v.read(), nil) {
 		if u.expired(at) {
 			return true
 		}
 	}
 	return false
-}
-
-func lastEvent(txn *memdb.Txn) *core.PluginEvent {
-	iterator, err := txn.GetReverse(tableEvents, indexID)
-	must(err)
-	if record := iterator.Next(); record != nil {
-		return record.(*core.PluginEvent)
-	}
-	return nil
 }
