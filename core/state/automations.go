@@ -12,28 +12,6 @@ import (
 	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
-// applyAutomationCommand dispatches the commands of automations and about node power.
-func (e *entry) applyAutomationCommand(command core.Command) core.Result {
-	switch c := command.(type) {
-	case core.ApplyActions:
-		return nothing(e.applyActions(c))
-	case core.FinishCalls:
-		e.finishCalls(c)
-		return nil
-	case core.ControlRuns:
-		return nothing(e.controlRuns(c))
-	case core.PowerNodes:
-		return nothing(e.powerNodes(c))
-	case core.RebootNodes:
-		return nothing(e.rebootNodes(c))
-	case core.WantNodes:
-		e.wantNodes(c)
-		return nil
-	}
-	e.breaks("%T was decoded and cannot be applied", command)
-	return nil
-}
-
 // followAutomation gives a slot a position in the events when it is filled, and skips all that it has left pending
 // when it is emptied. A new version or configuration continues where the last one stopped.
 func (e *entry) followAutomation(slot *core.PluginSlot) {
@@ -114,16 +92,19 @@ func (e *entry) actor(slot *core.PluginSlot) *actor {
 
 // TryActions returns the state as an active automation's actions would leave it, and the refusal of the last one.
 func (v *View) TryActions(slot string, actions []core.Action, at time.Time) (_ *View, refusal error) {
-	e := newEntry(v, v.index+1, at, &hasher{off: true}, newPayloadCodec())
-	e.setLevel(v.level)
+	e := v.trial(at)
+	refusal = e.tryActions(slot, actions)
+	return newView(e.commit()), refusal
+}
+
+// tryActions applies actions without auditing them, and returns the refusal of the last one.
+func (e *entry) tryActions(slot string, actions []core.Action) (refusal error) {
 	by := e.actor(e.slot(core.PluginAutomation, slot))
 	by.cursor = &core.EventCursor{}
 	for i := range actions {
 		refusal = e.act(by, &actions[i])
 	}
-	next := e.commit()
-	next.level = v.level
-	return next, refusal
+	return refusal
 }
 
 // act applies one action, or returns why all or part of it was refused.

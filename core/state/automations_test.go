@@ -249,7 +249,7 @@ func TestActionNeedsItsGrant(t *testing.T) {
 	r.automate("mender")
 	hold := core.Action{Kind: core.ActionHold, Job: r.submit(job())[0], Reason: "over budget"}
 	for code, grants := range map[core.Code][]string{"": hold.Grants(), "grant_missing": nil} {
-		e := newEntry(r.View(), r.View().Index()+1, r.now, &hasher{off: true}, newPayloadCodec())
+		e := r.staged()
 		by := &actor{Activation: &core.Activation{Grants: grants}, user: core.PluginUserPrefix + "mender"}
 		want(t, "the refusal", core.CodeOf(e.act(by, &hold)), code)
 	}

@@ -104,8 +104,7 @@ func TestQueuedCommandsAreBounded(t *testing.T) {
 		{Kind: core.ActionNotify, Job: id},
 		{Kind: core.ActionSignal, Job: id},
 	} {
-		e := newEntry(r.View(), r.index+1, r.now, &hasher{off: true}, newPayloadCodec())
-		e.setLevel(r.level)
+		e := r.staged()
 		by := e.actor(e.slot(core.PluginAutomation, "mender"))
 		by.calls = core.MaxCommandCalls
 		wantCode(t, e.act(by, &a), "automation_commands_too_many")

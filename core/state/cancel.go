@@ -41,3 +41,8 @@ func (e *entry) cancel(job *core.Job, by string) bool {
 	}
 	return true
 }
+
+// cancelUnsatisfiable ends a staged record whose dependencies can never be met.
+func (e *entry) cancelUnsatisfiable(job *core.Job, reason core.Reason, why core.Message) {
+	e.endAttempt(job, decided(core.JobCancelled, reason, why))
+}

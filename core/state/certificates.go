@@ -11,21 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// applyFleetCommand dispatches the commands about certificates and node removal, and passes others on.
-func (e *entry) applyFleetCommand(command core.Command) core.Result {
-	switch c := command.(type) {
-	case core.RecordCertificate:
-		return nothing(e.recordCertificate(c))
-	case core.EnrolAgent:
-		return nothing(e.enrolAgent(c))
-	case core.RevokeCertificates:
-		return nothing(e.revokeCertificates(c.Revocations))
-	case core.RemoveNodes:
-		return nothing(e.removeNodes(c))
-	}
-	return e.applyAutomationCommand(command)
-}
-
 // recordCertificate checks for revocation again, so that a renewal cannot overtake one.
 func (e *entry) recordCertificate(c core.RecordCertificate) error {
 	if err := core.ValidateNodeName(c.Certificate.Name); err != nil {

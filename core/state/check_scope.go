@@ -66,3 +66,9 @@ func (e *entry) enforceScope(check *core.Activation, nodes []*core.Node) {
 		}
 	}
 }
+
+// followCheck updates the nodes after a check's slot has changed.
+func (e *entry) followCheck(slot *core.PluginSlot) {
+	e.forgetChecks()
+	e.enforceScope(slot.Active, e.allNodes())
+}

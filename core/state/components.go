@@ -49,6 +49,9 @@ func (e *entry) noteComponent(job *core.Job) {
 	}
 }
 
+// hasUnsettled reports whether settleComponents has work.
+func (e *entry) hasUnsettled() bool { return len(e.unsettled) > 0 }
+
 // settleComponents passes each change of a component's state on to the rest of its job.
 func (e *entry) settleComponents() {
 	for len(e.unsettled) > 0 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
 // control is what a command does to each job of its selection.
@@ -36,7 +37,7 @@ func (e *entry) controlJobs(s core.JobSelection, by string, do control) (core.Co
 		e.flush()
 		for _, phase := range []phase{phaseWaiting, phaseAllocated} {
 			for _, job := range slices.Collect(e.tables.jobs.in(phase)) {
-				if e.step(); e.owns(&s, by, job) && passes(job) && do.refuse(job) == nil {
+				if e.step(); owns(e.rules, &s, by, job) && passes(job) && do.refuse(job) == nil {
 					controlled.Changed += do.to(job)
 				}
 			}
@@ -62,7 +63,7 @@ func (e *entry) controlRef(s *core.JobSelection, ref core.JobRef, by string, pas
 	if err != nil {
 		return 0, err
 	}
-	if err := e.owned(s, by, jobs[0]); err != nil {
+	if err := owned(e.rules, s, by, jobs[0]); err != nil {
 		return 0, err
 	}
 	if len(jobs) == 1 && jobs[0].HetLeader() != 0 && do.whole != nil && do.whole(jobs[0]) {
@@ -113,17 +114,17 @@ func (c control) to(job *core.Job) uint32 {
 }
 
 // owns reports whether the requesting user may change a record.
-func (h *head) owns(s *core.JobSelection, by string, job *core.Job) bool {
-	return s.Owner == nil || *s.Owner == job.Spec.UID || h.rules.Coordinates(by, job.Spec.Account)
+func owns(rules *cluster.Rules, s *core.JobSelection, by string, job *core.Job) bool {
+	return s.Owner == nil || *s.Owner == job.Spec.UID || rules.Coordinates(by, job.Spec.Account)
 }
 
 // owned returns why the record may not be touched by whoever asks, or nil.
-func (h *head) owned(s *core.JobSelection, by string, job *core.Job) error {
-	if h.owns(s, by, job) {
+func owned(rules *cluster.Rules, s *core.JobSelection, by string, job *core.Job) error {
+	if owns(rules, s, by, job) {
 		return nil
 	}
 	whose := job.Spec.User
-	if h.rules.Spec().Rights.OthersJobs != "" {
+	if rules.Spec().Rights.OthersJobs != "" {
 		whose = "somebody else"
 	}
 	return core.Refuse(core.Denied, "job_of_other_user", job.DisplayID(), whose)

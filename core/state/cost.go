@@ -197,7 +197,7 @@ func (v *View) matching(s *core.JobSelection, by string) (refs []core.JobRef, re
 	seen, passes := map[core.JobID]bool{}, matcher(&s.Filter)
 	for _, phase := range []phase{phaseWaiting, phaseAllocated} {
 		for job := range v.tables.jobs.in(phase) {
-			if !passes(job) || !v.owns(s, by, job) {
+			if !passes(job) || !owns(v.rules, s, by, job) {
 				continue
 			}
 			if records++; !seen[job.WholeID()] {

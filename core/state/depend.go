@@ -274,7 +274,7 @@ func (e *entry) weigh(job *core.Job, judge func(core.Awaited) (core.Awaited, out
 	e.tell(job)
 	if job.Awaits != nil && job.Awaits.Never && job.Spec.On().EndIfInvalid {
 		reason, why := job.Awaits.Why()
-		e.endAttempt(job, decided(core.JobCancelled, reason, why))
+		e.cancelUnsatisfiable(job, reason, why)
 	}
 }
 

@@ -35,30 +35,7 @@ func (t *tally) remove(hash [sha256.Size]byte) {
 
 // Digest returns what stands for the whole state in a comparison with other replicas.
 // Every entry keeps it up to date, so asking costs nothing.
-func (v *View) Digest() core.Digest {
-	var b []byte
-	for _, lane := range v.tally {
-		b = binary.LittleEndian.AppendUint64(b, lane)
-	}
-	b = binary.LittleEndian.AppendUint64(b, v.index)
-	b = binary.LittleEndian.AppendUint64(b, uint64(unixNano(v.at)))
-	b = binary.LittleEndian.AppendUint64(b, uint64(v.nextJob))
-	if v.seeded {
-		b = append(b, 1)
-	}
-	if v.restores > 0 { // a version that does not know of it has applied no restore
-		b = binary.LittleEndian.AppendUint64(b, v.restored)
-		b = binary.LittleEndian.AppendUint32(b, v.restores)
-	}
-	if !v.savedAt.IsZero() {
-		b = binary.LittleEndian.AppendUint64(b, uint64(unixNano(v.savedAt)))
-	}
-	for _, r := range v.skippedIDs() {
-		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))
-		b = binary.LittleEndian.AppendUint64(b, uint64(r.Last))
-	}
-	return core.Digest{Format: digestFormat, Sum: sha256.Sum256(b)}
-}
+func (v *View) Digest() core.Digest { return v.digest() }
 
 // Content returns a hash of the records alone. Unlike Index and Digest, it stays when an entry changes nothing, as the
 // leader's periodic ones do.

@@ -115,7 +115,7 @@ func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 	r := newReplica(t)
 	seen := map[core.Digest]bool{r.View().Digest(): true}
 	change := func(what string, f func(h *head)) {
-		v := &View{head: r.View().head}
+		v := newView(data{head: r.View().head})
 		f(&v.head)
 		if d := v.Digest(); seen[d] {
 			t.Errorf("the digest does not have the %s", what)
@@ -134,7 +134,7 @@ func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 // for diverged.
 func TestDigestOfOneStateStaysTheSame(t *testing.T) {
 	const format, sum = 1, "da74fe531d21f987eafd7dc358f758ef6612f25a93378db3f3b253b0dd79af16"
-	d := busy(t).View().hashedFor(feature.FastHash-1, func() {}).Digest()
+	d := busy(t).View().hashedFor(feature.FastHash-1, func() {}).digest()
 	if d.Format != format || hex.EncodeToString(d.Sum[:]) != sum {
 		t.Errorf("the same state has digest %x of format %d now, not %s: that needs a new digestFormat", d.Sum, d.Format, sum)
 	}

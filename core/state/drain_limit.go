@@ -1,6 +1,7 @@
 package state
 
 import (
+	"iter"
 	"math"
 
 	"github.com/rowelhq/rowel/core"
@@ -28,45 +29,40 @@ func (d *Drains) Add(node *core.Node) bool {
 	return true
 }
 
-// count adds a node to those that are drained, and to the total of which the limit is a part.
-func (d *Drains) count(node *core.Node, total *int, level uint32) {
-	if node.DrainedByPlugin() {
-		d.Nodes++
+// countDrains returns the use of the drain limit by all nodes of a cluster.
+func countDrains(nodes iter.Seq[*core.Node], spec *core.ClusterSpec, level uint32) (d Drains) {
+	total := 0
+	for node := range nodes {
+		if node.DrainedByPlugin() {
+			d.Nodes++
+		}
+		if level < feature.CloudRules || !node.RegisteredAt.IsZero() && (!node.Power.Asleep() || node.DrainedByPlugin()) {
+			total++
+		}
 	}
-	if level < feature.CloudRules || !node.RegisteredAt.IsZero() && (!node.Power.Asleep() || node.DrainedByPlugin()) {
-		*total++
-	}
-}
-
-func drainLimit(spec *core.ClusterSpec, nodes int, level uint32) int {
+	d.Limit = spec.DrainLimit.Of(total)
 	if level < feature.PluginSafety {
-		return math.MaxInt
+		d.Limit = math.MaxInt
 	}
-	return spec.DrainLimit.Of(nodes)
+	return d
 }
 
 // Drains returns the use of the drain limit. It reads every node.
-func (v *View) Drains() (d Drains) {
-	total := 0
-	for node := range v.Nodes() {
-		d.count(node, &total, v.Level())
-	}
-	d.Limit = drainLimit(v.rules.Spec(), total, v.Level())
-	return d
-}
+func (v *View) Drains() Drains { return countDrains(v.Nodes(), v.rules.Spec(), v.level) }
 
 // drains is View.Drains with the entry's edits. It does not flush, so records from editNode stay writable.
-func (e *entry) drains() (d Drains) {
-	total := 0
-	count := func(node *core.Node) { d.count(node, &total, e.level) }
+func (e *entry) drains() Drains { return countDrains(e.currentNodes, e.rules.Spec(), e.level) }
+
+// currentNodes yields every node with the entry's edits, the edited ones last.
+func (e *entry) currentNodes(yield func(*core.Node) bool) {
 	for node := range records(e.tables.nodes.names) {
-		if _, edited := e.nodes.records[node.Name]; !edited {
-			count(node)
+		if _, edited := e.nodes.records[node.Name]; !edited && !yield(node) {
+			return
 		}
 	}
 	for _, name := range e.nodes.order {
-		count(e.nodes.records[name])
+		if !yield(e.nodes.records[name]) {
+			return
+		}
 	}
-	d.Limit = drainLimit(e.rules.Spec(), total, e.level)
-	return d
 }

@@ -74,13 +74,19 @@ func (s *staged[K, R]) clear() {
 	s.order = s.order[:0]
 }
 
-func newEntry(base *View, index uint64, at time.Time, h *hasher, codec *payloadCodec) *entry {
+func newEntry(base *data, index uint64, at time.Time, h *hasher, codec *payloadCodec) *entry {
 	e := &entry{
 		head: base.head, db: base.db.Snapshot(), tables: base.tables.copied(), hasher: h, codec: codec,
 		account: account{base.usage.copied()},
 	}
 	h.scribe = scribe{} // what has become of a specification in memory is to show
 	return e.begin(index, at)
+}
+
+// inPlace is newEntry for the next index without a copy, so base is no longer valid.
+func inPlace(base *data, at time.Time, h *hasher, codec *payloadCodec) *entry {
+	e := &entry{head: base.head, db: base.db, tables: base.tables, hasher: h, codec: codec, account: account{base.usage}, level: base.level}
+	return e.begin(base.index+1, at)
 }
 
 // begin opens the entry's transaction and sets its index and time.
@@ -95,18 +101,23 @@ func (e *entry) begin(index uint64, at time.Time) *entry {
 }
 
 // commit writes what is staged and returns the state after the entry.
-func (e *entry) commit() *View {
+func (e *entry) commit() data {
 	e.settleComponents()
 	e.flush()
 	e.resumeSuspended()
 	e.settleDependencies()
-	for len(e.unsettled) > 0 { // a dependency may have ended a component
+	for e.hasUnsettled() { // a dependency may have ended a component
 		e.settleComponents()
 		e.flush()
 		e.settleDependencies()
 	}
 	e.trimRetired()
 	e.storeEvents()
+	return e.seal()
+}
+
+// seal completes the digest and returns the next state. Nothing may be staged.
+func (e *entry) seal() data {
 	changes := e.txn.Changes()
 	if slices.ContainsFunc(changes, func(c memdb.Change) bool { return c.Table == string(tableSlots) }) {
 		e.edition = new(Edition)
@@ -124,7 +135,7 @@ func (e *entry) commit() *View {
 	}
 	e.txn.Commit()
 	e.usage = e.account.index
-	return &View{db: e.db, tables: e.tables, head: e.head, changed: make(chan struct{})}
+	return data{db: e.db, tables: e.tables, head: e.head, level: e.level}
 }
 
 // flush writes what is staged, so that indexes tell the truth. It must be called before
@@ -133,7 +144,7 @@ func (e *entry) flush() {
 	automated := len(e.jobs.order)+len(e.nodes.order) > 0 && e.automated()
 	for _, id := range e.jobs.order {
 		job := e.jobs.records[id]
-		e.counts.add(job)
+		addCount(&e.counts, job)
 		old := e.tables.jobs.put(job)
 		if e.wrote(record(old), job); automated {
 			e.noteJob(old, job)
@@ -183,7 +194,7 @@ func (e *entry) editJob(id core.JobID) *core.Job {
 		return job
 	}
 	job := *e.tables.jobs.ids.get(id)
-	e.counts.remove(&job)
+	removeCount(&e.counts, &job)
 	job.ModifyIndex = e.index
 	return e.jobs.put(id, &job)
 }
@@ -219,7 +230,7 @@ func (e *entry) editNode(name string) *core.Node {
 
 // forgetJob drops the record of a job that is over.
 func (e *entry) forgetJob(job *core.Job) {
-	e.counts.remove(job)
+	removeCount(&e.counts, job)
 	e.tables.jobs.remove(job)
 	e.wrote(job, nil)
 	e.forgetPayload(job)

@@ -17,7 +17,7 @@ import (
 
 // staged returns an entry for tests of what no command can reach.
 func (r *replica) staged() *entry {
-	e := newEntry(r.View(), r.index+1, r.now, &hasher{off: true}, r.codec)
+	e := r.View().trial(r.now)
 	e.setLevel(r.level)
 	return e
 }
@@ -242,8 +242,7 @@ func TestDrainLimitCountsNodesThatAreAwakeOrDrained(t *testing.T) {
 		"asleep":             {core.Node{RegisteredAt: start, Power: asleep}, 0},
 		"asleep and drained": {core.Node{RegisteredAt: start, Power: asleep, Drain: true, DrainedBy: core.PluginUserPrefix + "a"}, 1},
 	} {
-		total := 0
-		new(Drains).count(&c.node, &total, feature.CloudRules)
-		want(t, name, total, c.total)
+		nodes := slices.Values([]*core.Node{{RegisteredAt: start}, &c.node})
+		want(t, name, countDrains(nodes, &core.ClusterSpec{DrainLimit: core.DrainLimit{Percent: most(100)}}, feature.CloudRules).Limit, 1+c.total)
 	}
 }

@@ -56,8 +56,9 @@ func (c Counts) Total() uint64 {
 	return total
 }
 
-func (c *Counts) add(j *core.Job)    { c[j.State] += uint64(elements(j)) }
-func (c *Counts) remove(j *core.Job) { c[j.State] -= uint64(elements(j)) }
+// addCount counts the jobs of a record.
+func addCount(c *Counts, j *core.Job)    { c[j.State] += uint64(elements(j)) }
+func removeCount(c *Counts, j *core.Job) { c[j.State] -= uint64(elements(j)) }
 
 // elements returns how many jobs, as their owner counts them, the record stands for.
 func elements(j *core.Job) uint32 {

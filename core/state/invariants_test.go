@@ -64,7 +64,7 @@ func checkInvariants(t *testing.T, v *View) {
 	held := map[string]core.Resources{}
 	unfinished := map[core.JobID]uint32{}
 	for _, j := range jobs {
-		counts.add(j)
+		addCount(&counts, j)
 		if !j.State.Terminal() {
 			unfinished[j.PayloadID()] += elements(j)
 		}

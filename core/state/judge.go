@@ -137,3 +137,6 @@ func covers(job *core.Job, index uint32) bool {
 	}
 	return job.ArrayIndex == index
 }
+
+// forgetFailures clears the cache of anyFailed, after a job that had ended is pending again.
+func (e *entry) forgetFailures() { e.failures = nil }

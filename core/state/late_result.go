@@ -19,7 +19,7 @@ func (v *View) PresumedLost(report core.JobReport) *core.Job {
 	if !isOwnResult(report) || !v.Has(feature.Results) {
 		return nil
 	}
-	return v.tables.presumedLost(report)
+	return presumedLost(v.tables, report)
 }
 
 // isOwnResult reports whether a script ran and ended without an order from the controllers or a shutdown.
@@ -33,7 +33,7 @@ func isOwnResult(report core.JobReport) bool {
 	return false
 }
 
-func (t tables) presumedLost(report core.JobReport) *core.Job {
+func presumedLost(t tables, report core.JobReport) *core.Job {
 	lost := t.jobs.ids.get(report.Job)
 	if lost == nil || lost.Attempt < report.Attempt {
 		return nil
@@ -80,7 +80,7 @@ func (e *entry) takeLateResult(report core.JobReport) (corrected []core.JobID) {
 		return nil
 	}
 	e.flush()
-	lost := e.tables.presumedLost(report)
+	lost := presumedLost(e.tables, report)
 	if lost == nil || e.has(feature.Ends) && lost.Spec.On().HetOffset > 0 && lost != e.job(lost.ID) { // it follows its leader
 		return nil
 	}

@@ -139,7 +139,7 @@ func TestUsageIsCountedAnewWithTheLimits(t *testing.T) {
 				s.Accounts[1].Limits.Group.Jobs = most(uint32(i))
 			})
 		}
-		plain := &View{head: head{usage: countUsage(r.View().tables.jobs, r.View().rules)}}
+		plain := newView(data{head: head{usage: countUsage(r.View().tables.jobs, r.View().rules)}})
 		want(t, "usage", usageOf(r.View()), usageOf(plain))
 		if t.Failed() {
 			t.Fatalf("after entry %d", r.index)

@@ -10,8 +10,7 @@ import (
 
 // TryMove returns the result that a command would have, and changes nothing.
 func (v *View) TryMove(c core.MoveJobs, at time.Time) core.Controlled {
-	e := newEntry(v, v.index+1, at, &hasher{off: true}, &payloadCodec{})
-	e.setLevel(v.level)
+	e := v.trial(at)
 	defer e.txn.Abort()
 	return e.moveJobs(c)
 }

@@ -19,11 +19,6 @@ const (
 	maxNodeMemoryMiB  = core.MaxMemoryMiB
 )
 
-// Below feature.ManyLabels a node has at most fewLabels, and they count toward maxNodeFactsBytes.
-const (
-	fewLabels = 128
-)
-
 // registerNode makes a node known, or replaces the facts of one that is. A node that
 // registers answers, so it is not down; what an operator drained stays drained.
 func (e *entry) registerNode(c core.RegisterNode) error {
@@ -64,22 +59,30 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 	if c.Capacity.Shards != "" && (c.Capacity != c.Capacity.Divided() || c.Capacity.Gres.Count(core.GresGPU) > maxDividedGPUs) {
 		return core.Refuse(core.Invalid, "node_shards_uneven", c.Name, maxDividedGPUs)
 	}
-	labelLimit := maxLabels
-	if level < feature.ManyLabels {
-		labelLimit = fewLabels
-	}
-	if len(c.Labels) > labelLimit {
-		return core.Refuse(core.Invalid, "node_labels_too_many", c.Name, len(c.Labels), labelLimit)
-	}
 	size := len(c.Address) + len(c.Agent) + len(c.BootID) + len(c.Version) + len(c.OS)
 	labelBytes := 0
 	for _, key := range slices.Sorted(maps.Keys(c.Labels)) {
 		labelBytes += len(key) + len(c.Labels[key])
 	}
-	if level < feature.ManyLabels {
-		size += labelBytes
-	} else if labelBytes > maxLabelBytes {
+	switch {
+	case level < feature.ManyLabels:
+		return validateLegacyMetadata(c, size+labelBytes)
+	case len(c.Labels) > maxLabels:
+		return core.Refuse(core.Invalid, "node_labels_too_many", c.Name, len(c.Labels), maxLabels)
+	case labelBytes > maxLabelBytes:
 		return core.Refuse(core.Invalid, "node_labels_too_large", c.Name, labelBytes, maxLabelBytes)
+	case size > maxNodeFactsBytes:
+		return core.Refuse(core.Invalid, "node_metadata_too_large", c.Name, size, maxNodeFactsBytes)
+	}
+	return nil
+}
+
+const fewLabels = 128
+
+// validateLegacyMetadata has the limits below feature.ManyLabels, where the size includes the labels.
+func validateLegacyMetadata(c core.RegisterNode, size int) error {
+	if len(c.Labels) > fewLabels {
+		return core.Refuse(core.Invalid, "node_labels_too_many", c.Name, len(c.Labels), fewLabels)
 	}
 	if size > maxNodeFactsBytes {
 		return core.Refuse(core.Invalid, "node_metadata_too_large", c.Name, size, maxNodeFactsBytes)

@@ -57,7 +57,7 @@ func kinds(events []core.AutomationEvent) string {
 // setNode puts a node into a state that would take many commands to reach.
 func (r *replica) setNode(name string, change func(*core.Node)) {
 	r.index++
-	e := newEntry(r.View(), r.index, r.now, &r.hasher, r.codec)
+	e := newEntry(&r.View().data, r.index, r.now, &r.hasher, r.codec)
 	e.setLevel(r.level)
 	change(e.editNode(name))
 	r.publish(e.commit())

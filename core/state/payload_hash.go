@@ -31,12 +31,12 @@ func (h *payloadHasher) sum(encoded []byte) (hash [sha256.Size]byte) {
 
 // hashedFor returns the same state with the payload hashes of a feature level; v itself if it has them.
 // It calls step for each payload.
-func (v *View) hashedFor(level uint32, step func()) *View {
+func (v *data) hashedFor(level uint32, step func()) *data {
 	fast := level >= feature.FastHash
 	if v.fastHash == fast {
 		return v
 	}
-	next := &View{db: v.db, tables: v.tables.copied(), head: v.head, level: v.level, changed: make(chan struct{})}
+	next := &data{db: v.db, tables: v.tables.copied(), head: v.head, level: v.level}
 	next.fastHash = fast
 	content, whole := payloadHasher{fast: fast}, hasher{}
 	var encoded []byte

@@ -39,8 +39,8 @@ func (t jobTable) count(before, job *core.Job) {
 	if before != nil && job != nil && before.State == job.State && before.Spec == job.Spec && elements(before) == elements(job) {
 		return
 	}
-	t.recount(before, (*Counts).remove)
-	t.recount(job, (*Counts).add)
+	t.recount(before, removeCount)
+	t.recount(job, addCount)
 }
 
 func (t jobTable) recount(job *core.Job, change func(*Counts, *core.Job)) {

@@ -14,7 +14,7 @@ func checkQueueIndexes(t *testing.T, v *View, jobs []*core.Job) {
 	queued, pending, owned := map[string]Counts{}, map[string][]*core.Job{}, false
 	for _, j := range jobs {
 		if counts := queued[j.Spec.Partition]; !j.State.Terminal() {
-			counts.add(j)
+			addCount(&counts, j)
 			queued[j.Spec.Partition] = counts
 		}
 		ofUser := pending[j.Spec.User]

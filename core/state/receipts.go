@@ -22,18 +22,24 @@ const (
 // OmittedError replaces the errors about single jobs for which a receipt has no room.
 const OmittedError = "?"
 
-// applyKeyed applies a command and stores its receipt. A command that changed nothing needs none: to apply its repeat
-// is the same as to apply it for the first time.
+// applyKeyed applies a command and stores its receipt.
 func (e *entry) applyKeyed(c core.Keyed) core.Result {
 	if tableReceipts.getBy(e.txn, indexKey, []byte(c.Key)) != nil {
 		return core.Refuse(core.Unknown, "request_already_applied")
 	}
 	result := e.apply(c.Command)
+	e.storeReceipt(c, result)
+	return result
+}
+
+// storeReceipt records the result of a command. One that changed nothing needs no receipt: to apply its repeat is the
+// same as to apply it for the first time.
+func (e *entry) storeReceipt(c core.Keyed, result core.Result) {
 	if _, refused := result.(error); refused {
-		return result
+		return
 	}
 	if controlled, ok := result.(core.Controlled); ok && controlled.Changed == 0 {
-		return result
+		return
 	}
 	receipt := &core.Receipt{Number: 1, Key: c.Key, At: e.at, Sealed: c.Sealed}
 	if last := tableReceipts.last(e.txn, nil); last != nil {
@@ -46,7 +52,6 @@ func (e *entry) applyKeyed(c core.Keyed) core.Result {
 	}
 	tableReceipts.put(e.txn, receipt)
 	e.expireReceipts()
-	return result
 }
 
 // replyTo returns the part of the API's reply that depends on a command's result, or nil.
@@ -59,7 +64,8 @@ func (e *entry) replyTo(command core.Command, result core.Result) proto.Message 
 		replaced := result.(core.SpecReplaced)
 		return &wire.ReplaceSpecResponse{Index: replaced.Index, Unchanged: replaced.Unchanged}
 	case core.InstallPlugin:
-		return &wire.InstallPluginResponse{Plugin: wire.FromPlugin(e.plugin(c.Plugin.Ref())), Duplicate: result.(core.Installed).Duplicate}
+		plugin := tablePlugins.get(e.txn, pluginKey(c.Plugin.Ref()))
+		return &wire.InstallPluginResponse{Plugin: wire.FromPlugin(plugin), Duplicate: result.(core.Installed).Duplicate}
 	case core.ActivatePlugin:
 		activated := result.(core.Activated)
 		return &wire.ActivatePluginResponse{Activation: wire.FromActivation(&activated.Activation), Unchanged: activated.Unchanged}

@@ -86,12 +86,12 @@ func TestReceiptsAreBounded(t *testing.T) {
 	}
 	want(t, "the last error", reply.GetOutcomes()[len(refs)-1].GetError(), OmittedError)
 
-	e := newEntry(r.View(), r.index+1, r.now, &r.hasher, r.codec)
+	e := r.staged()
 	for _, number := range []uint64{2, core.MaxReceipts + 1} {
 		tableReceipts.put(e.txn, &core.Receipt{Number: number, Key: fmt.Sprint(number), At: r.now})
 	}
 	e.expireReceipts()
-	if v := e.commit(); v.Receipt("many errors") != nil || v.Receipt("2") == nil {
+	if v := newView(e.commit()); v.Receipt("many errors") != nil || v.Receipt("2") == nil {
 		t.Error("not just the oldest receipt has expired")
 	}
 }

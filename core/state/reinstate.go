@@ -48,12 +48,10 @@ func (e *entry) restoreState(c core.RestoreState) (core.Restored, error) {
 // restoreFrom returns the entry that replaces e. After an error, e is unchanged.
 func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core.Restored, error) {
 	e.flush()
-	b := newRestoration()
-	b.renew = e.index
-	var saved *View
+	var saved *data
 	past, err := readHistory(upload, c.HistoryBytes)
 	if err == nil {
-		saved, err = b.read(newSnapshotReader(flate.NewReader(upload)))
+		saved, err = readSnapshot(flate.NewReader(upload), e.index)
 	}
 	if errors.Is(err, errNewerFormat) {
 		e.breaks("restore the state: %w", err)

@@ -34,7 +34,7 @@ func (v *View) SavedAt() time.Time { return v.savedAt }
 func (v *View) Unsettled() iter.Seq[*core.Job] {
 	return func(yield func(*core.Job) bool) {
 		for job := range records(v.tables.jobs.ids) {
-			if v.tables.unsettled(job) && !yield(job) {
+			if unsettled(v.tables, job) && !yield(job) {
 				return
 			}
 		}
@@ -46,7 +46,7 @@ func (v *View) Unsettled() iter.Seq[*core.Job] {
 	}
 }
 
-func (t tables) unsettled(job *core.Job) bool {
+func unsettled(t tables, job *core.Job) bool {
 	leader := t.jobs.ids.get(cmp.Or(job.HetLeader(), job.ID))
 	return job.State.Allocated() || leader.State.Allocated() || mayHaveResult(job)
 }
@@ -125,7 +125,7 @@ func (e *entry) catchUp(since *sinceSave) {
 	}
 	var corrected []*core.Job
 	for saved := range records(e.tables.jobs.ids) { // nothing is flushed meanwhile
-		if !e.tables.unsettled(saved) {
+		if !unsettled(e.tables, saved) {
 			continue
 		}
 		same, last := since.recordsOf(saved)

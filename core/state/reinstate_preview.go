@@ -10,8 +10,11 @@ import (
 
 // TryRestore returns what restoring an upload at a time would give and do to the queue, and changes nothing.
 func (v *View) TryRestore(upload []byte, c core.RestoreState, at time.Time) (core.Restored, []core.RestoreEffect, error) {
-	now := newEntry(v, v.index+1, at, &hasher{off: true}, newPayloadCodec())
-	now.setLevel(v.level)
+	return previewRestore(v.trial(at), upload, c)
+}
+
+// previewRestore returns the result of a restore and its effects on the queue. It aborts the entry.
+func previewRestore(now *entry, upload []byte, c core.RestoreState) (core.Restored, []core.RestoreEffect, error) {
 	defer now.txn.Abort()
 	next, restored, err := now.restoreFrom(bytes.NewReader(upload), c)
 	if err != nil {

@@ -105,10 +105,16 @@ func (e *entry) drainAsReported(name, reason string) {
 	node.Drain, node.DrainReason, node.DrainedBy, node.ChangedAt = true, shorten(reason, maxMessageBytes), "agent", e.at
 }
 
+// startsOf returns the starts that count toward holding a job.
 func (e *entry) startsOf(job *core.Job) uint32 {
-	if e.has(feature.FailedStarts) {
-		return uint32(job.FailedStarts)
+	if !e.has(feature.FailedStarts) {
+		return e.legacyStarts(job)
 	}
+	return uint32(job.FailedStarts)
+}
+
+// legacyStarts counts every start, as the levels below feature.FailedStarts do.
+func (e *entry) legacyStarts(job *core.Job) uint32 {
 	if !e.has(feature.StartCounts) {
 		return job.Attempt
 	}

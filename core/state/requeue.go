@@ -153,7 +153,7 @@ func (e *entry) revive(job *core.Job, held core.Hold, by string) {
 		spec.Origin, job.Spec = &origin, &spec
 	}
 	e.account.take(e.queuedOf(job))
-	e.failures = nil
+	e.forgetFailures()
 	if job.Attempt == 0 { // its dependencies may never have been met
 		if job.Awaits = e.awaits(job.Spec); job.Awaits != nil {
 			e.dependent = append(e.dependent, job.ID)

@@ -22,30 +22,35 @@ import (
 func (s *Store) Restore(r io.Reader) error {
 	s.writer.Lock()
 	defer s.writer.Unlock()
-	next, err := readSnapshot(newSnapshotReader(r))
+	next, err := readSnapshot(r, 0)
 	if err != nil {
 		return fmt.Errorf("restore snapshot: %w", err)
 	}
-	s.publish(next)
+	s.publish(*next)
 	return nil
 }
 
 // ReadSnapshot returns the state in a snapshot, without a store. Its errors are Restore's.
 func ReadSnapshot(r io.Reader) (*View, error) {
-	view, err := readSnapshot(newSnapshotReader(r))
+	read, err := readSnapshot(r, 0)
 	if err != nil {
 		return nil, fmt.Errorf("read snapshot: %w", err)
 	}
-	return view, nil
+	return newView(*read), nil
 }
 
 // errNewerFormat is in the chain if this version is too old for a snapshot.
 var errNewerFormat = errors.New("unknown snapshot format")
 
-func readSnapshot(r *snapshotReader) (*View, error) { return newRestoration().read(r) }
+// readSnapshot returns the state in a snapshot. Unless renew is 0, all its records count as changed at that index.
+func readSnapshot(r io.Reader, renew uint64) (*data, error) {
+	b := newRestoration()
+	b.renew = renew
+	return b.read(newSnapshotReader(r))
+}
 
 // read takes all records of a snapshot and returns the state.
-func (b *restoration) read(r *snapshotReader) (*View, error) {
+func (b *restoration) read(r *snapshotReader) (*data, error) {
 	renew := b.renew
 	for batch := range readahead.Map(r.batches, func(batch []encodedRecord) []decodedRecord { return decodeBatch(batch, renew) }) {
 		for i := range batch {
@@ -71,7 +76,7 @@ func (b *restoration) read(r *snapshotReader) (*View, error) {
 		return nil, err
 	}
 	b.txn.Commit()
-	return &View{db: b.db, tables: b.tables, head: b.head, changed: make(chan struct{})}, nil
+	return &data{db: b.db, tables: b.tables, head: b.head}, nil
 }
 
 // recordKind is a kind of record, by its place in the stream.

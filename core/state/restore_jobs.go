@@ -20,7 +20,7 @@ func (b *restoration) addJob(m *wire.Job) error {
 
 func (b *restoration) putJob(job *core.Job, hash [sha256.Size]byte) error {
 	shareReason(job, b.tables.jobs.ids.get(job.ID-1))
-	b.counts.add(job)
+	addCount(&b.counts, job)
 	b.tables.jobs.put(job)
 	b.tally.add(hash)
 	return b.follows(jobRecord, string(numberKey(uint64(job.ID))))

@@ -18,7 +18,7 @@ func (v *View) Running(s core.JobSelection, by string) ([]*core.Job, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := v.owned(&s, by, jobs[0]); err != nil {
+		if err := owned(v.rules, &s, by, jobs[0]); err != nil {
 			return nil, err
 		}
 		some := slices.DeleteFunc(jobs, func(job *core.Job) bool { return !hasProcesses(job) })
@@ -29,7 +29,7 @@ func (v *View) Running(s core.JobSelection, by string) ([]*core.Job, error) {
 	}
 	if len(s.Refs) == 0 {
 		for job := range v.Allocated() {
-			if hasProcesses(job) && v.owned(&s, by, job) == nil {
+			if hasProcesses(job) && owned(v.rules, &s, by, job) == nil {
 				running = append(running, job)
 			}
 		}

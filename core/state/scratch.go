@@ -27,13 +27,11 @@ func (s *Scratch) View() *View { return s.view }
 // Apply applies a command as the next entry, and may keep the command's memory. The result is as for Store.Apply.
 // After an error, the state must not be used.
 func (s *Scratch) Apply(at time.Time, command core.Command) (core.Result, error) {
-	v := s.view
-	e := &entry{head: v.head, db: v.db, tables: v.tables, hasher: &s.hasher, codec: s.codec, account: account{v.usage}, level: v.level}
-	result := e.begin(v.index+1, at).apply(command)
+	e := inPlace(&s.view.data, at, &s.hasher, s.codec)
+	result := e.apply(command)
 	if e.broken != nil {
 		return nil, fmt.Errorf("apply entry %d: %w", e.index, e.broken)
 	}
-	s.view = e.commit()
-	s.view.level = v.level
+	s.view = newView(e.commit())
 	return result, nil
 }

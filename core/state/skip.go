@@ -18,8 +18,7 @@ func (s *Store) MarkRecovered() {
 func (s *Store) editHead(edit func(*head)) {
 	s.writer.Lock()
 	defer s.writer.Unlock()
-	base := s.current.Load()
-	next := &View{db: base.db, tables: base.tables, head: base.head, changed: make(chan struct{})}
+	next := s.current.Load().data
 	edit(&next.head)
 	s.publish(next)
 }

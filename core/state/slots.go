@@ -245,8 +245,7 @@ func (e *entry) place(slot *core.PluginSlot, position uint32, stays bool) {
 		tableSlots.put(e.txn, other)
 	}
 	if slot.Kind == core.PluginCheck {
-		e.forgetChecks()
-		e.enforceScope(slot.Active, e.allNodes())
+		e.followCheck(slot)
 	}
 }
 

@@ -46,8 +46,8 @@ func newChecksum() hash.Hash64 { return crc64.New(crc64.MakeTable(crc64.ECMA)) }
 // Snapshot is a state to be written out. It holds a view, so taking one costs nothing
 // and nothing that happens later changes what it writes.
 type Snapshot struct {
-	view    *View
-	version uint32
+	view  *View
+	level uint32
 }
 
 // Snapshot returns the newest state for writing. It never fails today; the error is
@@ -55,7 +55,7 @@ type Snapshot struct {
 func (s *Store) Snapshot() (*Snapshot, error) {
 	s.writer.Lock()
 	defer s.writer.Unlock()
-	return &Snapshot{view: s.View(), version: snapshotVersions[s.level-1]}, nil
+	return &Snapshot{view: s.View(), level: s.level}, nil
 }
 
 // Index returns the index of the last entry in the snapshot.
@@ -65,8 +65,13 @@ func (s *Snapshot) Index() uint64 { return s.view.Index() }
 // checksum. Equal states write equal bytes. It returns the bytes written and the first
 // error of w.
 func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
+	return writeSnapshot(w, &s.view.data, s.level)
+}
+
+// writeSnapshot writes a state in the format of a feature level, and returns the number of bytes.
+func writeSnapshot(w io.Writer, v *data, level uint32) (int64, error) {
 	sw := &snapshotWriter{out: bufio.NewWriterSize(w, 64<<10), sum: newChecksum()}
-	s.writeRecords(sw)
+	sw.writeRecords(v, snapshotVersions[level-1])
 	sw.write(binary.BigEndian.AppendUint64(nil, sw.sum.Sum64()))
 	if sw.err == nil {
 		sw.err = sw.out.Flush()
@@ -74,10 +79,9 @@ func (s *Snapshot) WriteTo(w io.Writer) (int64, error) {
 	return sw.written - int64(sw.out.Buffered()), sw.err
 }
 
-func (s *Snapshot) writeRecords(w *snapshotWriter) {
-	v := s.view
+func (w *snapshotWriter) writeRecords(v *data, version uint32) {
 	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Header{Header: &wire.SnapshotHeader{
-		Version: s.version, Index: v.index, TimeUnixNano: unixNano(v.at), NextJob: uint64(v.nextJob), PluginsSeeded: v.seeded,
+		Version: version, Index: v.index, TimeUnixNano: unixNano(v.at), NextJob: uint64(v.nextJob), PluginsSeeded: v.seeded,
 		RestoredIndex: v.restored, Restores: v.restores, Skipped: wire.FromIDRanges(v.skippedIDs()), SavedUnixNano: unixNano(v.savedAt),
 	}}})
 	var payloads payloadWriter
@@ -85,7 +89,7 @@ func (s *Snapshot) writeRecords(w *snapshotWriter) {
 		if w.err != nil {
 			return
 		}
-		if payload, ok := record.(*storedPayload); ok && s.version >= versionOfDeltas {
+		if payload, ok := record.(*storedPayload); ok && version >= versionOfDeltas {
 			w.record(payloads.message(payload, v.tables.jobs.payloadOwner(payload.job)))
 		} else {
 			w.record(w.scribe.message(record))
@@ -95,7 +99,7 @@ func (s *Snapshot) writeRecords(w *snapshotWriter) {
 }
 
 // everything yields all records of the state in the order of a snapshot.
-func (v *View) everything() iter.Seq[any] {
+func (v *data) everything() iter.Seq[any] {
 	return func(yield func(any) bool) {
 		_ = v.stored(yield, tableMembers, tableSpec, tableEdits) &&
 			passed(yield, records(v.tables.bills)) &&
@@ -114,7 +118,7 @@ func (v *View) everything() iter.Seq[any] {
 }
 
 // stored yields what is in memdb's tables, and returns whether to go on.
-func (v *View) stored(yield func(any) bool, tables ...anyTable) bool {
+func (v *data) stored(yield func(any) bool, tables ...anyTable) bool {
 	for _, table := range tables {
 		if !passed(yield, table.Untyped().all(v.read(), nil)) {
 			return false

@@ -26,12 +26,7 @@ type Store struct {
 // New returns an empty store at index 0, of a cluster whose controllers all have this version.
 func New() *Store {
 	s := &Store{level: wire.FeatureLevel, codec: newPayloadCodec()}
-	tables, rules := newTables(), newRules()
-	s.current.Store(&View{
-		level: s.level,
-		db:    newDB(), tables: tables, changed: make(chan struct{}),
-		head: head{nextJob: 1, rules: rules, usage: countUsage(tables.jobs, rules), fastHash: true},
-	})
+	s.current.Store(newView(emptyData()))
 	return s
 }
 
@@ -76,7 +71,7 @@ func (s *Store) Progress() uint64 { return s.steps.Load() }
 func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Result, error) {
 	s.writer.Lock()
 	defer s.writer.Unlock()
-	base := s.current.Load()
+	base := &s.current.Load().data
 	if index <= base.index {
 		return nil, nil
 	}
@@ -102,12 +97,12 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 }
 
 // publish makes next the newest state and wakes those who waited on the one before.
-func (s *Store) publish(next *View) {
+func (s *Store) publish(next data) {
 	next.level = s.level
-	close(s.current.Swap(next).changed)
+	close(s.current.Swap(newView(next)).changed)
 }
 
-// apply dispatches one command to the file that is about it.
+// apply dispatches one command to the part that it is about.
 func (e *entry) apply(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.SubmitJobs:
@@ -120,44 +115,37 @@ func (e *entry) apply(command core.Command) core.Result {
 		return result(e.reportJobs(c))
 	case core.ReportUsage:
 		e.reportUsage(c)
-		return nil
 	case core.RecordSteps:
-		return nothing(e.recordSteps(c))
+		return e.recordSteps(c)
 	case core.RegisterNode:
-		return nothing(e.registerNode(c))
+		return e.registerNode(c)
 	case core.DrainNode:
-		return nothing(e.drainOnRequest(c))
+		return e.drainOnRequest(c)
 	case core.MarkNodes:
-		return nothing(e.markNodes(c))
+		return e.markNodes(c)
 	case core.JudgeNodes:
-		return nothing(e.judgeNodes(c))
+		return e.judgeNodes(c)
 	case core.ClaimNodes:
-		return nothing(e.claimNodes(c))
+		return e.claimNodes(c)
 	case core.Forget:
 		return e.forget(c)
 	case core.RestoreState:
 		return result(e.restoreState(c))
 	case core.AnnounceMember:
-		return nothing(e.announceMember(c.Member))
+		return e.announceMember(c.Member)
 	case core.ReplaceSpec:
 		return result(e.replaceSpec(c))
 	case core.ImportUsage:
-		return nothing(e.importUsage(c))
+		return e.importUsage(c)
 	case core.ResetUsage:
-		return nothing(e.resetUsage(c))
+		return e.resetUsage(c)
 	case core.EditSpec:
 		return result(e.editSpec(c))
 	case core.Keyed:
 		return e.applyKeyed(c)
 	case core.Audited:
 		return e.applyAudited(c)
-	}
-	return e.applyControlCommand(command)
-}
 
-// applyControlCommand dispatches the commands about a selection of jobs, and passes others on.
-func (e *entry) applyControlCommand(command core.Command) core.Result {
-	switch c := command.(type) {
 	case core.CancelJobs:
 		return result(e.cancelJobs(c))
 	case core.HoldJobs:
@@ -172,56 +160,66 @@ func (e *entry) applyControlCommand(command core.Command) core.Result {
 		return result(e.suspendJobs(c))
 	case core.ResumeJobs:
 		return result(e.resumeJobs(c))
-	}
-	return e.applyPluginCommand(command)
-}
 
-// applyPluginCommand dispatches the commands about plugins, and passes others on.
-func (e *entry) applyPluginCommand(command core.Command) core.Result {
-	switch c := command.(type) {
 	case core.BeginUpload:
-		return nothing(e.beginUpload(c))
+		return e.beginUpload(c)
 	case core.UploadPiece:
-		return nothing(e.uploadPiece(c))
+		return e.uploadPiece(c)
 	case core.InstallPlugin:
 		return result(e.installPlugin(c))
 	case core.RemovePlugin:
-		return nothing(e.removePlugin(c))
+		return e.removePlugin(c)
 	case core.ActivatePlugin:
 		return result(e.activatePlugin(c))
 	case core.DeactivatePlugin:
-		return nothing(e.deactivatePlugin(c))
+		return e.deactivatePlugin(c)
 	case core.RollbackPlugin:
 		return result(e.rollbackPlugin(c))
 	case core.ResetPlugin:
-		return nothing(e.resetPlugin(c))
+		return e.resetPlugin(c)
 	case core.SealSeeds:
-		return nothing(e.sealSeeds(c))
+		return e.sealSeeds(c)
 	case core.PutFeed:
 		return result(e.putFeed(c))
 	case core.RemoveFeed:
-		return nothing(e.removeFeed(c))
+		return e.removeFeed(c)
 	case core.ClearPluginState:
 		e.clearState(c.Plugin)
-		return nil
-	}
-	return e.applyAccessCommand(command)
-}
 
-// applyAccessCommand dispatches the commands about who is let in, and passes others on.
-func (e *entry) applyAccessCommand(command core.Command) core.Result {
-	switch c := command.(type) {
 	case core.CreateToken:
-		return nothing(e.createToken(c.Token))
+		return e.createToken(c.Token)
 	case core.RevokeToken:
-		return nothing(e.revokeToken(c))
+		return e.revokeToken(c)
 	case core.RedeemToken:
 		return result(e.redeemToken(c))
 	case core.RecordEvents:
 		e.recordEvents(c.Events)
-		return nil
+
+	case core.RecordCertificate:
+		return e.recordCertificate(c)
+	case core.EnrolAgent:
+		return e.enrolAgent(c)
+	case core.RevokeCertificates:
+		return e.revokeCertificates(c.Revocations)
+	case core.RemoveNodes:
+		return e.removeNodes(c)
+
+	case core.ApplyActions:
+		return e.applyActions(c)
+	case core.FinishCalls:
+		e.finishCalls(c)
+	case core.ControlRuns:
+		return e.controlRuns(c)
+	case core.PowerNodes:
+		return e.powerNodes(c)
+	case core.RebootNodes:
+		return e.rebootNodes(c)
+	case core.WantNodes:
+		e.wantNodes(c)
+	default:
+		e.breaks("%T was decoded and cannot be applied", command)
 	}
-	return e.applyFleetCommand(command)
+	return nil
 }
 
 func result[R any](answer R, err error) core.Result {
@@ -229,15 +227,6 @@ func result[R any](answer R, err error) core.Result {
 		return err
 	}
 	return answer
-}
-
-// nothing is the result of a command that answers nil: a nil error in an interface of
-// its own would not be.
-func nothing(err error) core.Result {
-	if err != nil {
-		return err
-	}
-	return nil
 }
 
 // must panics if memdb refused a call, which only a defect in the schema explains.

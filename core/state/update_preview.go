@@ -40,7 +40,7 @@ func (v *View) PreviewUpdate(c core.UpdateJobs) ([]UpdatePreview, error) {
 func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef, passes func(*core.Job) bool) UpdatePreview {
 	jobs, err := v.Resolve(ref)
 	if err == nil {
-		err = v.owned(&c.JobSelection, c.By, jobs[0])
+		err = owned(v.rules, &c.JobSelection, c.By, jobs[0])
 	}
 	if err != nil {
 		return UpdatePreview{Ref: ref, Err: err}

@@ -4,8 +4,6 @@ import (
 	"iter"
 	"time"
 
-	"github.com/hashicorp/go-memdb"
-
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -13,12 +11,11 @@ import (
 // from any goroutine and kept for any time; it keeps the memory of what it shows.
 // Records that come out of it are shared and must not be changed.
 type View struct {
-	head
-	db      *memdb.MemDB // no longer written to
-	tables  tables       // likewise
+	data
 	changed chan struct{}
-	level   uint32 // set when the store publishes the view
 }
+
+func newView(d data) *View { return &View{data: d, changed: make(chan struct{})} }
 
 // Level returns the cluster's feature level as of the view's index; 0 for a view without a store.
 func (v *View) Level() uint32 { return v.level }
@@ -82,8 +79,7 @@ func (v *View) Members() []core.Member {
 
 // Try returns what applying a command next would give, and changes nothing.
 func (v *View) Try(command core.Command) core.Result {
-	e := newEntry(v, v.index+1, v.at, &hasher{}, &payloadCodec{})
-	e.setLevel(v.level)
+	e := v.trial(v.at)
 	defer e.txn.Abort()
 	if result := e.apply(command); e.broken == nil {
 		return result
@@ -94,15 +90,18 @@ func (v *View) Try(command core.Command) core.Result {
 // TrySubmit returns the record that the job of a submission would have at a time, or why it would
 // be refused, and changes nothing.
 func (v *View) TrySubmit(job core.Submission, at time.Time) (*core.Job, error) {
-	e := newEntry(v, v.index+1, at, &hasher{}, &payloadCodec{})
-	e.setLevel(v.level)
+	e := v.trial(at)
 	submitted, err := e.submitJobs(core.SubmitJobs{RequestKey: "try", Jobs: []core.Submission{job}})
 	if err != nil {
 		e.txn.Abort()
 		return nil, err
 	}
-	return e.commit().Job(submitted.Jobs[0]), nil
+	return newView(e.commit()).Job(submitted.Jobs[0]), nil
 }
 
-// read returns a transaction for one lookup: memdb promises nothing about sharing one.
-func (v *View) read() *memdb.Txn { return v.db.Txn(false) }
+// trial returns the next entry for a preview. No store gets its result, so it has no digest.
+func (v *View) trial(at time.Time) *entry {
+	e := newEntry(&v.data, v.index+1, at, &hasher{off: true}, &payloadCodec{})
+	e.setLevel(v.level)
+	return e
+}
