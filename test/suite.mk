@@ -20,7 +20,7 @@ test-slow: plugins
 
 # The race detector repeats the core's packages that start goroutines. The scheduler's slow tests start none.
 UNRACED = core core/cluster core/config core/plugin/meter core/scaffold core/scheduler core/scheduler/internal/% core/state \
-	core/trial core/wire
+	core/trial core/wire core/internal/%gen $(filter-out %/btree %/delta %/readahead,$(wildcard core/state/internal/*))
 
 # Compiling plugins takes six times as long under the detector, and hashicorp/raft's updateLastAppended reads a server's
 # ID while its address changes. The linker may take generic code such as sync.Map's from these packages, so their atomic
@@ -78,7 +78,7 @@ test-differential: plugins ## unpack Slurm 24.11 and compare its decisions with 
 test-pairs: plugins ## unpack Slurm 24.11 and compare jobs, steps and listings whose options cross, for SEEDS; requires root
 	$(WITH_SLURM) go test -count=1 -vet=off -parallel 8 -timeout 0 -run '^TestPairs$$' ./test/differential -seeds '$(SEEDS)' $(TESTFLAGS)
 
-PLANT ?= core/cluster core/state core/api cmd/rowel/internal/importcmd/internal/move/queue
+PLANT ?= core/cluster core/state/... core/api cmd/rowel/internal/importcmd/internal/move/queue
 
 test-planted: plugins ## plant 300 random faults in each package of PLANT, and list those that its tests miss
 	status=0; for package in $(PLANT); do go test -count=1 -vet=off -timeout 0 -v ./test/planted -run Planted -package $$package $(TESTFLAGS) || status=1; done; exit $$status

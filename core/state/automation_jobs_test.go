@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
 // jobIn returns a job in a state. A requeuing one is "requeuing", and one in its epilog "exited".
@@ -148,7 +149,7 @@ func TestRequeueAfterAFaultKeepsNodesAndPriorityUntilTheStart(t *testing.T) {
 		job := r.View().Job(id)
 		want(t, "nodes", job.Paused().Recovery.Nodes, "n1")
 		want(t, "until", job.Paused().Recovery.Until, r.now.Add(time.Minute))
-		want(t, "is ahead", job.Priority == aheadPriority, ahead)
+		want(t, "is ahead", job.Priority == lifecycle.AheadPriority, ahead)
 		r.now = r.now.Add(time.Hour)
 		r.mustStart(id, "n2")
 		want(t, "priority", r.View().Job(id).Priority, priority)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -208,14 +209,14 @@ func TestRandomActionsKeepTheStateSound(t *testing.T) {
 			}
 		}
 		for job := range r.View().Jobs() {
-			holds := func(name string) bool { return r.View().CommandCall(endHoldID(job.ID, name)) != nil }
+			holds := func(name string) bool { return r.View().CommandCall(lifecycle.EndHoldID(job.ID, name)) != nil }
 			if held := job.EndHeld(); held != slices.ContainsFunc(automationNames, holds) || held && job.State != core.JobCompleting {
 				t.Fatalf("entry %d: job %d is %s, and its end is held: %t", r.index, job.ID, job.State, held)
 			}
 		}
 		if entry%10 == 0 {
 			checkInvariants(t, r.View())
-			want(t, "sum", r.View().tally, recount(r.View()))
+			want(t, "sum", r.View().state.Checksum, recount(r.View()))
 		}
 	}
 }
@@ -242,15 +243,4 @@ func TestAutomationReleasesOnlyItsOwnHolds(t *testing.T) {
 	want(t, "holds", holds, []core.Hold{core.NotHeld, core.HeldByOperator, core.HeldByOperator, core.NotHeld})
 	r.addNode("n1", 1, 0)
 	r.mustStart(own, "n1")
-}
-
-func TestActionNeedsItsGrant(t *testing.T) {
-	r := newReplica(t)
-	r.automate("mender")
-	hold := core.Action{Kind: core.ActionHold, Job: r.submit(job())[0], Reason: "over budget"}
-	for code, grants := range map[core.Code][]string{"": hold.Grants(), "grant_missing": nil} {
-		e := r.staged()
-		by := &actor{Activation: &core.Activation{Grants: grants}, user: core.PluginUserPrefix + "mender"}
-		want(t, "the refusal", core.CodeOf(e.act(by, &hold)), code)
-	}
 }

@@ -18,12 +18,12 @@ func withBacklog(b *testing.B, jobs int) *replica {
 		r.addNode(fmt.Sprintf("node-%03d", i), 1<<16, 1<<30)
 	}
 	for range jobs / benchJobs {
-		r.submit(specs(benchJobs)...)
+		r.submit(manySpecs(benchJobs)...)
 	}
 	return r
 }
 
-func specs(n int) []core.JobSpec {
+func manySpecs(n int) []core.JobSpec {
 	specs := make([]core.JobSpec, n)
 	for i := range specs {
 		specs[i] = job()
@@ -64,7 +64,7 @@ func BenchmarkApplyPlanAndReports(b *testing.B) {
 			r := withBacklog(b, backlog)
 			for b.Loop() {
 				b.StopTimer()
-				jobs := r.submit(specs(benchJobs)...)
+				jobs := r.submit(manySpecs(benchJobs)...)
 				var plan core.Plan
 				var reports core.ReportJobs
 				for i, id := range jobs {

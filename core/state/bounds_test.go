@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
 func TestTokenIsValidated(t *testing.T) {
@@ -108,48 +110,6 @@ func TestRemovedNodeKeepsItsCertificateUntilThatExpires(t *testing.T) {
 	want(t, "an agent that was not evicted", r.View().CheckEviction(core.RegisterNode{Name: "n3"}), nil)
 }
 
-func TestRegistrationIsBounded(t *testing.T) {
-	type node = core.RegisterNode
-	labels := func(count, size int) func(*node) {
-		return func(n *node) {
-			n.Labels = map[string]string{}
-			for i := range count {
-				n.Labels[fmt.Sprintf("%04d", i)] = strings.Repeat("v", size/count-4)
-			}
-		}
-	}
-	gpus := func(n int) func(*node) {
-		return func(c *node) {
-			c.Capacity = core.Resources{CPUs: 1, Gres: core.Gres(fmt.Sprintf("gpu:%d,shard:%d", n, n))}.Divided()
-		}
-	}
-	for name, c := range map[string]struct {
-		level  uint32
-		change func(*node)
-		code   core.Code
-	}{
-		"the largest node":      {4, func(n *node) { n.Capacity = core.Resources{CPUs: maxNodeCPUs, MemoryMiB: maxNodeMemoryMiB} }, ""},
-		"more memory":           {4, func(n *node) { n.Capacity.MemoryMiB = maxNodeMemoryMiB + 1 }, "node_capacity_invalid"},
-		"the most shared GPUs":  {6, gpus(maxDividedGPUs), ""},
-		"more":                  {6, gpus(maxDividedGPUs + 1), "node_shards_uneven"},
-		"shards without GPUs":   {6, func(n *node) { n.Capacity.Shards = "a:4:1:2" }, "node_shards_uneven"},
-		"many whole GPUs":       {6, func(n *node) { n.Capacity.Gres = "gpu:2000" }, ""},
-		"the most labels":       {4, labels(maxLabels, maxLabelBytes), ""},
-		"one more":              {4, labels(maxLabels+1, maxLabelBytes), "node_labels_too_many"},
-		"one byte more":         {4, labels(1, maxLabelBytes+1), "node_labels_too_large"},
-		"the most of level 3":   {3, labels(fewLabels, maxNodeFactsBytes), ""},
-		"one more than those":   {3, labels(fewLabels+1, 1024), "node_labels_too_many"},
-		"one byte more of them": {3, labels(1, maxNodeFactsBytes+1), "node_metadata_too_large"},
-	} {
-		registration := node{Name: "n1", Capacity: core.Resources{CPUs: 1}}
-		c.change(&registration)
-		want(t, name, codeOf(validateRegistration(registration, c.level)), c.code)
-	}
-	for size, code := range map[int]core.Code{maxNodeFactsBytes: "", maxNodeFactsBytes + 1: "member_invalid"} {
-		want(t, "a controller", newReplica(t).code(core.AnnounceMember{Member: core.Member{ServerID: strings.Repeat("a", size)}}), code)
-	}
-}
-
 func TestUploadIsBounded(t *testing.T) {
 	type upload = core.BeginUpload
 	longest := strings.Repeat("u", core.MaxRequestKeyBytes)
@@ -196,7 +156,7 @@ func TestUploadServesOnlyItsOwnKind(t *testing.T) {
 	r.apply(core.BeginUpload{Upload: "feed", SHA256: module.SHA256, Feed: true, Packed: 1}, core.UploadPiece{Upload: "feed", Data: []byte("x")})
 	want(t, "a feed as a module", r.code(core.InstallPlugin{Upload: "feed", Plugin: module}), "upload_not_found")
 	r.apply(core.BeginUpload{Upload: "module", Packed: 1}, core.UploadPiece{Upload: "module", Data: []byte("x")})
-	want(t, "a module as a feed", r.code(core.PutFeed{Name: "prices", Upload: "module", SHA256: hexSHA256([]byte("x"))}), "feed_upload_interrupted")
+	want(t, "a module as a feed", r.code(core.PutFeed{Name: "prices", Upload: "module", SHA256: db.HexSHA256([]byte("x"))}), "feed_upload_interrupted")
 	r.accepted(core.BeginUpload{Upload: "next", Feed: true, Packed: 1})
 	want(t, "an earlier feed", r.code(core.UploadPiece{Upload: "feed", Data: []byte("x")}), "upload_not_found")
 	module.Name = ""
@@ -287,14 +247,14 @@ func TestStepBufferIsBoundedInBatches(t *testing.T) {
 	r := newReplica(t)
 	r.accepted(core.RecordSteps{})
 	want(t, "an empty batch", len(slices.Collect(r.View().StepsSince(0))), 0)
-	for i := range keptStepBatches + 1 {
+	for i := range lifecycle.KeptStepBatches + 1 {
 		r.accepted(finishedSteps(i, 1, 0))
 	}
-	want(t, "while the history has none", len(bufferedSteps(r.View())), keptStepBatches+1)
+	want(t, "while the history has none", len(bufferedSteps(r.View())), lifecycle.KeptStepBatches+1)
 	r.accepted(finishedSteps(0, 1, 2))
-	want(t, "once it has the first", len(bufferedSteps(r.View())), keptStepBatches+1)
+	want(t, "once it has the first", len(bufferedSteps(r.View())), lifecycle.KeptStepBatches+1)
 	r.accepted(finishedSteps(0, 1, r.index))
-	want(t, "once it has all", len(bufferedSteps(r.View())), keptStepBatches)
+	want(t, "once it has all", len(bufferedSteps(r.View())), lifecycle.KeptStepBatches)
 	r.apply(core.Forget{EndedBefore: r.now, HistoryIndex: r.index})
 	want(t, "after the retention of the others", len(bufferedSteps(r.View())), 1)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 func TestCallOfAnAutomationMustBeUpToDate(t *testing.T) {
@@ -51,7 +52,7 @@ func TestRefusedActionIsToldToItsAutomation(t *testing.T) {
 	refusal := core.NewMessage("job_unknown", 7)
 	events := r.eventsOf(func() { r.act("mender", core.Action{Kind: core.ActionWarn, Tag: "t", Refusal: refusal}) })
 	want(t, "code", events[0].Coded.Code(), refusal.Code())
-	for length, kept := range map[int]int{maxMessageBytes: maxMessageBytes, maxMessageBytes + 1: 0} {
+	for length, kept := range map[int]int{db.MaxMessageBytes: db.MaxMessageBytes, db.MaxMessageBytes + 1: 0} {
 		events = r.eventsOf(func() {
 			r.act("mender", core.Action{Kind: core.ActionDrain, Nodes: []string{strings.Repeat("x", length)}})
 		})
@@ -81,35 +82,8 @@ func TestAutomationDrainsAndResumesOnlyItsOwnNodes(t *testing.T) {
 	want(t, "a limit of none", new(Drains).Reached(), false)
 }
 
-func TestQueuedCommandsAreBounded(t *testing.T) {
-	run := core.Action{Stdin: "12345"}
-	onNodes := core.Action{Stdin: "12345", OnNode: true}
-	for name, c := range map[string]struct {
-		by     actor
-		action core.Action
-		fits   bool
-	}{
-		"the last run":      {actor{calls: core.MaxCommandCalls - 1}, run, true},
-		"one for each node": {actor{calls: core.MaxCommandCalls - 1}, onNodes, false},
-		"the last bytes":    {actor{bytes: core.MaxCommandCallBytes - 10}, onNodes, true},
-		"one byte too many": {actor{bytes: core.MaxCommandCallBytes - 9}, onNodes, false},
-	} {
-		want(t, name, c.by.hasRoom(&c.action, 2) == nil, c.fits)
-	}
+func TestCommandGetsOnlyExistingNodes(t *testing.T) {
 	r := holdingEnds(t, "mender")
-	id := r.runAs()
-	for _, a := range []core.Action{
-		{Kind: core.ActionRun, Command: "site"},
-		{Kind: core.ActionDrain, Command: "site", Nodes: []string{"n1"}},
-		{Kind: core.ActionNotify, Job: id},
-		{Kind: core.ActionSignal, Job: id},
-	} {
-		e := r.staged()
-		by := e.actor(e.slot(core.PluginAutomation, "mender"))
-		by.calls = core.MaxCommandCalls
-		wantCode(t, e.act(by, &a), "automation_commands_too_many")
-		want(t, "drained", e.node("n1").Drain, false)
-	}
 	want(t, "an unknown node", r.act("mender", core.Action{Kind: core.ActionRun, Command: "site", Nodes: []string{"-rf"}}), "node_not_found")
 }
 

@@ -36,12 +36,3 @@ func TestNodeThatLeavesTheScopeIsReleased(t *testing.T) {
 		r.refused(core.Invalid, core.ActivatePlugin{Plugin: disk, Routine: core.Routine{Select: "a*2"}})
 	}
 }
-
-func TestExtraGrantsFollowTheFeatureLevel(t *testing.T) {
-	p, c := plugin(core.PluginCheck, "disk", "1.0.0"), core.ActivatePlugin{Grants: []string{"read:/etc"}}
-	for level, accepted := range map[uint32]bool{3: false, 4: true} {
-		var e entry
-		e.level = level
-		want(t, "accepted", e.validateActivation(&c, &p, newRules()) == nil, accepted)
-	}
-}

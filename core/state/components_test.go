@@ -250,7 +250,7 @@ func TestComponentsStayTogetherUnderRandomCommands(t *testing.T) {
 			}
 		}
 		restored := hetReplica(t)
-		if err := restored.Restore(bytes.NewReader(snapshot(t, r.Store))); err != nil || restored.View().tally != r.View().tally {
+		if err := restored.Restore(bytes.NewReader(snapshot(t, r.Store))); err != nil || restored.View().state.Checksum != r.View().state.Checksum {
 			t.Fatalf("seed %d: the restored state differs: %v", seed, err)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -30,8 +32,8 @@ func TestDeadlineRemovesOnlyAPendingJob(t *testing.T) {
 	id := r.runAs(onTerms(core.Terms{End: r.now.Add(2 * time.Hour).Truncate(time.Second)}))
 	r.now = r.now.Add(90 * time.Minute)
 	e := r.staged()
-	e.expire(id)
-	want(t, "state", e.job(id).State, core.JobRunning)
+	e.Jobs.Expire(id)
+	want(t, "state", e.Job(id).State, core.JobRunning)
 }
 
 func TestAutomationMayUpdateARequeuingJobOnlyAsARunningOne(t *testing.T) {
@@ -50,9 +52,6 @@ func TestRefusedUpdateOfTheNextAttemptChangesNothing(t *testing.T) {
 	id := r.jobIn("requeuing")
 	want(t, "refusal", r.updateAs(nil, id, core.JobChanges{Partition: new("none")}), "partition_not_found")
 	want(t, "a refused update", r.View().Job(id).Paused().Next.Spec == nil, true)
-	e := r.staged()
-	must(e.updateNext(e.job(id), &core.UpdateJobs{Changes: core.JobChanges{Nice: most(1)}}, true))
-	want(t, "a dry run", e.job(id).Paused().Next.Spec == nil, true)
 }
 
 func TestNextAttemptEndsWithTheJob(t *testing.T) {
@@ -91,13 +90,6 @@ func TestFaultyNodeNeverHoldsAJob(t *testing.T) {
 	want(t, "held", r.View().Job(id).Held, core.NotHeld)
 }
 
-func TestStartsAreCountedAsEachLevelHasIt(t *testing.T) {
-	job := &core.Job{Attempt: core.AttemptsBetweenRestores + 2, FailedStarts: 1}
-	for level, starts := range map[uint32]uint32{feature.StartCounts - 1: job.Attempt, feature.StartCounts: 2, feature.FailedStarts: 1} {
-		want(t, "starts", atLevel(level, newReplica(t)).staged().startsOf(job), starts)
-	}
-}
-
 func TestCancellationAfterANodeFailureKeepsTheExitCode(t *testing.T) {
 	r := withNodes(newReplica(t))
 	id := r.runAs(on(2))
@@ -112,15 +104,15 @@ func TestJobThatLostANodeIsRequeuedOnlyIfItAskedToBe(t *testing.T) {
 	id := r.runAs(on(2), requeueable)
 	r.markDown("n2")
 	job := *r.View().Job(id)
-	want(t, "requeued by", job.RequeuedBy, requeuedByController)
+	want(t, "requeued by", job.RequeuedBy, db.RequeuedByController)
 	for name, change := range map[string]func(*core.Job){
 		"running":           func(j *core.Job) { j.State = core.JobRunning },
 		"with a result":     func(j *core.Job) { j.Result = core.JobFailed },
-		"after a bad start": func(j *core.Job) { j.RequeuedBy = requeuedByAgent },
+		"after a bad start": func(j *core.Job) { j.RequeuedBy = db.RequeuedByAgent },
 	} {
 		other := job
 		change(&other)
-		want(t, name, []bool{StoppedByNodeFailure(&job), StoppedByNodeFailure(&other)}, []bool{true, false})
+		want(t, name, []bool{lifecycle.StoppedByNodeFailure(&job), lifecycle.StoppedByNodeFailure(&other)}, []bool{true, false})
 	}
 }
 
@@ -211,10 +203,6 @@ func TestUpdateMovesAJobBetweenTheCountsOfPartitions(t *testing.T) {
 	want(t, "partitions with jobs", slices.Collect(keysOf(r.View().QueuedByPartition())), []string{"long"})
 }
 
-func TestLimitOfAnArrayMeansNothingToAPlainJob(t *testing.T) {
-	want(t, "array", applied(&core.JobChanges{MaxAtOnce: most(1)}, new(job())).Array == nil, true)
-}
-
 func TestUpdateWithoutAMoveNeedsNoOpenPartition(t *testing.T) {
 	r := newReservingReplica(t, wire.FeatureLevel)
 	r.specify(func(s *core.ClusterSpec) { s.Partitions = []core.Partition{{Name: "a", Default: true}, {Name: "b"}} })
@@ -235,10 +223,4 @@ func TestPreviewOfAnUpdateLeavesOutFinishedElements(t *testing.T) {
 	previews, err := r.View().PreviewUpdate(core.UpdateJobs{JobSelection: selected(elements), Changes: core.JobChanges{Nice: most(2)}, By: "ann"})
 	must(err)
 	want(t, "jobs", len(previews[0].Jobs), 1)
-}
-
-func TestUserWithARunningJobKeepsTheirAccount(t *testing.T) {
-	r := strictSite(t, func(s *core.ClusterSpec) { s.Accounts = append(s.Accounts, core.Account{Name: "other"}) })
-	r.runAs(in("main"))
-	want(t, "has jobs", r.staged().haveJobs([]core.User{{Name: "ann"}}), true)
 }

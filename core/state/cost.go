@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/queue"
 )
 
 // Every controller applies every entry, and serves no write meanwhile. So the leader refuses a command that is short
@@ -26,7 +28,7 @@ func (v *View) CheckCost(command core.Command) error {
 	case core.Audited:
 		return v.CheckCost(c.Command)
 	case core.EditSpec:
-		return v.CheckCost(core.ReplaceSpec{Spec: v.rules.Spec().Edited(&c.SpecEdit)})
+		return v.CheckCost(core.ReplaceSpec{Spec: v.state.Rules.Spec().Edited(&c.SpecEdit)})
 	case core.ReplaceSpec:
 		if cost := specExpansion(&c.Spec); cost > maxExpansion {
 			return core.Refuse(core.Exhausted, "specification_nodes_too_many", cost, maxExpansion)
@@ -41,8 +43,8 @@ func (v *View) CheckCost(command core.Command) error {
 		}
 	case core.UpdateJobs:
 		var terms core.Terms
-		set(&terms.NodeList, c.Changes.NodeList)
-		set(&terms.Exclude, c.Changes.Exclude)
+		queue.Set(&terms.NodeList, c.Changes.NodeList)
+		queue.Set(&terms.Exclude, c.Changes.Exclude)
 		if cost := listExpansion(&terms); cost > 0 && cost*uint64(v.countSelected(c.Refs)) > maxExpansion {
 			return tooCostly(&terms)
 		}
@@ -116,7 +118,7 @@ func (v *View) refCost(ref core.JobRef) int {
 	if job := v.Job(ref.ID); job != nil {
 		n = int(job.Spec.On().HetSize)
 	}
-	for range v.tables.jobs.ofArray(ref.ID) {
+	for range v.state.Tables.Jobs.OfArray(ref.ID) {
 		n++
 	}
 	return max(n, 1)
@@ -162,7 +164,7 @@ func (v *View) SplitRefs(refs []core.JobRef) (parts [][]core.JobRef, places []in
 // RefsOfFilter returns references to the jobs and arrays that a selection without references matches, or nil if they
 // are few enough for one command. The newest is first, so that ending them in parts starts as few of the rest as possible.
 func (v *View) RefsOfFilter(s core.JobSelection, by string) []core.JobRef {
-	if len(s.Refs) > 0 || s.Filter.Empty() || v.counts.Total() <= maxSelected {
+	if len(s.Refs) > 0 || s.Filter.Empty() || v.state.Counts.Total() <= maxSelected {
 		return nil
 	}
 	refs, records := v.matching(&s, by)
@@ -177,7 +179,7 @@ func (v *View) RefsOfFilter(s core.JobSelection, by string) []core.JobRef {
 // unchanged. Jobs that ended at the same time stay together.
 func (v *View) FirstPartOfForget(c core.Forget) (part core.Forget, whole bool) {
 	n, last := 0, time.Time{}
-	for job := range records(v.tables.jobs.ended) {
+	for job := range db.Records(v.state.Tables.Jobs.Ended) {
 		switch {
 		case !job.EndedAt.Before(c.EndedBefore):
 			return c, true
@@ -194,10 +196,10 @@ func (v *View) FirstPartOfForget(c core.Forget) (part core.Forget, whole bool) {
 // matching returns a reference for each job or array with an unfinished record that the selection's filter matches and
 // the user may change, and the number of those records.
 func (v *View) matching(s *core.JobSelection, by string) (refs []core.JobRef, records int) {
-	seen, passes := map[core.JobID]bool{}, matcher(&s.Filter)
-	for _, phase := range []phase{phaseWaiting, phaseAllocated} {
-		for job := range v.tables.jobs.in(phase) {
-			if !passes(job) || !owns(v.rules, s, by, job) {
+	seen, passes := map[core.JobID]bool{}, queue.Matcher(&s.Filter)
+	for _, phase := range []db.Phase{db.PhasePending, db.PhaseAllocated} {
+		for job := range v.state.Tables.Jobs.In(phase) {
+			if !passes(job) || !queue.Owns(v.state.Rules, s, by, job) {
 				continue
 			}
 			if records++; !seen[job.WholeID()] {

@@ -53,7 +53,7 @@ var costly = []struct {
 		})
 	}},
 	{"submissions that exclude many nodes", func(r *replica, n int) core.Command {
-		jobs := specs(n / 40)
+		jobs := manySpecs(n / 40)
 		for i := range jobs {
 			jobs[i].Terms = &core.Terms{Exclude: fmt.Sprintf("x[%d-%d]", i, n/2)}
 		}
@@ -87,7 +87,7 @@ var costly = []struct {
 		return core.CancelJobs{JobSelection: elementsOf(r.submitArray(n/2, nil), n/2, 2), By: "root"}
 	}},
 	{"submissions that depend on an array", func(r *replica, n int) core.Command {
-		array, jobs := r.submitSplitArray(n), specs(n/10)
+		array, jobs := r.submitSplitArray(n), manySpecs(n/10)
 		for i := range jobs {
 			jobs[i].Terms = &core.Terms{Dependencies: []core.Dependency{{Kind: core.AfterOK, On: core.JobRef{ID: array}}}}
 		}
@@ -146,7 +146,7 @@ func (r *replica) replacement(change func(*core.ClusterSpec)) core.ReplaceSpec {
 
 func (r *replica) submitMany(n int, change func(int, *core.JobSpec)) (ids []core.JobID) {
 	for len(ids) < n {
-		jobs := specs(min(n-len(ids), core.MaxSubmissions))
+		jobs := manySpecs(min(n-len(ids), core.MaxSubmissions))
 		for i := range jobs {
 			change(len(ids)+i, &jobs[i])
 		}

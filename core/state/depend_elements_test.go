@@ -49,7 +49,7 @@ func TestArrayElementsGetTheSameVerdictInAnyOrder(t *testing.T) {
 			end(2, index)
 		}
 		end(3, 0, 1, 2)
-		id, anyOf := r.View().nextJob, source.IntN(2) == 0
+		id, anyOf := r.View().state.NextJob, source.IntN(2) == 0
 		events = append(events, releaseOf(element(id, 1)), submission("last", job(array(t, "0-2"),
 			after(dependency(core.AfterCorr, whole(1)), dependency(core.AfterCorr, whole(2)), dependency(core.AfterOK, whole(3))),
 			func(s *core.JobSpec) { s.Terms.AnyOf = anyOf })))

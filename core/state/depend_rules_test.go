@@ -227,7 +227,7 @@ func TestEveryIteratorCanStop(t *testing.T) {
 	stopAtEach(t, v.EditedBlocks())
 	stopAtEach(t, v.Unsettled())
 	stopAtEach(t, v.NodesInScope(core.Routine{}))
-	stopAtEach(t, v.everything())
+	stopAtEach(t, v.state.Everything())
 	stopAtEach(t, keysOf(v.Bills()))
 	stopAtEach(t, keysOf(v.QueuedByPartition()))
 	stopAtEach(t, keysOf(v.CheckedAgentCertificates()))

@@ -10,21 +10,22 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 // recount sums the records of a view anew.
-func recount(v *View) tally {
-	var sum tally
-	h := &hasher{}
-	for record := range v.everything() {
-		sum.add(h.record(record))
+func recount(v *View) db.Checksum {
+	var sum db.Checksum
+	h := &db.Hasher{}
+	for record := range v.state.Everything() {
+		sum.Add(h.Record(record))
 	}
 	return sum
 }
 
 func TestDigestIsThatOfTheRecords(t *testing.T) {
 	log, s := randomLog(t, 2000)
-	want(t, "sum", s.View().tally, recount(s.View()))
+	want(t, "sum", s.View().state.Checksum, recount(s.View()))
 
 	half, restored := New(), New()
 	replay(t, half, 0, log[:1000])
@@ -40,14 +41,14 @@ func TestDigestIsThatOfTheRecords(t *testing.T) {
 // in memory or in the code of one replica would.
 func TestDigestTellsOfEveryRecord(t *testing.T) {
 	kinds := map[string]bool{}
-	for record := range busyWithBills(t).View().everything() {
+	for record := range busyWithBills(t).View().state.Everything() {
 		kinds[fmt.Sprintf("%T", record)] = true
 	}
 	for kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
 			r := busyWithBills(t)
 			damage(t, r.View(), kind)
-			if cmp.Equal(recount(r.View()), r.View().tally) {
+			if cmp.Equal(recount(r.View()), r.View().state.Checksum) {
 				t.Error("the damage changes no sum")
 			}
 		})
@@ -58,7 +59,7 @@ func TestDigestTellsOfEveryRecord(t *testing.T) {
 func damage(t *testing.T, v *View, kind string) {
 	t.Helper()
 	var first any
-	for record := range v.everything() {
+	for record := range v.state.Everything() {
 		if fmt.Sprintf("%T", record) == kind {
 			first = record
 			break
@@ -71,26 +72,26 @@ func damage(t *testing.T, v *View, kind string) {
 		r.DrainReason += "!"
 	case *core.Member:
 		r.APIAddress += "!"
-	case *attempt:
+	case *db.Attempt:
 		r.ExitCode++
-	case *bill:
+	case *db.Bill:
 		r.Cost++
-	case *storedSpec:
-		r.by += "!"
-	case *storedPayload:
-		r.hash[31]++
-	case *storedRequest:
-		r.first++
+	case *db.StoredSpec:
+		r.By += "!"
+	case *db.StoredPayload:
+		r.Hash[31]++
+	case *db.StoredRequest:
+		r.First++
 	case *core.Plugin:
 		r.SHA256 += "!"
 	case *core.PluginSlot:
 		r.ModifyIndex++
 	case *core.PluginEvent:
 		r.By += "!"
-	case *storedUpload:
-		r.received++
-	case *storedPiece:
-		r.data[0]++
+	case *db.StoredUpload:
+		r.Received++
+	case *db.StoredPiece:
+		r.Data[0]++
 	default:
 		t.Fatalf("no %s in the busy replica", kind)
 	}
@@ -114,27 +115,27 @@ func TestDamageStaysInTheDigestWhenTheRecordIsWrittenAgain(t *testing.T) {
 func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 	r := newReplica(t)
 	seen := map[core.Digest]bool{r.View().Digest(): true}
-	change := func(what string, f func(h *head)) {
-		v := newView(data{head: r.View().head})
-		f(&v.head)
+	change := func(what string, f func(h *db.Head)) {
+		v := newView(db.State{Head: r.View().state.Head})
+		f(&v.state.Head)
 		if d := v.Digest(); seen[d] {
 			t.Errorf("the digest does not have the %s", what)
 		} else {
 			seen[d] = true
 		}
 	}
-	change("index", func(h *head) { h.index++ })
-	change("time", func(h *head) { h.at = start })
-	change("next job", func(h *head) { h.nextJob++ })
-	change("restores", func(h *head) { h.restores++ })
-	change("seeds", func(h *head) { h.seeded = true })
+	change("index", func(h *db.Head) { h.Index++ })
+	change("time", func(h *db.Head) { h.At = start })
+	change("next job", func(h *db.Head) { h.NextJob++ })
+	change("restores", func(h *db.Head) { h.Restores++ })
+	change("seeds", func(h *db.Head) { h.Seeded = true })
 }
 
 // TestDigestOfOneStateStaysTheSame keeps replicas of two versions from taking each other
 // for diverged.
 func TestDigestOfOneStateStaysTheSame(t *testing.T) {
 	const format, sum = 1, "da74fe531d21f987eafd7dc358f758ef6612f25a93378db3f3b253b0dd79af16"
-	d := busy(t).View().hashedFor(feature.FastHash-1, func() {}).digest()
+	d := busy(t).View().state.HashedFor(feature.FastHash-1, func() {}).Digest()
 	if d.Format != format || hex.EncodeToString(d.Sum[:]) != sum {
 		t.Errorf("the same state has digest %x of format %d now, not %s: that needs a new digestFormat", d.Sum, d.Format, sum)
 	}
@@ -160,7 +161,7 @@ func TestDigestFollowsTheLevelOfPayloadHashes(t *testing.T) {
 	for _, replica := range []*replica{old, restore(), r} {
 		replica.apply(core.Forget{EndedBefore: replica.now, HistoryIndex: replica.index})
 	}
-	want(t, "retired payloads", r.View().retiredBytes, 0)
+	want(t, "retired payloads", r.View().state.RetiredBytes, 0)
 	want(t, "digest after the upgrade", old.View().Digest(), r.View().Digest())
 	restore()
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/snapshots"
 )
 
 var update = flag.Bool("update", false, "write the golden file of the newest format anew; never for one that was released")
@@ -17,14 +18,14 @@ var update = flag.Bool("update", false, "write the golden file of the newest for
 // format gets a file of its own beside these, which must stay readable.
 func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
 	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), atLevel(5, busyAtLevel5(t)), busyAtLevel6(t), busyAtLevel7(t)} // by version, from 1
-	if len(written) != snapshotVersion {
-		t.Fatalf("there are examples of %d formats, of %d", len(written), snapshotVersion)
+	if len(written) != snapshots.CurrentVersion {
+		t.Fatalf("there are examples of %d formats, of %d", len(written), snapshots.CurrentVersion)
 	}
 	for i, r := range written {
 		version := i + 1
 		t.Run(fmt.Sprint("version ", version), func(t *testing.T) {
 			path := filepath.Join("testdata", fmt.Sprintf("snapshot-%d.bin", version))
-			if *update && version == snapshotVersion {
+			if *update && version == snapshots.CurrentVersion {
 				if err := os.WriteFile(path, snapshot(t, r.Store), 0o644); err != nil {
 					t.Fatal(err)
 				}
@@ -39,7 +40,7 @@ func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
 				t.Fatal(err)
 			}
 			want(t, "state", snapshotRecords(t, restored), snapshotRecords(t, r.Store))
-			if version == snapshotVersion && !bytes.Equal(snapshot(t, r.Store), golden) {
+			if version == snapshots.CurrentVersion && !bytes.Equal(snapshot(t, r.Store), golden) {
 				t.Error("the same state is written differently now: that needs a new snapshotVersion")
 			}
 		})

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,42 +11,48 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/nodes"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // staged returns an entry for tests of what no command can reach.
 func (r *replica) staged() *entry {
 	e := r.View().trial(r.now)
-	e.setLevel(r.level)
+	e.SetLevel(r.level)
 	return e
 }
 
 func TestContradictionInTheStateStopsTheReplica(t *testing.T) {
 	for name, damage := range map[string]func(*entry, *core.Job){
-		"an illegal change of state": func(e *entry, job *core.Job) { e.transition(job, core.JobRunning) },
-		"a release on no node":       func(e *entry, job *core.Job) { e.release(job, core.Placement{Node: "none"}) },
-		"a release on an idle node":  func(e *entry, job *core.Job) { e.release(job, core.Placement{Node: "n2"}) },
-		"a release of too much": func(e *entry, job *core.Job) {
-			e.release(job, core.Placement{Node: "n1", Resources: core.Resources{CPUs: 2}})
+		"an illegal change of state": func(e *entry, job *core.Job) { e.Jobs.Transition(job, core.JobRunning) },
+		"a release on no node": func(e *entry, _ *core.Job) {
+			e.Jobs.ReleaseNodes(&core.Job{Placements: []core.Placement{{Node: "none"}}})
 		},
-		"an end without a payload": func(e *entry, _ *core.Job) { e.finish(&core.Job{ID: 99}) },
+		"a release on an idle node": func(e *entry, _ *core.Job) {
+			e.Jobs.ReleaseNodes(&core.Job{Placements: []core.Placement{{Node: "n2"}}})
+		},
+		"a release of too much": func(e *entry, _ *core.Job) {
+			e.Jobs.ReleaseNodes(&core.Job{Placements: []core.Placement{{Node: "n1", Resources: core.Resources{CPUs: 2}}}})
+		},
+		"an end without a payload": func(e *entry, _ *core.Job) { e.ReleasePayload(&core.Job{ID: 99}) },
 		"an end that is not counted": func(e *entry, job *core.Job) {
-			e.editPayload(job.PayloadID()).unfinished = 0
-			e.finish(job)
+			e.EditPayload(job.PayloadID()).Unfinished = 0
+			e.ReleasePayload(job)
 		},
 		"more ends than starts in an array": func(e *entry, job *core.Job) {
-			e.countRunning(job, -1)
-			e.countRunning(job, -1)
+			e.CountRunning(job, -1)
+			e.CountRunning(job, -1)
 		},
 		"a limit that was not used": func(e *entry, _ *core.Job) {
-			e.giveBack([]cluster.Take{{Limit: new(cluster.Limit), Amount: 1}})
+			e.Usage.Release([]cluster.Take{{Limit: new(cluster.Limit), Amount: 1}})
 		},
 	} {
 		r := withNodes(newReplica(t))
 		id := r.runAs(array(t, "1-2"))
 		e := r.staged()
-		damage(e, e.editJob(id))
-		want(t, name, e.broken != nil, true)
+		damage(e, e.EditJob(id))
+		want(t, name, e.Broken != nil, true)
 	}
 }
 
@@ -76,7 +81,7 @@ func TestEachListingHasItsSecondRecord(t *testing.T) {
 	} {
 		want(t, name, count, 2)
 	}
-	stopAtEach(t, v.everything())
+	stopAtEach(t, v.state.Everything())
 }
 
 func stopsAtEach[T any](t *testing.T, values func(func(T) bool)) int {
@@ -91,15 +96,6 @@ var errFullDisk = errors.New("the disk is full")
 func (d *fullDisk) Write([]byte) (int, error) {
 	d.writes++
 	return 0, errFullDisk
-}
-
-func TestSnapshotWriterKeepsItsFirstError(t *testing.T) {
-	w := &snapshotWriter{out: bufio.NewWriter(new(fullDisk)), sum: newChecksum()}
-	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Node{Node: &wire.Node{Name: "\xff"}}})
-	first := w.err
-	w.record(new(wire.SnapshotRecord))
-	w.write([]byte("x"))
-	want(t, "error, records and bytes", []any{first != nil && errors.Is(w.err, first), w.records, w.written}, []any{true, uint64(0), int64(0)})
 }
 
 func TestDamagedEditOrStepInASnapshotIsRefused(t *testing.T) {
@@ -147,42 +143,27 @@ func TestCostOfACommandIsBoundedExactly(t *testing.T) {
 	}
 }
 
-func TestRevocationsAndFailedRunsAreBoundedInNumber(t *testing.T) {
-	r := newReplica(t)
-	e := r.staged()
-	many := slices.Repeat([]core.Revocation{{Serial: "1", ExpiresAt: r.now.Add(time.Hour)}}, core.MaxRevocations+1)
-	wantCode(t, e.revokeCertificates(many), "revocations_too_many")
-	calls := make([]core.CommandCall, core.MaxEndedRuns+1)
-	for i := range calls {
-		calls[i] = core.CommandCall{ID: fmt.Sprint(i), Slot: "mender", Command: "site"}
-	}
-	e.keepEnded(calls)
-	want(t, "failed runs", len(tableEndedCalls.list(e.txn, nil)), core.MaxEndedRuns)
-	tableEdits.put(e.txn, &storedEdit{EditedBlock: core.EditedBlock{BlockKey: totalsKey}, bytes: 7})
-	want(t, "the size of an edited specification", e.specBytes(), 7)
-}
-
 func TestFullSpecificationCanOnlyShrink(t *testing.T) {
 	r := newReplica(t)
 	r.specify(func(s *core.ClusterSpec) { s.Accounts = []core.Account{{Name: "a", Shares: 10}} })
 	for shares, code := range map[uint32]core.Code{2: "", 11: "", 100: "specification_too_large"} {
 		_, edit := r.changedSpec(func(s *core.ClusterSpec) { s.Accounts[0].Shares = shares })
 		e := r.staged()
-		tableEdits.put(e.txn, &storedEdit{EditedBlock: core.EditedBlock{BlockKey: totalsKey}, index: edit.Seen, bytes: wire.MaxSpecBytes})
-		_, err := e.editSpec(edit)
+		db.Edits.Put(e.Txn, &db.StoredEdit{EditedBlock: core.EditedBlock{BlockKey: db.TotalsKey}, Index: edit.Seen, Bytes: wire.MaxSpecBytes})
+		_, err := e.Specs.Edit(edit)
 		wantCode(t, err, code)
-		e.txn.Abort()
+		e.Txn.Abort()
 	}
 }
 
 func TestShortenNeverCutsACharacter(t *testing.T) {
-	want(t, "texts", []string{shorten("ab", 2), shorten("é", 1), shorten("aé", 2), shorten("\x80\x80", 1)}, []string{"ab", "", "a", ""})
+	want(t, "texts", []string{db.Shorten("ab", 2), db.Shorten("é", 1), db.Shorten("aé", 2), db.Shorten("\x80\x80", 1)}, []string{"ab", "", "a", ""})
 }
 
 func TestRetentionSparesWhatIsExactlyAtItsBound(t *testing.T) {
 	r := withNodes(newReplica(t))
 	id := r.submit(job())[0]
-	want(t, "requests before the first", len(r.View().tables.requests.before(r.now)), 0)
+	want(t, "requests before the first", len(r.View().state.Tables.Requests.Before(r.now)), 0)
 	r.mustStart(id, "n1")
 	requeueRunning(r, id)
 	r.apply(core.Forget{EndedBefore: r.now, HistoryIndex: r.index})
@@ -242,7 +223,7 @@ func TestDrainLimitCountsNodesThatAreAwakeOrDrained(t *testing.T) {
 		"asleep":             {core.Node{RegisteredAt: start, Power: asleep}, 0},
 		"asleep and drained": {core.Node{RegisteredAt: start, Power: asleep, Drain: true, DrainedBy: core.PluginUserPrefix + "a"}, 1},
 	} {
-		nodes := slices.Values([]*core.Node{{RegisteredAt: start}, &c.node})
-		want(t, name, countDrains(nodes, &core.ClusterSpec{DrainLimit: core.DrainLimit{Percent: most(100)}}, feature.CloudRules).Limit, 1+c.total)
+		both := slices.Values([]*core.Node{{RegisteredAt: start}, &c.node})
+		want(t, name, nodes.CountDrains(both, &core.ClusterSpec{DrainLimit: core.DrainLimit{Percent: most(100)}}, feature.CloudRules).Limit, 1+c.total)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
 // holdingEnds has automations that decide about the ends of jobs.
@@ -84,7 +85,7 @@ func TestAutomationExtendsOrReleasesAnEnd(t *testing.T) {
 	r.consume("retry", r.View().NextEvent())
 	want(t, "wait", r.commands()[0].Wait, time.Minute)
 	hold(1e6)
-	want(t, "the longest wait", r.commands()[0].Wait, maxEndHold-3*time.Second)
+	want(t, "the longest wait", r.commands()[0].Wait, lifecycle.MaxEndHold-3*time.Second)
 	hold(0)
 	wantState(r, id, core.JobFailed)
 }

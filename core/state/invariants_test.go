@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 // seen is what both the model and a view say of an element.
@@ -64,9 +65,9 @@ func checkInvariants(t *testing.T, v *View) {
 	held := map[string]core.Resources{}
 	unfinished := map[core.JobID]uint32{}
 	for _, j := range jobs {
-		addCount(&counts, j)
+		db.AddCount(&counts, j)
 		if !j.State.Terminal() {
-			unfinished[j.PayloadID()] += elements(j)
+			unfinished[j.PayloadID()] += db.Elements(j)
 		}
 		for _, p := range j.Placements {
 			if j.State.Allocated() {
@@ -91,20 +92,20 @@ func checkInvariants(t *testing.T, v *View) {
 	checkClaims(t, v)
 	stored := map[core.JobID]uint32{}
 	retired, retiredBytes, queuedBytes := 0, 0, 0
-	for payload := range records(v.tables.payloads) {
-		if payload.retired == 0 {
-			stored[payload.job] = payload.unfinished
-			queuedBytes += payload.unpack().Size()
+	for payload := range db.Records(v.state.Tables.Payloads) {
+		if payload.Retired == 0 {
+			stored[payload.Job] = payload.Unfinished
+			queuedBytes += payload.Unpack().Size()
 			continue
 		}
-		retired, retiredBytes = retired+1, retiredBytes+payload.size()
-		if !slices.ContainsFunc(jobs, func(j *core.Job) bool { return j.PayloadID() == payload.job }) {
-			t.Errorf("payload %d outlives its jobs", payload.job)
+		retired, retiredBytes = retired+1, retiredBytes+payload.Size()
+		if !slices.ContainsFunc(jobs, func(j *core.Job) bool { return j.PayloadID() == payload.Job }) {
+			t.Errorf("payload %d outlives its jobs", payload.Job)
 		}
 	}
-	want(t, "retired payloads", len(slices.Collect(records(v.tables.retired))), retired)
-	want(t, "retired bytes", v.retiredBytes, retiredBytes)
-	want(t, "queued bytes", v.queuedBytes, uint64(queuedBytes))
+	want(t, "retired payloads", len(slices.Collect(db.Records(v.state.Tables.Retired))), retired)
+	want(t, "retired bytes", v.state.RetiredBytes, retiredBytes)
+	want(t, "queued bytes", v.state.QueuedBytes, uint64(queuedBytes))
 	want(t, "payloads", stored, unfinished)
 	rates := map[cluster.Payer]uint64{}
 	for payer, b := range v.Bills() {
@@ -114,15 +115,15 @@ func checkInvariants(t *testing.T, v *View) {
 	}
 	running := map[cluster.Payer]uint64{}
 	for job := range v.Allocated() {
-		if v.billing {
+		if v.state.Billing {
 			held := cluster.Held(job.Spec, job.Placements)
 			if job.Paused().Unbilled {
 				held = cluster.Demand{}
 			} else if !job.Paused().Since.IsZero() {
 				held.CPUs = 0 // a suspended job does not pay for CPUs
 			}
-			if rate := v.rules.Rate(job.Spec, &held); rate > 0 {
-				running[v.rules.Payer(job.Spec)] += rate
+			if rate := v.state.Rules.Rate(job.Spec, &held); rate > 0 {
+				running[v.state.Rules.Payer(job.Spec)] += rate
 			}
 		}
 	}
@@ -164,7 +165,7 @@ func checkIndexes(t *testing.T, v *View, jobs []*core.Job) {
 	want(t, "pending", ids(slices.Collect(v.Pending())), only(func(j *core.Job) bool { return j.State == core.JobPending }))
 	want(t, "allocated", ids(slices.Collect(v.Allocated())), only(func(j *core.Job) bool { return j.State.Allocated() }))
 	named := 0
-	for range records(v.tables.jobs.names) {
+	for range db.Records(v.state.Tables.Jobs.Names) {
 		named++
 	}
 	want(t, "by name", named, len(only(func(j *core.Job) bool { return !j.State.Terminal() })))

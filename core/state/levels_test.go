@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
 // A log of a released level must give that release's state, so each rule begins exactly at its level.
@@ -128,14 +129,14 @@ func TestEachRuleBeginsAtItsLevel(t *testing.T) {
 		"a lost node decides the end of a stopped script": {feature.Results, func(r *replica) bool {
 			e := r.staged()
 			stopped := &core.Job{Spec: new(job()), State: core.JobCompleting, Reason: core.ReasonNodeDown}
-			end, _ := e.judgeReport(stopped, ending{JobReport: core.JobReport{State: core.JobFailed}})
+			end, _ := e.Jobs.ReportedEnd(stopped, lifecycle.Ending{JobReport: core.JobReport{State: core.JobFailed}})
 			return end.State == core.JobNodeFail
 		}},
 		"the ID of a command counts restores": {feature.RestoredWork, func(r *replica) bool {
 			e := r.staged()
-			before := e.callID(0)
-			e.restores++
-			return e.callID(0) != before
+			before := e.Outbox.CallID(0)
+			e.Restores++
+			return e.Outbox.CallID(0) != before
 		}},
 		"a restore tells automations of the jobs that it ends": {feature.RestoredWork, func(r *replica) bool {
 			r.automate("watcher")

@@ -18,7 +18,7 @@ func TestPendingJobsAreSmall(t *testing.T) {
 			r.submit(job()) // what is made once
 			before := heapInUse()
 			for i := 0; i < jobs; i += batch {
-				command := submission(fmt.Sprintf("%026d", i), specs(batch)...)
+				command := submission(fmt.Sprintf("%026d", i), manySpecs(batch)...)
 				for j := range command.Jobs {
 					command.Jobs[j].Spec.Name = fmt.Sprint("job-", i+j)
 					command.Jobs[j].Spec.Terms = &core.Terms{NodeMemory: true, Layout: core.CPULayout{WholeCores: true}}

@@ -149,3 +149,12 @@ func (m *model) reopen(corrected []*modelElement) {
 		}
 	}
 }
+
+// outcome is what the model makes of a dependency.
+type outcome int
+
+const (
+	open outcome = iota
+	met
+	never
+)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 // specifyLimits gives a cluster limits of every kind. modelLimits says in plain words what
@@ -139,7 +140,7 @@ func TestUsageIsCountedAnewWithTheLimits(t *testing.T) {
 				s.Accounts[1].Limits.Group.Jobs = most(uint32(i))
 			})
 		}
-		plain := newView(data{head: head{usage: countUsage(r.View().tables.jobs, r.View().rules)}})
+		plain := newView(db.State{Head: db.Head{InUse: db.CountUsage(r.View().state.Tables.Jobs, r.View().state.Rules)}})
 		want(t, "usage", usageOf(r.View()), usageOf(plain))
 		if t.Failed() {
 			t.Fatalf("after entry %d", r.index)

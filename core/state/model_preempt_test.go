@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/plans"
 )
 
 // tierNames are the partitions of specifyTiers, called after what becomes of their jobs.
@@ -107,7 +108,7 @@ func (m *model) yields(suspended *modelElement) bool {
 	})
 	return suspended.makesWay && len(m.find(func(_ elementName, e *modelElement) bool {
 		return e.record == suspended.preemptor && e.state == core.JobPending && e.held == core.NotHeld &&
-			(len(exiting) > 0 || m.at.Sub(e.freed) < startGrace)
+			(len(exiting) > 0 || m.at.Sub(e.freed) < plans.StartGrace)
 	})) > 0
 }
 

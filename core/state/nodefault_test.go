@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestNodeFaultsNeverHoldAJob(t *testing.T) {
@@ -19,16 +18,5 @@ func TestNodeFaultsNeverHoldAJob(t *testing.T) {
 			{Job: id, Attempt: i + 1, State: core.JobBootFail, Unstarted: true, Drain: "broken", FaultyNode: node},
 		}})
 		want(t, "held", r.View().Job(id).Held, core.NotHeld)
-	}
-}
-
-func TestLabelLimitFollowsTheFeatureLevel(t *testing.T) {
-	node := core.RegisterNode{Name: "n1", Capacity: core.Resources{CPUs: 1}, Labels: map[string]string{}}
-	for i := range 500 {
-		node.Labels[fmt.Sprint("feature.node.kubernetes.io/cpu-cpuid.", i)] = "true"
-	}
-	newReplica(t).accepted(node)
-	if validateRegistration(node, feature.ManyLabels-1) == nil {
-		t.Error("accepted at a level where older controllers refuse it")
 	}
 }

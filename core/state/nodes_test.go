@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/nodes"
 )
 
 func TestRegisterNodeMakesItKnown(t *testing.T) {
@@ -74,16 +75,16 @@ func TestRegisterNodeThatShrankTakesNothingNew(t *testing.T) {
 
 func TestRegisterNodeRefusesWhatCannotBe(t *testing.T) {
 	labels := map[string]string{}
-	for i := range maxLabels + 1 {
+	for i := range nodes.MaxLabels + 1 {
 		labels[strings.Repeat("l", i+1)] = ""
 	}
 	capacity := core.Resources{CPUs: 1}
 	cases := map[string]core.RegisterNode{
 		"name":     {Name: "a b", Capacity: capacity},
 		"no CPU":   {Name: "n1"},
-		"CPUs":     {Name: "n1", Capacity: core.Resources{CPUs: maxNodeCPUs + 1}},
+		"CPUs":     {Name: "n1", Capacity: core.Resources{CPUs: nodes.MaxNodeCPUs + 1}},
 		"labels":   {Name: "n1", Capacity: capacity, Labels: labels},
-		"too long": {Name: "n1", Capacity: capacity, OS: strings.Repeat("x", maxNodeFactsBytes+1)},
+		"too long": {Name: "n1", Capacity: capacity, OS: strings.Repeat("x", nodes.MaxNodeFactsBytes+1)},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) { newReplica(t).refused(core.Invalid, c) })

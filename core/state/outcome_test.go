@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
 func codeOf(err error) core.Code { return core.MessageOf(err).Specific().Code() }
@@ -57,10 +59,10 @@ func kinds(events []core.AutomationEvent) string {
 // setNode puts a node into a state that would take many commands to reach.
 func (r *replica) setNode(name string, change func(*core.Node)) {
 	r.index++
-	e := newEntry(&r.View().data, r.index, r.now, &r.hasher, r.codec)
-	e.setLevel(r.level)
-	change(e.editNode(name))
-	r.publish(e.commit())
+	e := newEntry(db.Begin(&r.View().state, r.index, r.now, &r.hasher, r.codec))
+	e.SetLevel(r.level)
+	change(e.EditNode(name))
+	r.publish(e.Commit())
 }
 
 // tell sends a report about a job's present attempt.
@@ -81,7 +83,7 @@ func (r *replica) runAs(changes ...func(*core.JobSpec)) core.JobID {
 func (r *replica) allocate(changes ...func(*core.JobSpec)) core.JobID {
 	r.t.Helper()
 	spec := job(changes...)
-	c := core.SubmitJobs{RequestKey: r.now.String(), Jobs: []core.Submission{{Spec: spec, Payload: holdPayload()}}}
+	c := core.SubmitJobs{RequestKey: r.now.String(), Jobs: []core.Submission{{Spec: spec, Payload: lifecycle.HoldPayload()}}}
 	return r.mustStart(one[core.Submitted](r, c).Jobs[0], []string{"n1", "n2", "n3"}[:spec.Nodes]...)
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -97,7 +98,7 @@ func TestSimilarPayloadsAreSmall(t *testing.T) {
 			r := newReplica(t)
 			before := heapInUse()
 			for i := 0; i < jobs; i += batch {
-				command := submission(fmt.Sprint(i), specs(batch)...)
+				command := submission(fmt.Sprint(i), manySpecs(batch)...)
 				for j := range command.Jobs {
 					command.Jobs[j].Spec.NoRequeue, command.Jobs[j].Payload = true, payload(i+j)
 				}
@@ -118,7 +119,7 @@ func TestSimilarPayloadsAreSmall(t *testing.T) {
 				t.Errorf("that is more than %d", most)
 			}
 			want(t, "digest", restored.View().Digest(), r.View().Digest())
-			want(t, "queued bytes", restored.View().queuedBytes, r.View().queuedBytes)
+			want(t, "queued bytes", restored.View().state.QueuedBytes, r.View().state.QueuedBytes)
 			want(t, "equal snapshots", bytes.Equal(snapshot(t, restored), written), true)
 			for i := 1; i < jobs; i++ {
 				sent := payload(i)
@@ -157,24 +158,9 @@ func TestPayloadsKeepTheirOlderEncoding(t *testing.T) {
 	for i := range command.Jobs {
 		encoded, err := proto.Marshal(wire.FromPayload(&command.Jobs[i].Payload))
 		want(t, "error", err, nil)
-		want(t, "hash", r.View().tables.payloads.get(core.JobID(i+1)).hash, sha256.Sum256(encoded))
+		want(t, "hash", r.View().state.Tables.Payloads.Get(core.JobID(i+1)).Hash, sha256.Sum256(encoded))
 		want(t, "whole in the snapshot", bytes.Contains(snapshot(t, r.Store), encoded), true)
 	}
-}
-
-func FuzzReadPayload(f *testing.F) {
-	f.Add([]byte("\x0a\x02#!"), []byte("\x12\x00"), []byte("\x1a\x03A=b"), uint64(0))
-	f.Fuzz(func(t *testing.T, script, argv, environment []byte, base uint64) {
-		m := &wire.StoredPayload{Fields: []*wire.StoredText{{Data: script}, {Data: argv, Shared: true}, {Data: environment, Base: base}}}
-		var stored storedPayload
-		if newPayloadCodec().read(&stored, m, newJobTable()) != nil {
-			return
-		}
-		encoded, err := proto.Marshal(wire.FromPayload(stored.unpack()))
-		if err != nil || sha256.Sum256(encoded) != stored.hash || stored.unpack().Size() != int(stored.bytes) {
-			t.Fatalf("the payload differs from its encoding; error: %v", err)
-		}
-	})
 }
 
 func BenchmarkPackPayload(b *testing.B) {
@@ -184,9 +170,9 @@ func BenchmarkPackPayload(b *testing.B) {
 			payloads = append(payloads, payload(i))
 		}
 		b.Run(name, func(b *testing.B) {
-			codec, stored, spec := newPayloadCodec(), make([]storedPayload, len(payloads)), job()
+			codec, stored, spec := db.NewPayloadCodec(), make([]db.StoredPayload, len(payloads)), job()
 			for i := 0; b.Loop(); i++ {
-				codec.pack(&stored[i%len(stored)], ownerOf(&spec), &payloads[i%len(stored)])
+				codec.Pack(&stored[i%len(stored)], db.OwnerOf(&spec), &payloads[i%len(stored)])
 			}
 		})
 	}

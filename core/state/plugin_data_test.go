@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/plugins"
 )
 
 func putFeed(name, content string) core.PutFeed {
-	return core.PutFeed{Name: name, SHA256: hexSHA256([]byte(content)), Content: []byte(content), By: "cron"}
+	return core.PutFeed{Name: name, SHA256: db.HexSHA256([]byte(content)), Content: []byte(content), By: "cron"}
 }
 
 // writes returns changes to the state of the plugin "strict", from alternating keys and values.
@@ -77,8 +79,8 @@ func TestPluginDataSurvivesSnapshotAndRestore(t *testing.T) {
 
 	stale := r.writes("c", "6")
 	for _, command := range []core.Command{core.ClearPluginState{Plugin: "strict"}, core.RemoveFeed{Name: "racks"}} {
-		before := r.View().tally
-		if r.accepted(command); r.View().tally == before {
+		before := r.View().state.Checksum
+		if r.accepted(command); r.View().state.Checksum == before {
 			t.Errorf("%T does not change the digest", command)
 		}
 	}
@@ -128,7 +130,7 @@ func TestStateIsRemovedWithTheLastVersion(t *testing.T) {
 func TestFeedIsReplacedOnlyByAWholeUpload(t *testing.T) {
 	r := newReplica(t)
 	first := one[core.Feed](r, putFeed("racks", "old"))
-	put := core.PutFeed{Name: "racks", SHA256: hexSHA256([]byte("r1r2")), Upload: "u"}
+	put := core.PutFeed{Name: "racks", SHA256: db.HexSHA256([]byte("r1r2")), Upload: "u"}
 	r.accepted(core.BeginUpload{Upload: "u", Packed: 4, Feed: true})
 	r.accepted(core.UploadPiece{Upload: "u", Data: []byte("r1")})
 	r.refused(core.Unavailable, put)
@@ -139,19 +141,19 @@ func TestFeedIsReplacedOnlyByAWholeUpload(t *testing.T) {
 	r.accepted(core.UploadPiece{Upload: "u", Offset: 2, Data: []byte("r2")})
 	one[core.Feed](r, put)
 	want(t, "data", r.pluginData(), "racks:r1r2")
-	want(t, "pieces left", len(tablePieces.list(r.View().read(), nil)), 0)
+	want(t, "pieces left", len(db.Pieces.List(r.View().state.Read(), nil)), 0)
 	r.refused(core.Invalid, putFeed("../racks", "x"))
 	r.refused(core.NotFound, core.RemoveFeed{Name: "rack"})
 }
 
 func TestFeedLimits(t *testing.T) {
 	for _, size := range []uint64{1, core.MaxFeedBytes} {
-		txn := newDB().Txn(true)
+		txn := db.NewDB().Txn(true)
 		for i := range min(core.MaxFeeds, core.MaxTotalFeedBytes/size) {
-			tableFeeds.put(txn, &core.Feed{Name: fmt.Sprint(i), Size: size})
+			db.Feeds.Put(txn, &core.Feed{Name: fmt.Sprint(i), Size: size})
 		}
-		want(t, "replacement", checkFeed(txn, "0", size), nil)
-		want(t, "one more", core.KindOf(checkFeed(txn, "more", 1)), core.Exhausted)
-		want(t, "too large", core.KindOf(checkFeed(txn, "0", core.MaxFeedBytes+1)), core.Exhausted)
+		want(t, "replacement", plugins.CheckFeed(txn, "0", size), nil)
+		want(t, "one more", core.KindOf(plugins.CheckFeed(txn, "more", 1)), core.Exhausted)
+		want(t, "too large", core.KindOf(plugins.CheckFeed(txn, "0", core.MaxFeedBytes+1)), core.Exhausted)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/plans"
 )
 
 // preempting has the partitions of specifyTiers with changes, and the nodes n1 to n3.
@@ -142,7 +143,7 @@ func TestSuspendedJobLeavesFreedCPUsToThePreemptor(t *testing.T) {
 		state core.JobState
 	}{
 		"for a while":           {6, func(r *replica, _ core.JobID) { r.apply() }, core.JobSuspended},
-		"not for ever":          {6, func(r *replica, _ core.JobID) { r.now = r.now.Add(startGrace); r.apply() }, core.JobRunning},
+		"not for ever":          {6, func(r *replica, _ core.JobID) { r.now = r.now.Add(plans.StartGrace); r.apply() }, core.JobRunning},
 		"not to a held one":     {6, hold, core.JobRunning},
 		"nor a cancelled one":   {6, func(r *replica, id core.JobID) { must(r.cancel(whole(id))) }, core.JobRunning},
 		"and not below level 6": {5, func(*replica, core.JobID) {}, core.JobRunning},

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 // checkQueueIndexes is part of checkInvariants.
@@ -14,11 +15,11 @@ func checkQueueIndexes(t *testing.T, v *View, jobs []*core.Job) {
 	queued, pending, owned := map[string]Counts{}, map[string][]*core.Job{}, false
 	for _, j := range jobs {
 		if counts := queued[j.Spec.Partition]; !j.State.Terminal() {
-			addCount(&counts, j)
+			db.AddCount(&counts, j)
 			queued[j.Spec.Partition] = counts
 		}
 		ofUser := pending[j.Spec.User]
-		if phaseOf(j.State) == phaseWaiting {
+		if j.State == core.JobPending {
 			ofUser = append(ofUser, j)
 		}
 		pending[j.Spec.User] = ofUser

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -88,10 +89,10 @@ func TestReceiptsAreBounded(t *testing.T) {
 
 	e := r.staged()
 	for _, number := range []uint64{2, core.MaxReceipts + 1} {
-		tableReceipts.put(e.txn, &core.Receipt{Number: number, Key: fmt.Sprint(number), At: r.now})
+		db.Receipts.Put(e.Txn, &core.Receipt{Number: number, Key: fmt.Sprint(number), At: r.now})
 	}
-	e.expireReceipts()
-	if v := newView(e.commit()); v.Receipt("many errors") != nil || v.Receipt("2") == nil {
+	e.Receipts.Expire()
+	if v := newView(e.Commit()); v.Receipt("many errors") != nil || v.Receipt("2") == nil {
 		t.Error("not just the oldest receipt has expired")
 	}
 }

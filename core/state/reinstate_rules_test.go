@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/restore"
 )
 
 func TestRestoreCatchesUpWithARunningJob(t *testing.T) {
@@ -148,7 +149,7 @@ func TestRestoreKeepsCommandsThatStillApply(t *testing.T) {
 }
 
 func TestRestoreListsAFewDroppedCommands(t *testing.T) {
-	for count, lines := range map[int]int{maxDroppedLines: maxDroppedLines, maxDroppedLines + 5: maxDroppedLines + 1} {
+	for count, lines := range map[int]int{restore.MaxDroppedLines: restore.MaxDroppedLines, restore.MaxDroppedLines + 5: restore.MaxDroppedLines + 1} {
 		r := newReplica(t)
 		saved := snapshot(t, r.Store)
 		r.automate("mender")

@@ -166,18 +166,18 @@ func TestEventOfARunKeepsItsRecordAfterACancellation(t *testing.T) {
 	for batch := range r.View().EventsFrom(0) {
 		for _, event := range batch.Events {
 			if event.Kind == core.EventRequeued || event.Kind == core.EventEnded {
-				charged = append(charged, r.View().tables.chargedRecordOf(batch.Index, &event).State)
+				charged = append(charged, r.View().state.Tables.ChargedRecordOf(batch.Index, &event).State)
 			}
 		}
 	}
 	want(t, "charged", charged, []core.JobState{core.JobRequeued, core.JobCancelled})
 	// As if a late report of usage had moved the attempt to another index.
-	moved := r.View().tables.chargedRecordOf(0, &core.AutomationEvent{Kind: core.EventRequeued, Job: id, Attempt: 1, Split: true})
+	moved := r.View().state.Tables.ChargedRecordOf(0, &core.AutomationEvent{Kind: core.EventRequeued, Job: id, Attempt: 1, Split: true})
 	want(t, "a requeue whose record has moved", moved.State, core.JobRequeued)
-	moved = r.View().tables.chargedRecordOf(0, &core.AutomationEvent{Kind: core.EventEnded, Job: id, Attempt: 1, Split: true, RunSeconds: 1})
+	moved = r.View().state.Tables.ChargedRecordOf(0, &core.AutomationEvent{Kind: core.EventEnded, Job: id, Attempt: 1, Split: true, RunSeconds: 1})
 	want(t, "an end after a run", moved.State, core.JobRequeued)
-	moved = r.View().tables.chargedRecordOf(0, &core.AutomationEvent{Kind: core.EventEnded, Job: id, Attempt: 1})
+	moved = r.View().state.Tables.ChargedRecordOf(0, &core.AutomationEvent{Kind: core.EventEnded, Job: id, Attempt: 1})
 	want(t, "an end of an older release", moved.State, core.JobRequeued)
-	moved = r.View().tables.chargedRecordOf(0, &core.AutomationEvent{Kind: core.EventEnded, Job: id, Attempt: 1, Split: true})
+	moved = r.View().state.Tables.ChargedRecordOf(0, &core.AutomationEvent{Kind: core.EventEnded, Job: id, Attempt: 1, Split: true})
 	want(t, "an end without a run", moved.State, core.JobCancelled)
 }

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"bufio"
 	"bytes"
 	"compress/flate"
 	"slices"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/snapshots"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -47,13 +47,13 @@ func (r *replica) uploadPacked(packed []byte) (upload string) {
 	return "saved"
 }
 
-// restoreState replaces the state by a saved one and looks whether the result is sound.
+// RestoreState replaces the state by a saved one and looks whether the result is sound.
 func (r *replica) restoreState(saved []byte, foreign bool) core.Restored {
 	r.t.Helper()
 	return r.restoreWith(nil, saved, foreign)
 }
 
-// restoreWith is restoreState with the records that the leader has found in its history.
+// restoreWith is RestoreState with the records that the leader has found in its history.
 func (r *replica) restoreWith(history []*core.Job, saved []byte, foreign bool) core.Restored {
 	r.t.Helper()
 	past, err := PackHistory(history)
@@ -238,13 +238,7 @@ func TestWhatCannotBeRestoredChangesNothing(t *testing.T) {
 
 func TestStateOfANewerFormatStopsTheReplica(t *testing.T) {
 	r := newReplica(t)
-	var newer bytes.Buffer
-	w := &snapshotWriter{out: bufio.NewWriter(&newer), sum: newChecksum()}
-	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Header{Header: &wire.SnapshotHeader{Version: snapshotVersion + 1, NextJob: 1}}})
-	if err := w.out.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	r.uploadState(newer.Bytes())
+	r.uploadState(framed(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Header{Header: &wire.SnapshotHeader{Version: snapshots.CurrentVersion + 1, NextJob: 1}}}))
 	_, err := r.Apply(r.index+1, r.now, encode(t, core.RestoreState{Upload: "saved"}))
 	if err == nil || !strings.Contains(err.Error(), "this version reads up to") {
 		t.Errorf("applied with %v: replicas of the newer version restored it", err)
@@ -268,12 +262,12 @@ func TestRandomStatesAreRestoredSoundly(t *testing.T) {
 		}
 		before, attempts := r.View().NextJob(), highestAttempt(r)
 		r.restoreState(pick(source, saved), source.IntN(3) == 0)
-		want(t, "sum", r.View().tally, recount(r.View()))
+		want(t, "sum", r.View().state.Checksum, recount(r.View()))
 		if next := r.View().NextJob(); next < before {
 			t.Fatalf("the next job is %d, and was %d before", next, before)
 		}
 		for job := range r.View().Pending() {
-			if started := max(job.Attempt, r.View().restores*core.AttemptsBetweenRestores) + 1; started <= attempts {
+			if started := max(job.Attempt, r.View().state.Restores*core.AttemptsBetweenRestores) + 1; started <= attempts {
 				t.Fatalf("job %d would start as attempt %d, and %d were given out", job.ID, started, attempts)
 			}
 		}

@@ -2,13 +2,14 @@ package state
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
+	"hash/crc64"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
@@ -221,14 +222,12 @@ func snapshotRecords(t testing.TB, s *Store) []string {
 
 func decodedSnapshot(t testing.TB, s *Store) (records []*wire.SnapshotRecord) {
 	t.Helper()
-	for batch := range newSnapshotReader(bytes.NewReader(snapshot(t, s))).batches {
-		for _, encoded := range batch {
-			record := new(wire.SnapshotRecord)
-			if err := errors.Join(encoded.err, wire.UnmarshalKnown(encoded.data, record)); err != nil {
-				t.Fatal(err)
-			}
-			records = append(records, record)
+	for in := bytes.NewReader(snapshot(t, s)); in.Len() > crc64.Size; {
+		record := new(wire.SnapshotRecord)
+		if err := (protodelim.UnmarshalOptions{MaxSize: -1}).UnmarshalFrom(in, record); err != nil {
+			t.Fatal(err)
 		}
+		records = append(records, record)
 	}
 	return records
 }
@@ -266,4 +265,10 @@ func displayIDs(jobs []*core.Job) []string {
 
 func arrayOf(r *replica, id core.JobID) []string {
 	return displayIDs(slices.Collect(r.View().ArrayJobs(id)))
+}
+
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
 func TestFaultOnAnotherNodeThanTheFirst(t *testing.T) {
@@ -207,7 +208,7 @@ func TestUsageOfOtherNodesFindsItsOwnAttempt(t *testing.T) {
 	requeueRunning(r, first)
 	r.accepted(used(first, "n2", 6, 0))
 	want(t, "beside a later attempt", cpuTimes(), []time.Duration{0, 0, 6, 0})
-	r.now = r.now.Add(usageKept)
+	r.now = r.now.Add(lifecycle.UsageKept)
 	r.accepted(used(second, "n2", 9, 0))
 	want(t, "too late", cpuTimes(), []time.Duration{0, 0, 6, 0})
 }

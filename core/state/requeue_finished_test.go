@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 func retiringReplica(t *testing.T) *replica {
@@ -49,7 +50,7 @@ func TestFinishedJobIsRequeuedAlsoFromASnapshot(t *testing.T) {
 		want(t, "script", string(r.View().Payload(id).Script), "#!/bin/sh\ntrue\n")
 		checkInvariants(t, r.View())
 	}
-	want(t, "tally", second.View().tally == first.View().tally, true)
+	want(t, "tally", second.View().state.Checksum == first.View().state.Checksum, true)
 }
 
 func TestArrayIsRequeuedWholeOnlyOnceItHasFinished(t *testing.T) {
@@ -91,7 +92,7 @@ func TestFinishedJobIsNotRequeuedWithoutItsScriptOrPastALimit(t *testing.T) {
 	r.cancel(whole(never))
 	refused(never, "--no-requeue")
 
-	large := submission("large", slices.Repeat([]core.JobSpec{job()}, maxRetiredBytes>>20)...)
+	large := submission("large", slices.Repeat([]core.JobSpec{job()}, db.MaxRetiredBytes>>20)...)
 	for i := range large.Jobs {
 		large.Jobs[i].Payload.Script = append(large.Jobs[i].Payload.Script, bytes.Repeat([]byte("#"), 1<<20)...)
 	}
@@ -108,7 +109,7 @@ func TestFinishedJobIsNotRequeuedWithoutItsScriptOrPastALimit(t *testing.T) {
 	refused(ids[2], "limit")
 
 	one[core.Forgotten](r, core.Forget{EndedBefore: r.now.Add(time.Hour), HistoryIndex: r.index})
-	want(t, "retired bytes", r.View().retiredBytes, 0)
+	want(t, "retired bytes", r.View().state.RetiredBytes, 0)
 	checkInvariants(t, r.View())
 }
 

@@ -1,19 +1,22 @@
 package state
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"hash/crc64"
+	"io"
 	"slices"
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -21,15 +24,18 @@ type recordList []*wire.SnapshotRecord
 
 // readRecords reads a snapshot that has these records and a valid checksum.
 func readRecords(records recordList) error {
-	var out bytes.Buffer
-	w := &snapshotWriter{out: bufio.NewWriter(&out), sum: newChecksum()}
-	for _, record := range records {
-		w.record(record)
-	}
-	w.write(binary.BigEndian.AppendUint64(nil, w.sum.Sum64()))
-	must(w.out.Flush())
-	_, err := ReadSnapshot(&out)
+	_, err := ReadSnapshot(bytes.NewReader(framed(records...)))
 	return err
+}
+
+// framed returns records as a snapshot has them.
+func framed(records ...*wire.SnapshotRecord) []byte {
+	var out bytes.Buffer
+	for _, record := range records {
+		_, err := protodelim.MarshalTo(&out, record)
+		must(err)
+	}
+	return binary.BigEndian.AppendUint64(out.Bytes(), crc64.Checksum(out.Bytes(), crc64.MakeTable(crc64.ECMA)))
 }
 
 func (l recordList) cloned() (copied recordList) {
@@ -122,7 +128,7 @@ func TestSnapshotRecordsComeOnceAndInOrder(t *testing.T) {
 			t.Errorf("accepted twice, or after the next record: %v", intact[i])
 		}
 	}
-	want(t, "no end", errors.Is(readRecords(intact[:1]), errTruncated), true)
+	want(t, "no end", errors.Is(readRecords(intact[:1]), io.ErrUnexpectedEOF), true)
 	empty := recordList(decodedSnapshot(t, New()))
 	want(t, "no header", readRecords(empty.cloned()[1:].counted()) != nil, true)
 	empty[0].GetHeader().NextJob = 0
@@ -179,26 +185,7 @@ func TestStoredStateOfAPluginIsBounded(t *testing.T) {
 		written := r.code(core.ApplyPlan{Plan: core.Plan{State: []core.StateChange{{Plugin: c.plugin, Entries: []core.StateEntry{entry}}}}})
 		want(t, name+" is written", written == "", c.valid)
 		records := slices.Insert(recordList(decodedSnapshot(t, New())), 1,
-			proto.CloneOf(pluginMessageOf(&core.StateInfo{Plugin: c.plugin, Version: 1, Size: entry.Size()})), pluginMessageOf(&storedEntry{c.plugin, entry}))
+			proto.CloneOf(new(db.Encoder).Message(&core.StateInfo{Plugin: c.plugin, Version: 1, Size: entry.Size()})), new(db.Encoder).Message(&db.StoredEntry{Plugin: c.plugin, StateEntry: entry}))
 		want(t, name+" is read", readRecords(records.counted()) == nil, c.valid)
-	}
-}
-
-func TestScriptsAndArgumentsInASnapshotAreChecked(t *testing.T) {
-	script, argument := fieldTag(scriptField), fieldTag(argvField)
-	for name, c := range map[string]struct {
-		field   int
-		encoded []byte
-		valid   bool
-	}{
-		"a binary script":   {scriptField, []byte{script, 1, 0xff}, true},
-		"an empty one":      {scriptField, []byte{script, 0}, false},
-		"two":               {scriptField, []byte{script, 1, 'a', script, 1, 'b'}, false},
-		"an argument":       {argvField, []byte{argument, 1, 'a'}, true},
-		"a binary argument": {argvField, []byte{argument, 1, 0xff}, false},
-		"another field":     {argvField, []byte{script, 1, 'a'}, false},
-	} {
-		_, err := new(fieldChecker).check(c.field, c.encoded)
-		want(t, name, err == nil, c.valid)
 	}
 }

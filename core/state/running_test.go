@@ -5,6 +5,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/queue"
 )
 
 func TestRunningSelectsJobsWithProcesses(t *testing.T) {
@@ -44,10 +45,10 @@ func TestEachFieldOfAFilterSelects(t *testing.T) {
 		"night": func(list []string) core.JobFilter { return core.JobFilter{Reservations: list} },
 		"n1":    func(list []string) core.JobFilter { return core.JobFilter{Nodes: list} },
 	} {
-		want(t, value, matcher(new(filter([]string{"other", value})))(record), true)
-		want(t, "not "+value, matcher(new(filter([]string{"other"})))(record), false)
+		want(t, value, queue.Matcher(new(filter([]string{"other", value})))(record), true)
+		want(t, "not "+value, queue.Matcher(new(filter([]string{"other"})))(record), false)
 	}
-	want(t, "another state", matcher(&core.JobFilter{States: []core.JobState{core.JobPending}})(record), false)
+	want(t, "another state", queue.Matcher(&core.JobFilter{States: []core.JobState{core.JobPending}})(record), false)
 }
 
 func TestRefusalNamesTheOwnerOnlyIfJobsAreVisible(t *testing.T) {

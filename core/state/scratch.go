@@ -5,19 +5,20 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 // Scratch is a state for simulations, used by one goroutine. It applies commands as a Store does, but in place and
 // without a digest.
 type Scratch struct {
 	view   *View
-	hasher hasher
-	codec  *payloadCodec
+	hasher db.Hasher
+	codec  *db.PayloadCodec
 }
 
 // NewScratch returns an empty state at index 0.
 func NewScratch() *Scratch {
-	return &Scratch{view: New().View(), hasher: hasher{off: true}, codec: newPayloadCodec()}
+	return &Scratch{view: New().View(), hasher: db.Hasher{Off: true}, codec: db.NewPayloadCodec()}
 }
 
 // View returns the current state. The view is valid only until the next Apply; the records read from it stay valid.
@@ -27,11 +28,11 @@ func (s *Scratch) View() *View { return s.view }
 // Apply applies a command as the next entry, and may keep the command's memory. The result is as for Store.Apply.
 // After an error, the state must not be used.
 func (s *Scratch) Apply(at time.Time, command core.Command) (core.Result, error) {
-	e := inPlace(&s.view.data, at, &s.hasher, s.codec)
+	e := newEntry(db.BeginInPlace(&s.view.state, at, &s.hasher, s.codec))
 	result := e.apply(command)
-	if e.broken != nil {
-		return nil, fmt.Errorf("apply entry %d: %w", e.index, e.broken)
+	if e.Broken != nil {
+		return nil, fmt.Errorf("apply entry %d: %w", e.Index, e.Broken)
 	}
-	s.view = newView(e.commit())
+	s.view = newView(e.Commit())
 	return result, nil
 }

@@ -27,7 +27,7 @@ func TestScratchAgreesWithStore(t *testing.T) {
 		if err != nil || fmt.Sprintf("%T", got) != fmt.Sprintf("%T", want[0]) {
 			t.Fatalf("entry %d, %T: got %v (%v), want %v", index, command, got, err, want[0])
 		}
-		if index%50 == 0 && !reflect.DeepEqual(slices.Collect(scratch.View().everything()), slices.Collect(store.View().everything())) {
+		if index%50 == 0 && !reflect.DeepEqual(slices.Collect(scratch.View().state.Everything()), slices.Collect(store.View().state.Everything())) {
 			t.Fatalf("the states differ after entry %d", index)
 		}
 	}

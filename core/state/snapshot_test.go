@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"hash/crc64"
 	"io"
 	"runtime"
 	"slices"
@@ -12,10 +13,9 @@ import (
 	"testing/iotest"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/snapshots"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -225,19 +225,19 @@ func TestRestoreRefusesBytesBehindTheEnd(t *testing.T) {
 }
 
 func TestRestoreRefusesHugeLengthWithoutMemory(t *testing.T) {
-	data := binary.AppendUvarint(nil, maxRecordBytes+1)
+	data := binary.AppendUvarint(nil, snapshots.MaxRecordBytes+1)
 	if err := mustRefuse(t, data); !strings.Contains(err.Error(), "the limit is") {
 		t.Error(err)
 	}
-	data = append(binary.AppendUvarint(nil, maxRecordBytes), "short"...)
+	data = append(binary.AppendUvarint(nil, snapshots.MaxRecordBytes), "short"...)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	if err := mustRefuse(t, data); !strings.Contains(err.Error(), "truncated") {
 		t.Error(err)
 	}
 	runtime.ReadMemStats(&after)
-	if used := after.TotalAlloc - before.TotalAlloc; used > maxRecordBytes/8 {
-		t.Errorf("a claim of %d bytes took %d", maxRecordBytes, used)
+	if used := after.TotalAlloc - before.TotalAlloc; used > snapshots.MaxRecordBytes/8 {
+		t.Errorf("a claim of %d bytes took %d", snapshots.MaxRecordBytes, used)
 	}
 }
 
@@ -281,9 +281,9 @@ func FuzzRestore(f *testing.F) {
 // FuzzRestoreRecords gets past the checksum, which hides the records from FuzzRestore.
 func FuzzRestoreRecords(f *testing.F) {
 	data := snapshot(f, busy(f).Store)
-	f.Add(data[:len(data)-trailerBytes])
+	f.Add(data[:len(data)-crc64.Size])
 	f.Fuzz(func(t *testing.T, data []byte) {
-		sum := newChecksum()
+		sum := crc64.New(crc64.MakeTable(crc64.ECMA))
 		sum.Write(data)
 		s := New()
 		if err := s.Restore(bytes.NewReader(sum.Sum(data))); err != nil {
@@ -294,21 +294,4 @@ func FuzzRestoreRecords(f *testing.F) {
 		}
 		snapshot(t, s)
 	})
-}
-
-func TestRecycledRecordHidesNoUnknownField(t *testing.T) {
-	known := &wire.Job{Id: 1, Spec: &wire.JobSpec{Name: "first", Tasks: 1}}
-	unknown := &wire.Job{Id: 2, Spec: &wire.JobSpec{Tasks: 1}}
-	unknown.Spec.ProtoReflect().SetUnknown([]byte{0xf8, 0x7f, 1})
-	var reader snapshotDecoder
-	for _, job := range []*wire.Job{known, {Id: 3, Spec: &wire.JobSpec{Tasks: 2}}, {Id: 4}, known, unknown} {
-		data, err := proto.Marshal(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Job{Job: job}})
-		want(t, "error", err, nil)
-		got, err := reader.decode(data)
-		want(t, "refused", errors.As(err, new(*wire.UnknownFieldError)), job == unknown)
-		want(t, "equal", proto.Equal(got.GetJob(), job), true)
-		if job.GetSpec() != nil {
-			reader.recycle(got)
-		}
-	}
 }

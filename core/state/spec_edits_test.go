@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/specs"
 )
 
 // changedSpec returns a copy of the specification after a change, and the command for that.
@@ -52,7 +53,7 @@ func TestEditsEqualReplacementsAndSurviveSnapshots(t *testing.T) {
 		restored := New()
 		must(restored.Restore(bytes.NewReader(snapshot(t, r.Store))))
 		live, index := r.View().Spec()
-		if again, at := restored.View().Spec(); !equalSpecs(&live, &next) || !equalSpecs(&again, &next) || at != index {
+		if again, at := restored.View().Spec(); !specs.EqualSpecs(&live, &next) || !specs.EqualSpecs(&again, &next) || at != index {
 			t.Fatalf("want %+v\nat %d %+v\nrestored at %d %+v", next, index, live, at, again)
 		}
 	}

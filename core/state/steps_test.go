@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
 func finishedSteps(first, n int, historyIndex uint64) core.RecordSteps {
@@ -58,7 +59,7 @@ func TestStepBufferDropsWhatTheHistoryHas(t *testing.T) {
 		r.accepted(finishedSteps(1000*i, 1000, r.index))
 	}
 	ids := bufferedSteps(r.View())
-	if len(ids) > keptStepBytes/256 || ids[len(ids)-1] != 39_999 {
+	if len(ids) > lifecycle.KeptStepBytes/256 || ids[len(ids)-1] != 39_999 {
 		t.Errorf("%d steps are buffered, up to %d", len(ids), ids[len(ids)-1])
 	}
 	oldest := slices.Collect(r.View().StepsSince(0))[0].Index
@@ -72,7 +73,7 @@ func TestStepBufferDropsWhatTheHistoryHas(t *testing.T) {
 func TestStepBufferRefusesStepsWhileTheHistoryIsBehind(t *testing.T) {
 	r := newReplica(t)
 	large := finishedSteps(0, 1, 0)
-	large.Steps[0].Nodes = string(bytes.Repeat([]byte{'n'}, maxStepBytes/4))
+	large.Steps[0].Nodes = string(bytes.Repeat([]byte{'n'}, lifecycle.MaxStepBytes/4))
 	for range 3 {
 		r.accepted(large)
 	}

@@ -83,7 +83,7 @@ func TestApplyDiesOfBrokenInvariant(t *testing.T) {
 	id := r.run("n1")
 	lie := *r.View().Node("n1")
 	lie.Jobs, lie.Allocated = 0, core.Resources{}
-	r.View().tables.nodes.put(&lie)
+	r.View().state.Tables.Nodes.Put(&lie)
 
 	_, err := r.Apply(r.index+1, r.now, encode(t, core.ReportJobs{
 		Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobCompleted}},

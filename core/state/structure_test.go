@@ -4,7 +4,9 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -15,30 +17,25 @@ func TestApplyHasNoHiddenInputs(t *testing.T) {
 	allowed := map[string]bool{
 		"bufio": true, "bytes": true, "compress/flate": true, "crypto/sha256": true, "encoding/binary": true, "errors": true, "fmt": true, "hash": true, "hash/crc64": true,
 		"io": true, "iter": true, "maps": true, "math": true, "slices": true, "sync": true, "sync/atomic": true, "time": true,
-		"cmp": true, "encoding/json": true, "strings": true, "unicode/utf8": true, "github.com/hashicorp/go-memdb": true, "github.com/rowelhq/rowel/core/state/internal/btree": true, "google.golang.org/protobuf/encoding/protowire": true,
+		"cmp": true, "encoding/json": true, "strings": true, "unicode/utf8": true, "github.com/hashicorp/go-memdb": true, "google.golang.org/protobuf/encoding/protowire": true,
 		"google.golang.org/protobuf/proto": true, "github.com/rowelhq/rowel/core": true, "github.com/rowelhq/rowel/core/cluster": true,
-		"github.com/rowelhq/rowel/core/wire": true, "github.com/rowelhq/rowel/core/internal/feature": true, "github.com/rowelhq/rowel/core/state/internal/delta": true,
+		"github.com/rowelhq/rowel/core/wire": true, "github.com/rowelhq/rowel/core/internal/feature": true,
 		"google.golang.org/protobuf/encoding/protodelim": true,
-		"github.com/cespare/xxhash/v2":                   true, "github.com/rowelhq/rowel/core/state/internal/readahead": true,
+		"github.com/cespare/xxhash/v2":                   true,
 	}
 	clock := map[string]bool{"Now": true, "Since": true, "Until": true, "After": true, "Tick": true, "NewTimer": true, "NewTicker": true, "Sleep": true, "AfterFunc": true}
-	entries, err := os.ReadDir(".")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, entry := range entries {
-		name := entry.Name()
-		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
-			continue
-		}
+	own, _ := filepath.Glob("*.go")
+	parts, _ := filepath.Glob("internal/*/*.go")
+	exempt := regexp.MustCompile(`_test\.go$|^internal/(btree|dbtest|delta|readahead)/`)
+	for _, name := range slices.DeleteFunc(append(own, parts...), exempt.MatchString) {
 		files := token.NewFileSet()
 		file, err := parser.ParseFile(files, name, nil, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
-		allowed["unsafe"] = name == "index.go" // it converts pointers, and never reads an address
+		allowed["unsafe"] = name == "internal/db/tree.go" // it converts pointers, and never reads an address
 		for _, imported := range file.Imports {
-			if path := strings.Trim(imported.Path.Value, `"`); !allowed[path] {
+			if path := strings.Trim(imported.Path.Value, `"`); !allowed[path] && !strings.Contains(path, "/core/state/internal/") {
 				t.Errorf("%s imports %s: is it deterministic?", name, path)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/queue"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -24,7 +25,7 @@ func TestRefusalSaysWhatAStartedJobCanStillChange(t *testing.T) {
 	} {
 		r := withNodes(newReplica(t))
 		id := r.jobIn(c.state)
-		want(t, "refusal", core.MessageOf(updatable(r.View().Job(id), &c.update, r.level)),
+		want(t, "refusal", core.MessageOf(queue.Updatable(r.View().Job(id), &c.update, r.level)),
 			core.NewMessage("update_job_started", "1", r.View().Job(id).State, c.changeable))
 	}
 }
@@ -114,28 +115,6 @@ func TestReservedCoresAreCountedWithinOnePlan(t *testing.T) {
 	want(t, "a full reservation attracts no job", r.View().Job(id).Spec.On().Reservation, "")
 }
 
-func TestKeptRecordsAreBounded(t *testing.T) {
-	r := withNodes(newReplica(t))
-	e := r.staged()
-	tableOutages.put(e.txn, &core.Outage{Number: 1})
-	tableOutages.put(e.txn, &core.Outage{Number: core.MaxOutages})
-	e.recordOutage(&core.Node{Drain: true}, nil)
-	want(t, "outages", len(tableOutages.list(e.txn, nil)), 2)
-	input := string(make([]byte, core.MaxEndedRunBytes))
-	e.keepEnded([]core.CommandCall{{ID: "a", Slot: "mender", Command: "site", Stdin: input}})
-	want(t, "the most input of failed runs", len(tableEndedCalls.list(e.txn, nil)), 1)
-	e.keepEnded([]core.CommandCall{{ID: "b", Slot: "mender", Command: "site", Stdin: "x"}})
-	want(t, "one byte more", len(tableEndedCalls.list(e.txn, nil)), 1)
-	token := core.Token{Hash: "h", Role: core.TokenUser, Name: "ann", ExpiresAt: r.now.Add(time.Hour)}
-	for i := range core.MaxTokens - 1 {
-		tableTokens.put(e.txn, &core.Token{ID: fmt.Sprint(i), ExpiresAt: token.ExpiresAt})
-	}
-	for _, code := range []core.Code{"", "tokens_too_many"} {
-		token.ID = "last" + string(code)
-		wantCode(t, e.createToken(token), code)
-	}
-}
-
 func TestReceiptHasTheReplyOfAnAuditedCommand(t *testing.T) {
 	r := newReplica(t)
 	r.install(strict("1.0.0"), "u")
@@ -150,7 +129,6 @@ func TestReceiptHasTheReplyOfAnAuditedCommand(t *testing.T) {
 	for key, has := range map[string]bool{"activate": true, "back": true, "to none": false} {
 		want(t, key, len(r.View().Receipt(key).Result) > 0, has)
 	}
-	want(t, "outcomes without a refusal", len(controlReply(core.Controlled{Errors: []error{nil}}).GetOutcomes()), 0)
 }
 
 func TestTrialsAndLookupsSayWhatIsMissing(t *testing.T) {

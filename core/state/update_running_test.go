@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/queue"
 )
 
 func TestWhoChangesTheTimeLimitOfARunningJob(t *testing.T) {
@@ -28,7 +29,7 @@ func TestWhoChangesTheTimeLimitOfARunningJob(t *testing.T) {
 		"with the deadline removed":     {limit: core.Unlimited, deadline: &time.Time{}},
 		"in the log of an older leader": {limit: time.Minute, old: true, refused: true, want: core.Conflict},
 	} {
-		err := updatable(job, &core.UpdateJobs{
+		err := queue.Updatable(job, &core.UpdateJobs{
 			JobSelection: core.JobSelection{Owner: test.owner}, Running: !test.old,
 			Changes: core.JobChanges{TimeLimit: &test.limit, End: test.deadline},
 		}, 6)
@@ -51,7 +52,7 @@ func TestUpdateMayRepeatTheQOSAndPartitionOfARunningJob(t *testing.T) {
 		{core.JobChanges{Partition: new("main,other")}, 6, false},
 		{core.JobChanges{QOS: new("fast")}, 6, false},
 	} {
-		if err := updatable(running, &core.UpdateJobs{Changes: test.changes}, test.level); (err == nil) != test.accepted {
+		if err := queue.Updatable(running, &core.UpdateJobs{Changes: test.changes}, test.level); (err == nil) != test.accepted {
 			t.Errorf("case %d: %v", i, err)
 		}
 	}

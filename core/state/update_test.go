@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/queue"
 )
 
 func TestWhatCanBeUpdatedInEachState(t *testing.T) {
@@ -67,7 +68,7 @@ func TestUpdateSetsEachField(t *testing.T) {
 	want(t, "omitted", spec.From().Omitted, 0)
 	reserved := job()
 	reserved.SetOmitted(core.OmittedReservation)
-	want(t, "a named reservation", applied(&core.JobChanges{Reservation: new("a")}, &reserved).From().Omitted, 0)
+	want(t, "a named reservation", queue.Updated(&core.UpdateJobs{Changes: core.JobChanges{Reservation: new("a")}}, &reserved).From().Omitted, 0)
 }
 
 func TestAgeRestartsWhenAnUpdateRemovesTheLastDependency(t *testing.T) {

@@ -1,36 +1,42 @@
 package state
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"iter"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/specs"
 )
 
 // View is the state as of one index. It never changes, takes no lock, and may be used
 // from any goroutine and kept for any time; it keeps the memory of what it shows.
 // Records that come out of it are shared and must not be changed.
 type View struct {
-	data
+	state   db.State
 	changed chan struct{}
 }
 
-func newView(d data) *View { return &View{data: d, changed: make(chan struct{})} }
+func newView(d db.State) *View { return &View{state: d, changed: make(chan struct{})} }
 
 // Level returns the cluster's feature level as of the view's index; 0 for a view without a store.
-func (v *View) Level() uint32 { return v.level }
+func (v *View) Level() uint32 { return v.state.Level }
 
 // Has reports whether the cluster has reached the level of a feature, such as StepsLevel.
-func (v *View) Has(feature uint32) bool { return v.level >= feature }
+func (v *View) Has(feature uint32) bool { return v.state.Level >= feature }
 
 // Index returns the Raft index of the last entry in the view, 0 before the first.
-func (v *View) Index() uint64 { return v.index }
+func (v *View) Index() uint64 { return v.state.Index }
 
 // Time returns the leader's time of the last entry, in UTC; zero before the first.
-func (v *View) Time() time.Time { return v.at }
+func (v *View) Time() time.Time { return v.state.At }
 
 // NextJob returns the ID that the next job will get. All existing IDs are below it.
-func (v *View) NextJob() core.JobID { return v.nextJob }
+func (v *View) NextJob() core.JobID { return v.state.NextJob }
 
 // Changed returns a channel that closes when the store has a newer view than this one:
 // after the next entry, whatever it changed, or after a restore.
@@ -38,29 +44,14 @@ func (v *View) Changed() <-chan struct{} { return v.changed }
 
 // Restored returns the index at which the state was last replaced by a saved one, 0 for
 // never. A job that holds nodes and was last changed at it was running when it was saved.
-func (v *View) Restored() uint64 { return v.restored }
+func (v *View) Restored() uint64 { return v.state.Restored }
 
 // Counts returns how many jobs are in each state, without looking at them.
-func (v *View) Counts() Counts { return v.counts }
-
-// Node returns the node of a name, or nil.
-func (v *View) Node(name string) *core.Node { return v.tables.nodes.names.get(name) }
-
-// Nodes yields all nodes by name.
-func (v *View) Nodes() iter.Seq[*core.Node] { return records(v.tables.nodes.names) }
-
-// NodeCount returns the number of nodes.
-func (v *View) NodeCount() int { return v.tables.nodes.names.tree.Len() }
-
-// ClaimedNodes yields the nodes that a check has to itself, by name.
-func (v *View) ClaimedNodes() iter.Seq[*core.Node] { return records(v.tables.nodes.claimed) }
-
-// DownNodesWithJobs yields the nodes that are down and still belong to a job with --no-kill, by name.
-func (v *View) DownNodesWithJobs() iter.Seq[*core.Node] { return records(v.tables.nodes.down) }
+func (v *View) Counts() Counts { return v.state.Counts }
 
 // Member returns the controller with a Raft server ID, and false if none announced it.
 func (v *View) Member(serverID string) (core.Member, bool) {
-	member := tableMembers.get(v.read(), []byte(serverID))
+	member := db.Members.Get(v.state.Read(), []byte(serverID))
 	if member == nil {
 		return core.Member{}, false
 	}
@@ -71,37 +62,64 @@ func (v *View) Member(serverID string) (core.Member, bool) {
 // them are members of the Raft configuration now, consensus knows.
 func (v *View) Members() []core.Member {
 	var members []core.Member
-	for member := range tableMembers.all(v.read(), nil) {
+	for member := range db.Members.All(v.state.Read(), nil) {
 		members = append(members, *member)
 	}
 	return members
 }
 
-// Try returns what applying a command next would give, and changes nothing.
-func (v *View) Try(command core.Command) core.Result {
-	e := v.trial(v.at)
-	defer e.txn.Abort()
-	if result := e.apply(command); e.broken == nil {
-		return result
+// Digest returns what stands for the whole state in a comparison with other replicas.
+// Every entry keeps it up to date, so asking costs nothing.
+func (v *View) Digest() core.Digest { return v.state.Digest() }
+
+// Content returns a hash of the records alone. Unlike Index and Digest, it stays when an entry changes nothing, as the
+// leader's periodic ones do.
+func (v *View) Content() (sum [sha256.Size]byte) {
+	for i, lane := range v.state.Checksum {
+		binary.LittleEndian.PutUint64(sum[8*i:], lane)
 	}
-	return e.broken
+	return sum
 }
 
-// TrySubmit returns the record that the job of a submission would have at a time, or why it would
-// be refused, and changes nothing.
-func (v *View) TrySubmit(job core.Submission, at time.Time) (*core.Job, error) {
-	e := v.trial(at)
-	submitted, err := e.submitJobs(core.SubmitJobs{RequestKey: "try", Jobs: []core.Submission{job}})
-	if err != nil {
-		e.txn.Abort()
-		return nil, err
+// Rules returns what the cluster's specification means for jobs and nodes.
+func (v *View) Rules() *cluster.Rules { return v.state.Rules }
+
+// Spec returns the cluster's specification with the plugins that are active, and the index
+// to plan a change on: that of the last change to either.
+func (v *View) Spec() (spec core.ClusterSpec, index uint64) {
+	spec, index = specs.Current(v.state.Read(), v.state.Rules)
+	if v.Preserves() {
+		spec.PreserveStrictDefaults()
 	}
-	return newView(e.commit()).Job(submitted.Jobs[0]), nil
+	return spec, index
 }
 
-// trial returns the next entry for a preview. No store gets its result, so it has no digest.
-func (v *View) trial(at time.Time) *entry {
-	e := newEntry(&v.data, v.index+1, at, &hasher{off: true}, &payloadCodec{})
-	e.setLevel(v.level)
-	return e
+// Preserves reports whether every specification of the cluster gets core.ClusterSpec.PreserveStrictDefaults.
+func (v *View) Preserves() bool { return v.Has(feature.PreservedKeys) && v.state.Rules.Denies() }
+
+// SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
+// below level 6, or if there was none.
+func (v *View) SpecLevel() uint32 {
+	if stored := db.Specs.Get(v.state.Read(), []byte(db.SpecKey)); stored != nil {
+		return stored.Level
+	}
+	return 0
 }
+
+// EditedBlocks yields the blocks that commands have changed.
+func (v *View) EditedBlocks() iter.Seq[core.EditedBlock] {
+	return func(yield func(core.EditedBlock) bool) {
+		for edit := range db.Edits.All(v.state.Read(), nil) {
+			if edit.BlockKey != db.TotalsKey && !yield(edit.EditedBlock) {
+				return
+			}
+		}
+	}
+}
+
+// Restores returns how often the state was restored from a snapshot. Each restore begins a new
+// range of attempt numbers.
+func (v *View) Restores() uint32 { return v.state.Restores }
+
+// SavedAt returns the time of the snapshot that was restored last. It is zero without one, or below feature.RestoredResults.
+func (v *View) SavedAt() time.Time { return v.state.SavedAt }

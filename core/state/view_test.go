@@ -149,7 +149,7 @@ func TestIterationCanStop(t *testing.T) {
 // TestViewsStayAsTheyAreWhileEntriesAreApplied is one for the race detector too.
 func TestViewsStayAsTheyAreWhileEntriesAreApplied(t *testing.T) {
 	r := newReplica(t)
-	r.submit(specs(200)...)
+	r.submit(manySpecs(200)...)
 	view := r.View()
 	done := make(chan int)
 	go func() {

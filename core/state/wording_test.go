@@ -6,10 +6,12 @@ import (
 	"maps"
 	"strings"
 	"testing"
-	_ "unsafe" // for linkname
+	_ "unsafe" // for go:linkname
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/queue"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -40,7 +42,7 @@ func TestAuditLogKeepsTheOldWordingBelowLevel4(t *testing.T) {
 func TestWrappedErrorsKeepTheOldWordingBelowLevel4(t *testing.T) {
 	cause := core.Refuse(core.Conflict, "token_exists", "t1")
 	err := fmt.Errorf("outer: %w", core.Errorf(core.Invalid, "step %d: %w", 2, cause))
-	stored, _ := (&entry{level: 3}).worded(core.MessageOf(err))
+	stored, _ := (&db.Tx{Level: 3}).StoredMessage(core.MessageOf(err))
 	want(t, "stored error", stored, "outer: step 2: there is a token t1 already")
 }
 
@@ -138,6 +140,6 @@ func TestJobMessageIsStoredAsACode(t *testing.T) {
 		t.Fatal(err)
 	}
 	want(t, "message", later.View().Job(id).Message, "REWORDED held by ann")
-	want(t, "holder", holderOf(later.View().Job(id)), "ann")
+	want(t, "holder", queue.HolderOf(later.View().Job(id)), "ann")
 	want(t, "digest", later.View().Digest(), r.View().Digest())
 }

@@ -69,7 +69,7 @@ func (p *instrumented) add(t *testing.T, path string, source []byte) []byte {
 	wrap := func(e ast.Expr, function, effect string) {
 		from, to, id := offset(e.Pos()), offset(e.End()), len(p.faults)+1
 		text := strings.Join(strings.Fields(string(source[from:to])), " ")
-		p.faults = append(p.faults, fmt.Sprintf("%s:%d: %s: %.120s", filepath.Base(path), files.Position(e.Pos()).Line, effect, text))
+		p.faults = append(p.faults, fmt.Sprintf("%s/%s:%d: %s: %.120s", p.name, filepath.Base(path), files.Position(e.Pos()).Line, effect, text))
 		edits = append(edits, edit{from, from, id, fmt.Sprintf("planted%s(%d, ", function, id)}, edit{to, to, -id, ")"})
 	}
 	ast.Inspect(file, func(node ast.Node) bool {

@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	directory = flag.String("package", "", "plant faults in this `directory` of the repository")
+	directory = flag.String("package", "", "plant faults in this `directory` of the repository; DIR/... includes the packages below")
 	seed      = flag.Uint64("seed", 0, "of the sample; 0 draws one")
 	count     = flag.Int("faults", 300, "size of the sample")
 )
@@ -33,41 +33,48 @@ var (
 const leastPercent = 83
 
 // binary is a package's tests with the switches.
-type binary struct {
-	instrumented
-	dir, path string
-}
+type binary struct{ dir, path string }
 
-func build(t *testing.T) *binary {
-	dir, err := filepath.Abs(filepath.Join("../..", *directory))
+// build returns the faults of all chosen packages, and the tests of each that has any.
+func build(t *testing.T) (faults []string, binaries []binary) {
+	dirs, err := exec.Command("go", "list", "-f", "{{.Dir}}", "../../"+*directory).Output()
 	must(t, err)
-	work, replaced := t.TempDir(), map[string]string{}
-	b := &binary{dir: dir, path: filepath.Join(work, "test")}
+	work, replaced, names := t.TempDir(), map[string]string{}, map[string]string{}
 	replace := func(path string, source []byte) {
-		replaced[path] = filepath.Join(work, filepath.Base(path))
+		replaced[path] = filepath.Join(work, fmt.Sprint(len(replaced), ".go"))
 		must(t, os.WriteFile(replaced[path], source, 0o600))
 	}
-	paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))
-	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
-		source, err := os.ReadFile(path)
-		must(t, err)
-		replace(path, b.add(t, path, source))
+	var all instrumented
+	for dir := range strings.SplitSeq(strings.TrimSpace(string(dirs)), "\n") {
+		paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))
+		isTest := func(path string) bool { return strings.HasSuffix(path, "_test.go") || strings.HasSuffix(dir, "test") }
+		if tests, _ := filepath.Glob(filepath.Join(dir, "*_test.go")); len(tests) > 0 {
+			binaries = append(binaries, binary{dir, filepath.Join(work, filepath.Base(dir)+".test")})
+		}
+		for _, path := range slices.DeleteFunc(paths, isTest) {
+			source, err := os.ReadFile(path)
+			must(t, err)
+			replace(path, all.add(t, path, source))
+			names[dir] = all.name
+		}
 	}
-	if len(b.faults) == 0 {
+	if len(all.faults) == 0 {
 		t.Fatalf("%s has no conditions", *directory)
 	}
-	replace(filepath.Join(dir, "planted_switches.go"), fmt.Appendf(nil, switches, b.name, len(b.faults)+1))
+	for dir, name := range names {
+		replace(filepath.Join(dir, "planted_switches.go"), fmt.Appendf(nil, switches, name, len(all.faults)+1))
+	}
 	overlay, _ := json.Marshal(map[string]any{"Replace": replaced})
 	must(t, os.WriteFile(filepath.Join(work, "overlay.json"), overlay, 0o600))
-	out, err := exec.Command("go", "test", "-C", dir, "-vet=off", "-overlay", filepath.Join(work, "overlay.json"), "-c", "-o", b.path).CombinedOutput()
-	if err != nil {
+	compile := exec.Command("go", "test", "-vet=off", "-overlay", filepath.Join(work, "overlay.json"), "-c", "-o", work+"/", "../../"+*directory)
+	if out, err := compile.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	return b
+	return all.faults, binaries
 }
 
 // run bounds the time and the memory of the tests, because a fault may make a loop endless.
-func (b *binary) run(t *testing.T, limit time.Duration, variable string, args ...string) ([]byte, error) {
+func (b binary) run(t *testing.T, limit time.Duration, variable string, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	command := exec.CommandContext(ctx, "prlimit", append([]string{"--data=4000000000", b.path}, args...)...)
@@ -77,26 +84,26 @@ func (b *binary) run(t *testing.T, limit time.Duration, variable string, args ..
 
 // trace is a test's run without a fault.
 type trace struct {
+	binary
 	test    string
 	took    time.Duration
 	reached []byte // by the ID of the fault
 }
 
-func (b *binary) traces(t *testing.T) (all []trace) {
+func (b binary) traces(t *testing.T, faults int) (all []trace) {
 	list, err := b.run(t, time.Minute, "PLANTED_FAULT=0", "-test.list", "^(Test|Fuzz)")
 	must(t, err)
 	marks := filepath.Join(t.TempDir(), "marks")
 	for test := range strings.FieldsSeq(string(list)) {
-		must(t, os.WriteFile(marks, make([]byte, len(b.faults)+1), 0o600))
+		must(t, os.WriteFile(marks, make([]byte, faults+1), 0o600))
 		began := time.Now()
 		if out, err := b.run(t, time.Hour, "PLANTED_MARKS="+marks, "-test.run", "^"+test+"$"); err != nil {
 			t.Fatalf("%s fails without a fault:\n%s", test, out)
 		}
 		reached, err := os.ReadFile(marks)
 		must(t, err)
-		all = append(all, trace{test, time.Since(began), reached})
+		all = append(all, trace{b, test, time.Since(began), reached})
 	}
-	slices.SortFunc(all, func(a, b trace) int { return cmp.Compare(a.took, b.took) })
 	return all
 }
 
@@ -104,24 +111,28 @@ func TestPlantedFaultsAreCaught(t *testing.T) {
 	if *directory == "" {
 		testenv.Optional(t, "-package: run make test-planted")
 	}
-	b := build(t)
-	traces := b.traces(t)
+	faults, binaries := build(t)
+	var traces []trace
+	for _, b := range binaries {
+		traces = append(traces, b.traces(t, len(faults))...)
+	}
+	slices.SortFunc(traces, func(a, b trace) int { return cmp.Compare(a.took, b.took) })
 	for *seed == 0 {
 		*seed = rand.Uint64N(1e6)
 	}
-	caught, sample := 0, rand.New(rand.NewPCG(*seed, 0)).Perm(len(b.faults))[:min(*count, len(b.faults))]
+	caught, sample := 0, rand.New(rand.NewPCG(*seed, 0)).Perm(len(faults))[:min(*count, len(faults))]
 	for _, i := range sample {
 		fails := func(tr trace) bool {
 			if tr.reached[i+1] == 0 {
 				return false
 			}
-			_, err := b.run(t, 5*tr.took+10*time.Second, fmt.Sprint("PLANTED_FAULT=", i+1), "-test.failfast", "-test.run", "^"+tr.test+"$")
+			_, err := tr.run(t, 5*tr.took+10*time.Second, fmt.Sprint("PLANTED_FAULT=", i+1), "-test.failfast", "-test.run", "^"+tr.test+"$")
 			return err != nil
 		}
 		if slices.ContainsFunc(traces, fails) {
 			caught++
 		} else {
-			t.Log("survived:", b.faults[i])
+			t.Log("survived:", faults[i])
 		}
 	}
 	t.Logf("%s, seed %d: caught %d of %d", *directory, *seed, caught, len(sample))

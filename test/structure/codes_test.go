@@ -56,7 +56,7 @@ func TestEveryCodeHasItsSentence(t *testing.T) {
 				continue
 			}
 			name := types.ExprString(call.Fun)
-			if dir := path.Dir(file); name == "core.Errorf" && (dir == "core/state" || dir == "core/cluster" || dir == "core/api") &&
+			if dir := path.Dir(file); name == "core.Errorf" && (within(dir, "core/state") || dir == "core/cluster" || dir == "core/api") &&
 				!strings.HasPrefix(path.Base(file), "agent_dial") {
 				t.Errorf("%v: a refusal needs a code: use core.Refuse", places.Position(call.Pos()))
 			}

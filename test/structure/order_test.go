@@ -21,9 +21,14 @@ import (
 // not show: Go walks a map in another order each time, so replicas would differ.
 // slices.Sorted(maps.Keys(m)) has an order.
 func TestStateRangesOverNoMap(t *testing.T) {
-	for _, pkg := range []string{"core/state", "core/cluster"} {
+	exports := exportsOf(t, "./core/state/...")
+	for path := range exports {
+		pkg := strings.TrimPrefix(path, module+"/")
+		if pkg != "core/cluster" && !within(pkg, "core/state") {
+			continue
+		}
 		files, places := parse(t, filepath.Join(root, pkg))
-		for _, at := range mapRanges(t, places, files, exportsOf(t, "./"+pkg)) {
+		for _, at := range mapRanges(t, places, files, exports) {
 			t.Errorf("%v ranges over a map: its order differs between replicas; range over slices.Sorted(maps.Keys(m))", at)
 		}
 	}

@@ -50,7 +50,7 @@ func (p *program) Import(path string) (*types.Package, error) {
 	pkg, err := (&types.Config{Importer: p}).Check(path, p.places, files, &p.info)
 	p.packages[path] = pkg
 	for _, file := range files {
-		if !ast.IsGenerated(file) {
+		if !strings.HasSuffix(p.places.File(file.Pos()).Name(), ".pb.go") {
 			p.index(file)
 		}
 	}

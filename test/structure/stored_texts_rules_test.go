@@ -15,7 +15,8 @@ import (
 func TestStoredTextsAreFound(t *testing.T) {
 	const source = `package p
 import ("errors"; "fmt"; "strconv")
-const prefix, tableJobs, unused = "constant ", "not: table", "not: unused"
+const prefix, tableJobs, unused = "constant ", table[int]("not: table"), "not: unused"
+type table[R any] string
 var errFull = errors.New("variable")
 type state int
 func (state) String() string { return "String method" }

@@ -122,11 +122,11 @@ func writeList(t *testing.T, path string, lines ...string) {
 
 // neverStored matches the functions whose arguments and errors cannot end up in the state: those that stop the
 // replica, name a table or an index, or only search a string.
-var neverStored = regexp.MustCompile(`/core/state\.(must|newDB|entry\)\.breaks)$|/core/wire\.DecodeCommand$|` +
+var neverStored = regexp.MustCompile(`/state/internal/db\.(Must|NewDB|Tx\)\.Fail)$|/core/wire\.DecodeCommand$|` +
 	`^\(\*github\.com/hashicorp/go-memdb\.|^strings\.(Has|Contains|Index|LastIndex|Count|Cut|Trim|Split|Fields|EqualFold)`)
 
-// schemaName matches the constant expressions that name a table or an index of the state.
-var schemaName = regexp.MustCompile(`^(table|index)[A-Z]`)
+// schemaName matches the constant expressions, followed by their types, that name a table or an index of the state.
+var schemaName = regexp.MustCompile(`^(db\.)?[iI]ndex[A-Z]|\.[tT]able\[`)
 
 // infallible matches the functions of other modules whose errors consist of our own texts, or do not occur.
 var infallible = regexp.MustCompile(`^(errors|fmt|cmp)\.|^\(\*(strings\.Builder|bytes\.Buffer)\)\.`)
@@ -148,7 +148,8 @@ func (p *program) storedTexts(apply types.Object) texts {
 		}
 		if expression, ok := n.(ast.Expr); ok {
 			if value := p.info.Types[expression].Value; value != nil {
-				if value.Kind() == constant.String && constant.StringVal(value) != "" && !schemaName.MatchString(types.ExprString(expression)) {
+				typed := fmt.Sprintf("%s %s", types.ExprString(expression), p.info.TypeOf(expression))
+				if value.Kind() == constant.String && constant.StringVal(value) != "" && !schemaName.MatchString(typed) {
 					found[strconv.Quote(constant.StringVal(value))] = p.places.Position(n.Pos())
 				}
 				return false

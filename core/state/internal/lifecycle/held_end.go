@@ -1,0 +1,101 @@
+package lifecycle
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+)
+
+// A job that has exited stays COMPLETING while automations decide about its end. Each of them has one call of
+// core.EndCommand for the job. The leader finishes that call when its time is up, and the last one ends the job.
+
+const (
+	endAnswerTime = 30 * time.Second // for an automation to see the event
+	MaxEndHold    = time.Hour
+)
+
+// EndHoldID returns the ID of the call by which an automation holds a job's end open.
+func EndHoldID(job core.JobID, slot string) string { return fmt.Sprintf("end-%d-%s", job, slot) }
+
+// EndHold returns the call by which an automation holds a job's end open, or nil.
+func (j *Jobs) EndHold(job core.JobID, slot string) *core.CommandCall {
+	return db.Calls.Get(j.Txn, []byte(EndHoldID(job, slot)))
+}
+
+func (j *Jobs) endHolds(job core.JobID) []*core.CommandCall {
+	return db.Calls.List(j.Txn, []byte(EndHoldID(job, "")))
+}
+
+// endHolders returns the automations that get the event core.EventEnding, including one in shadow mode.
+func (j *Jobs) endHolders() (names []string) {
+	if !j.Has(feature.OperatorActions) {
+		return nil
+	}
+	for _, slot := range db.Slots.List(j.Txn, db.SlotKey(core.PluginAutomation, "")) {
+		if slot.Active != nil && slices.Contains(slot.Active.Grants, "action:"+core.ActionHoldEnd) {
+			names = append(names, slot.Name)
+		}
+	}
+	return names
+}
+
+// holdEnd keeps the final report of a batch job that has exited by itself, and reports whether it did.
+func (j *Jobs) holdEnd(job *core.Job, report core.JobReport, holders []string) (held bool) {
+	ordered := job.State == core.JobCompleting && job.Result == 0 || job.RequeuedBy != ""
+	if ordered || job.Interactive || report.Unstarted || report.State == core.JobNodeFail && job.Result == 0 {
+		return false
+	}
+	for _, name := range holders {
+		j.Events = append(j.Events, core.AutomationEvent{Kind: core.EventEnding, Slot: name, Job: job.ID, Attempt: job.Attempt})
+		if name != core.ShadowSlot {
+			held = true
+			db.Calls.Put(j.Txn, &core.CommandCall{
+				ID: EndHoldID(job.ID, name), Slot: name, Command: core.EndCommand, Job: job.ID, At: j.At, Wait: endAnswerTime,
+			})
+		}
+	}
+	if !held {
+		return false
+	}
+	j.complete(job, report)
+	job = j.EditJob(job.ID)
+	notePlacementUsage(job, report)
+	pause := job.Paused()
+	pause.End = core.HeldEnd{Since: j.At, ExitedAt: report.EndedAt, Ran: report.Ran}
+	if report.EndedAt.IsZero() {
+		pause.End.ExitedAt = j.At
+	}
+	job.SetPause(pause)
+	job.Usage = report.Usage
+	return true
+}
+
+// takeHeldEnd moves what holdEnd has kept from a staged record back into a report.
+func (j *Jobs) takeHeldEnd(job *core.Job) Ending {
+	for _, call := range j.endHolds(job.ID) {
+		db.Calls.Remove(j.Txn, call)
+	}
+	pause := job.Paused()
+	report := core.JobReport{Usage: job.Usage, EndedAt: pause.End.ExitedAt, Ran: pause.End.Ran}
+	pause.End, job.Usage = core.HeldEnd{}, core.Usage{}
+	job.SetPause(pause)
+	return Ending{JobReport: report}
+}
+
+// CloseEnd ends or requeues a job if its end is held open.
+func (j *Jobs) CloseEnd(id core.JobID) {
+	if job := j.Job(id); job != nil && job.EndHeld() {
+		j.EndAttempt(j.EditJob(id), Ending{})
+	}
+}
+
+// ReleaseEnd is called when a call of core.EndCommand has been deleted.
+func (j *Jobs) ReleaseEnd(id core.JobID) {
+	if len(j.endHolds(id)) == 0 {
+		j.CloseEnd(id)
+	}
+}
