@@ -18,7 +18,7 @@ func (f *fixture) withHistoryFile() *historyService {
 	f.t.Cleanup(func() { h.Close() })
 	none := func() []string { return nil }
 	f.config.Imports = &ImportConfig{History: h, LowSpace: func() bool { return false }, OtherVoters: none, OtherMembers: none}
-	return &historyService{server: f.server}
+	return &historyService{f.server, new(importAudit)}
 }
 
 func TestHistoryBackupIsTheLeadersCompleteOneUnlessStale(t *testing.T) {

@@ -33,7 +33,7 @@ func importing(t *testing.T, others string) (*replica, *historyService, *wire.Im
 	}
 	r.past = []*core.Job{job}
 	imported := &wire.ImportedJob{Job: wire.FromJob(job), Script: &wire.JobScript{Script: []byte("#!/bin/sh")}}
-	return r, &historyService{server: r.server}, &wire.ImportBatch{Id: make([]byte, 16), Jobs: []*wire.ImportedJob{imported}}
+	return r, &historyService{r.server, new(importAudit)}, &wire.ImportBatch{Id: make([]byte, 16), Jobs: []*wire.ImportedJob{imported}}
 }
 
 func TestStoredScriptsAreForOwnersAndOperators(t *testing.T) {
@@ -78,7 +78,7 @@ func TestImportIsRefusedWithoutRoomOrQuorum(t *testing.T) {
 
 func TestImportsNeedAHistoryAndTheFeatureLevel(t *testing.T) {
 	f := newFixture(t)
-	s := &historyService{server: f.server}
+	s := &historyService{f.server, new(importAudit)}
 	expect := func(what string, want core.Code) {
 		t.Helper()
 		coded(t, "a plan "+what, errOf(ask(asAdmin, s.PlanImport, &wire.PlanImportRequest{})), want)
@@ -136,7 +136,7 @@ func TestImportIsAuditedOncePerUserAndInterval(t *testing.T) {
 		same(t, "the "+name+" import of a batch is audited", !caller.attempt.told.Load(), name == "first")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		var s historyService
+		s := historyService{importAudit: new(importAudit)}
 		for i, c := range []struct {
 			user    string
 			after   time.Duration

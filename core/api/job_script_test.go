@@ -9,7 +9,7 @@ import (
 
 func TestScriptOfAFinishedJobIsKeptOnlyAsConfigured(t *testing.T) {
 	f := newFixture(t)
-	s := &historyService{server: f.server}
+	s := &historyService{f.server, new(importAudit)}
 	job := jobWith()
 	job.Payload = core.Payload{Script: []byte("#!/bin/sh\n"), Environment: []string{"A=1"}}
 	waits, ended := f.queue(job), f.run(job)
@@ -37,7 +37,7 @@ func TestScriptOfAFinishedJobIsKeptOnlyAsConfigured(t *testing.T) {
 
 func TestScriptOfAComponentIsThatOfItsOwnRecord(t *testing.T) {
 	f := newFixture(t)
-	s := &historyService{server: f.server}
+	s := &historyService{f.server, new(importAudit)}
 	f.past = []*core.Job{pastJob(50)}
 	same(t, "a forgotten job's script", len(valueOf(ask(asAlice, s.Script, &wire.ScriptRequest{Ref: refTo(50)})).Script), 0)
 	leader := f.queue(twoComponents()...)
