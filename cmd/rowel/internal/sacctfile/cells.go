@@ -10,6 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
@@ -70,11 +71,11 @@ func cellReader(name string) func(*row, string) error {
 	case "timelimit", "timelimitraw":
 		return func(r *row, cell string) error { return readDuration(&r.limit, cell, time.Minute) }
 	case "ncpus", "alloccpus":
-		return func(r *row, cell string) error { return readAmount(&r.cpus, cell, 0) }
+		return func(r *row, cell string) error { return readAmount(&r.cpus, cell, "cpu") }
 	case "nnodes", "allocnodes":
 		return func(r *row, cell string) error { return readNodes(&r.nodes, cell) }
 	case "reqcpus":
-		return func(r *row, cell string) error { return readAmount(&r.requested.cpus, cell, 0) }
+		return func(r *row, cell string) error { return readAmount(&r.requested.cpus, cell, "cpu") }
 	case "reqnodes":
 		return func(r *row, cell string) error { return readNodes(&r.requested.nodes, cell) }
 	case "reqmem":
@@ -180,32 +181,25 @@ func readDuration(to *time.Duration, cell string, unit time.Duration) (err error
 	return nil
 }
 
-// readAmount reads a number such as 64 or 1.50K, in units of 1024 to the given power. A number without a suffix is in
-// these units.
-func readAmount(to *uint64, cell string, power int) error {
+// readAmount reads a resource's amount, such as 64 or 1.50K.
+func readAmount(to *uint64, cell, resource string) error {
 	if isUnset(cell) {
 		return nil
 	}
-	digits := strings.TrimRight(cell, "KMGTPkmgtp")
-	n, err := strconv.ParseFloat(digits, 64)
-	if suffix := strings.ToUpper(cell[len(digits):]); suffix != "" {
-		n = math.Ldexp(n, 10*(1+strings.Index("KMGTP", suffix[:1])-power))
-	}
-	if err != nil || len(cell)-len(digits) > 1 || !(n >= 0 && n <= core.MaxMemoryMiB) {
+	n, err := slurmattr.ParseAmount(resource, cell)
+	if err != nil || n > core.MaxMemoryMiB {
 		return errors.New("expected a number such as 64 or 1.5G")
 	}
-	*to = uint64(math.Ceil(n))
+	*to = n
 	return nil
 }
-
-const mebibytes = 2
 
 // readNodes reads a count, or the lower end of a pending job's range.
 func readNodes(to *uint64, cell string) error {
 	if least, _, isRange := strings.Cut(cell, "-"); isRange && least != "" {
 		cell = least
 	}
-	return readAmount(to, cell, 0)
+	return readAmount(to, cell, "node")
 }
 
 // readMemory reads ReqMem. Before 21.08 it ends in c or n; a question mark stands for an unknown unit.
@@ -216,7 +210,7 @@ func readMemory(r *row, cell string) error {
 	if lower := strings.ToLower(cell); !isUnset(cell) && (strings.HasSuffix(lower, "c") || strings.HasSuffix(lower, "n")) {
 		cell, r.memoryPer = cell[:len(cell)-1], lower[len(lower)-1]
 	}
-	return readAmount(&r.memory, cell, mebibytes)
+	return readAmount(&r.memory, cell, "mem")
 }
 
 // read reads a list such as billing=4,cpu=4,gres/gpu=2,gres/gpu:a100=2,mem=8G,node=1.
@@ -230,11 +224,11 @@ func (t *tres) read(cell string) error {
 		case !found:
 			err = errors.New("expected a list such as cpu=4,mem=8G,node=1")
 		case name == "cpu":
-			err = readAmount(&t.cpus, value, 0)
+			err = readAmount(&t.cpus, value, "cpu")
 		case name == "node":
-			err = readAmount(&t.nodes, value, 0)
+			err = readAmount(&t.nodes, value, "node")
 		case name == "mem":
-			err = readAmount(&t.memory, value, mebibytes)
+			err = readAmount(&t.memory, value, "mem")
 		case strings.HasPrefix(name, "gres/"):
 			err = t.add(strings.TrimPrefix(name, "gres/"), value)
 		}
@@ -253,6 +247,6 @@ func ParseDuration(cell string) (d time.Duration, err error) {
 
 // ParseMemory reads a cell such as 1.5G, in MiB.
 func ParseMemory(cell string) (mib uint64, err error) {
-	err = readAmount(&mib, cell, mebibytes)
+	err = readAmount(&mib, cell, "mem")
 	return mib, err
 }

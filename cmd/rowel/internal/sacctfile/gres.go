@@ -48,7 +48,7 @@ func (g *gres) add(kind, value string) error {
 		return nil
 	}
 	var n uint64
-	err := readAmount(&n, value, 0)
+	err := readAmount(&n, value, "gres")
 	if !typed {
 		count.all = n
 	} else if n > 0 {

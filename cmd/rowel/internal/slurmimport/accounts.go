@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
 )
@@ -145,15 +146,10 @@ func (im *importer) readAssociation(a *association, line settings) {
 	im.readQOSList(a, im.take(line, "qos", "qoslevel"))
 	if s := im.take(line, "defaultqos", "defqos"); slices.Contains(a.allowedQOS, lower(s)) {
 		a.defaultQOS = lower(s)
-	} else if s != nil && !isUnlimited(s.Value) {
+	} else if s != nil && !slurmattr.Clears(s.Value) {
 		im.note(Changed, s, "left out: it is not among the QOS of %s", a.name)
 	}
-	most := im.jobLimits(line)
-	im.count(most, limitJobs, im.take(line, "maxjobs"))
-	im.count(most, limitSubmitted, im.take(line, "maxsubmitjobs", "maxsubmit"))
-	im.count(most, limitAccruing, im.take(line, "maxjobsaccrue"))
-	a.limits = core.Limits{Group: im.bounds(im.groupLimits(line)), Max: im.bounds(most)}
-	a.limits.Budget = im.readBudget(line)
+	a.limits = im.convertLimits(slurmattr.Association, im.readLimits(slurmattr.Association, line))
 }
 
 func (im *importer) checkEnforcement(s *setting) {

@@ -1,50 +1,8 @@
 package slurmimport
 
 import (
-	"cmp"
-	"strconv"
-	"strings"
-	"time"
-
-	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
-
-// readBudget takes the GrpTRESMins and GrpWall of an association or a QOS.
-func (im *importer) readBudget(line settings) (budget core.Budget) {
-	add := func(s *setting, resource, text string) {
-		minutes, ok := scaled(text)
-		if mib, err := notation.ParseMemory(text); resource == "mem" {
-			minutes, ok = mib, err == nil
-		}
-		switch next := budget.With(resource, int64(min(minutes, core.MaxAmount))); {
-		case isUnlimited(text):
-		case !ok || next.Validate() != nil:
-			im.note(Restriction, s, "%s=%s is not enforced: a budget is a whole number of minutes of cpu, mem, node, billing, "+
-				"a generic resource or a license", resource, text)
-		default:
-			budget, im.firstBudget = next, cmp.Or(im.firstBudget, s)
-		}
-	}
-	if s := im.take(line, "grpcpumins"); s != nil {
-		add(s, "cpu", s.Value)
-	}
-	if s := im.take(line, "grptresmins"); s != nil && !isUnlimited(s.Value) {
-		for _, item := range split(s.Value) {
-			name, text, _ := strings.Cut(item, "=")
-			kind, own, _ := strings.Cut(name, ":")
-			add(s, strings.TrimSuffix(strings.ToLower(kind)+":"+own, ":"), text)
-		}
-	}
-	if s := im.take(line, "grpwall"); s != nil && !isUnlimited(s.Value) {
-		text := s.Value
-		if strings.ContainsAny(text, ":-") {
-			text = strconv.FormatInt(int64(time.Duration(im.minutes(s))/time.Minute), 10)
-		}
-		add(s, core.ResourceWall, text)
-	}
-	return budget
-}
 
 // convertBudgets activates "budget" if anything has one, or if Slurm's usage can be imported.
 func (im *importer) convertBudgets() {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
@@ -102,7 +103,7 @@ const resourceParameters = "cr_cpu cr_core cr_socket cr_memory cr_cpu_memory cr_
 func (im *importer) sharedJobRules(line settings) (rules core.JobRules) {
 	rules.CPUsPerGPU = im.number(im.take(line, "defcpupergpu"))
 	rules.DefaultMemory.PerGPU = im.memory(im.take(line, "defmempergpu"))
-	if s := im.take(line, "overtimelimit"); s != nil && isUnlimited(s.Value) {
+	if s := im.take(line, "overtimelimit"); s != nil && slurmattr.Clears(s.Value) {
 		rules.OverTimeLimit = new(core.Duration(core.MaxTimeLimit))
 	} else if s != nil && lower(s) != "none" {
 		if over := im.minutes(s); over > 0 || im.spec.Jobs.OverTimeLimit != nil {
@@ -120,7 +121,7 @@ func (im *importer) sharedJobRules(line settings) (rules core.JobRules) {
 
 // graceTime converts a GraceTime, which is in seconds, or with colons as sacctmgr shows it.
 func (im *importer) graceTime(s *setting) core.Duration {
-	if strings.Contains(lower(s), ":") || lower(s) == "none" || isUnlimited(lower(s)) {
+	if strings.Contains(lower(s), ":") || lower(s) == "none" || slurmattr.Clears(lower(s)) {
 		return im.exemptTime(s)
 	}
 	return core.Duration(min(time.Duration(im.number(s))*time.Second, core.MaxTimeLimit))
@@ -128,7 +129,7 @@ func (im *importer) graceTime(s *setting) core.Duration {
 
 // exemptTime converts PreemptExemptTime, which counts seconds.
 func (im *importer) exemptTime(s *setting) core.Duration {
-	if s == nil || isUnlimited(s.Value) || lower(s) == "none" || strings.Trim(s.Value, "0:-") == "" {
+	if s == nil || slurmattr.Clears(s.Value) || lower(s) == "none" || strings.Trim(s.Value, "0:-") == "" {
 		return 0
 	}
 	if d, err := notation.ParseTimeLimit(s.Value); err == nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -55,7 +56,7 @@ func (im *importer) powerSeconds(s *setting, fallback int64) int64 {
 	}
 	n, err := strconv.ParseInt(s.Value, 10, 64)
 	switch {
-	case isUnlimited(s.Value) || lower(s) == "none" || err == nil && n < 0:
+	case slurmattr.Clears(s.Value) || lower(s) == "none" || err == nil && n < 0:
 		return never
 	case err != nil:
 		im.note(Unsupported, s, "left out: expected a number of seconds, or INFINITE")

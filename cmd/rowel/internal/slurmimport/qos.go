@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
@@ -18,8 +19,8 @@ const defaultQOS = "normal"
 type qos struct {
 	core.QOS
 	preempts, preemptMode *setting
-	relative              *setting  // its flags, if they make its limits on resources percentages
-	amounts               [5]limits // see setLimits
+	relative              *setting // its flags, if they make its limits on resources percentages
+	amounts               []limit
 }
 
 // readQOSFile reads a table of QOS, and reports the limits for which it has no column.
@@ -49,35 +50,17 @@ func (im *importer) readQOS(first *setting, line settings) {
 		im.note(Restriction, first, "any user can ask for this QOS, and it is not the default of any: %s", needsDump)
 	}
 	q := &qos{QOS: core.QOS{Name: name, OverridesAccounts: true, Priority: im.number(im.take(line, "priority"))}}
-	perUser := limits{}
 	q.Description = im.text(im.take(line, "description", "descr"))
 	q.preempts, q.preemptMode = im.take(line, "preempt"), im.take(line, "preemptmode")
-	im.count(perUser, limitJobs, im.take(line, "maxjobsperuser", "maxjobspu", "maxjobs"))
-	im.count(perUser, limitSubmitted,
-		im.take(line, "maxsubmitjobsperuser", "maxsubmitjobspu", "maxsubmitpu", "maxsubmitjobs", "maxsubmit"))
-	im.count(perUser, limitCPUs, im.take(line, "maxcpusperuser", "maxcpuspu"))
-	im.count(perUser, limitNodes, im.take(line, "maxnodesperuser", "maxnodespu"))
-	im.tres(perUser, im.take(line, "maxtresperuser", "maxtrespu"))
-	perAccount, least := limits{}, limits{}
-	im.count(perAccount, limitJobs, im.take(line, "maxjobsperaccount", "maxjobspa"))
-	im.count(perAccount, limitSubmitted, im.take(line, "maxsubmitjobsperaccount", "maxsubmitjobspa", "maxsubmitpa"))
-	im.tres(perAccount, im.take(line, "maxtresperaccount", "maxtrespa"))
-	im.count(perUser, limitAccruing, im.take(line, "maxjobsaccrueperuser", "maxjobsaccruepu"))
-	im.count(perAccount, limitAccruing, im.take(line, "maxjobsaccrueperaccount", "maxjobsaccruepa"))
-	im.tresAs(perUser, limitMinutes, im.take(line, "maxtresrunminsperuser", "maxtresrunminspu"))
-	im.tresAs(perAccount, limitMinutes, im.take(line, "maxtresrunminsperaccount", "maxtresrunminspa"))
-	im.count(least, limitCPUs, im.take(line, "mincpusperjob", "mincpus"))
-	im.tres(least, im.take(line, "mintresperjob", "mintres"))
-	q.amounts = [...]limits{im.groupLimits(line), perUser, im.jobLimits(line), perAccount, least}
-	im.setLimits(q)
-	q.Limits.Budget = im.readBudget(line)
+	q.amounts = im.readLimits(slurmattr.QOS, line)
+	q.Limits = im.convertLimits(slurmattr.QOS, q.amounts)
 	im.usageFactor(q, im.take(line, "usagefactor"))
 	q.GraceTime = im.graceTime(im.take(line, "gracetime"))
 	q.MinRunTime = im.graceTime(im.take(line, "preemptexempttime")) // a dump has both in seconds
 	flags := cmp.Or(im.take(line, "flags"), &setting{})
 	for _, flag := range split(flags.Value) {
 		switch name := strings.TrimPrefix(flag, "-"); {
-		case acctedit.SetFlag(&q.QOS, name, name == flag), strings.EqualFold(name, "PartQOS"): // Slurm derives that one
+		case slurmattr.SetFlag(&q.QOS, name, name == flag), strings.EqualFold(name, "PartQOS"): // Slurm derives that one
 		case strings.EqualFold(flag, "Relative"):
 			q.relative = flags
 		case inList("enforceusagethreshold usagefactorsafe", strings.ToLower(name)):
@@ -88,12 +71,6 @@ func (im *importer) readQOS(first *setting, line settings) {
 	}
 	im.rest(line, associationRules(), Restriction)
 	im.qos[name] = q
-}
-
-func (im *importer) setLimits(q *qos) {
-	for i, to := range []*core.Bounds{&q.Limits.Group, &q.Limits.PerUser, &q.Limits.PerJob, &q.Limits.PerAccount, &q.Limits.MinPerJob} {
-		*to = im.bounds(q.amounts[i])
-	}
 }
 
 func (im *importer) usageFactor(q *qos, s *setting) {

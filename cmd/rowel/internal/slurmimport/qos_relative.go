@@ -3,8 +3,8 @@ package slurmimport
 import (
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -20,17 +20,17 @@ func (im *importer) convertRelative(all []*partition) {
 			whole = all[at].Partition
 		}
 		totals := im.totals(whole)
-		for _, l := range q.amounts {
-			for _, key := range slices.Sorted(maps.Keys(l)) {
-				if resource := strings.TrimPrefix(key, limitPerNode); totals[resource] > 0 {
-					l[key] = limit{totals[resource] * min(l[key].most, 100) / 100, l[key].at}
-				} else if core.IsTRES(resource) {
-					im.note(Restriction, l[key].at, "the percentage of %s is left out, because its total is unknown: set an amount", resource)
-					delete(l, key)
-				}
+		for i, l := range q.amounts {
+			switch {
+			case l.key.Measure == slurmattr.Minutes || l.key.Measure == slurmattr.Budget || !core.IsTRES(l.Resource):
+			case totals[l.Resource] > 0:
+				q.amounts[i].Most = new(totals[l.Resource] * min(*l.Most, 100) / 100)
+			default:
+				im.note(Restriction, l.at, "the percentage of %s is left out, because its total is unknown: set an amount", l.Resource)
+				q.amounts[i].Most = nil
 			}
 		}
-		im.setLimits(q)
+		q.Limits = im.convertLimits(slurmattr.QOS, q.amounts)
 		im.note(Changed, q.relative, "the percentages became amounts, which do not follow later changes of the nodes")
 	}
 }
@@ -47,9 +47,9 @@ func (im *importer) totals(p core.Partition) map[string]uint64 {
 		if _, member := slices.BinarySearch(members, n.name); !member && p.Nodes != "" {
 			continue
 		}
-		totals[limitNodes]++
-		totals[limitCPUs] += uint64(n.cpus)
-		totals[limitMemory] += n.memory
+		totals["node"]++
+		totals["cpu"] += uint64(n.cpus)
+		totals["mem"] += n.memory
 		for _, item := range n.gres.Items() {
 			totals["gres/"+item.Name] += uint64(item.Count)
 			if item.Type != "" {

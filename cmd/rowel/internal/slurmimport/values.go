@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -47,8 +48,6 @@ func settingsOf(record slurmconf.Record) settings {
 	return all
 }
 
-func isUnlimited(text string) bool { return inList("unlimited infinite -1", strings.ToLower(text)) }
-
 // lower returns the value in lower case.
 func lower(s *setting) string {
 	if s == nil {
@@ -75,7 +74,7 @@ func scaled(text string) (uint64, bool) {
 
 // number returns a count; UNLIMITED is 0.
 func (r *report) number(s *setting) uint32 {
-	if s == nil || isUnlimited(s.Value) {
+	if s == nil || slurmattr.Clears(s.Value) {
 		return 0
 	}
 	n, ok := scaled(s.Value)
@@ -88,7 +87,7 @@ func (r *report) number(s *setting) uint32 {
 
 // memory returns MiB; UNLIMITED is 0.
 func (r *report) memory(s *setting) uint64 {
-	if s == nil || isUnlimited(s.Value) {
+	if s == nil || slurmattr.Clears(s.Value) {
 		return 0
 	}
 	mib, err := notation.ParseMemory(s.Value)
@@ -103,7 +102,7 @@ func (r *report) seconds(s *setting) time.Duration { return time.Duration(r.numb
 // minutes returns a time in Slurm's notation, rounded up to a minute as Slurm does. UNLIMITED is 0, and a time
 // beyond Rowel's range becomes the longest one.
 func (r *report) minutes(s *setting) core.Duration {
-	if s == nil || isUnlimited(s.Value) || lower(s) == "none" {
+	if s == nil || slurmattr.Clears(s.Value) || lower(s) == "none" {
 		return 0
 	}
 	d, err := notation.ParseTimeLimit(s.Value)

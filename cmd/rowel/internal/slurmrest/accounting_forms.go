@@ -1,11 +1,11 @@
 package slurmrest
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 )
@@ -35,13 +35,8 @@ func associationForm() form {
 		attributes: slices.Concat(
 			attributes(text, "account user partition cluster parent_account:ParentName default/qos:DefaultQOS"),
 			attributes(boolean, "is_default"), attributes(nameSet, "qos:QOS"),
-			attributes(bound, `shares_raw:Share priority:Priority min/priority_threshold:MinPrioThres max/jobs/active:MaxJobs
-				max/jobs/total:MaxSubmit max/jobs/accruing:MaxJobsAccrue max/jobs/per/count:GrpJobs
-				max/jobs/per/submitted:GrpSubmit max/jobs/per/accruing:GrpJobsAccrue max/jobs/per/wall_clock:MaxWall
-				max/per/account/wall_clock:GrpWall`),
-			clearing(attributes(amounts, `max/tres/total:GrpTRES max/tres/per/job:MaxTRES max/tres/per/node:MaxTRESPerNode
-				max/tres/group/minutes:GrpTRESMins max/tres/group/active:GrpTRESRunMins max/tres/minutes/per/job:MaxTRESMins
-				max/tres/minutes/total:MaxTRESRunMins`)),
+			attributes(bound, "shares_raw:Share priority:Priority min/priority_threshold:MinPrioThres"),
+			clearing(attributes(amounts, "max/tres/minutes/total:MaxTRESRunMins")), limitAttributes(slurmattr.Association),
 		),
 		lacks: "comment flags", readOnly: "id lineage accounting", marker: "lineage",
 	}
@@ -54,17 +49,8 @@ func qosForm() form {
 			clearing(attributes(nameSet, "preempt/list:Preempt")),
 			attributes(decimal, "usage_factor:UsageFactor usage_threshold:UsageThres limits/factor:LimitFactor"),
 			attributes(bound, `priority:Priority preempt/exempt_time:PreemptExemptTime limits/grace_time:GraceTime
-				limits/min/priority_threshold:MinPrioThres limits/max/active_jobs/count:GrpJobs limits/max/jobs/count:GrpSubmit
-				limits/max/active_jobs/accruing:GrpJobsAccrue limits/max/wall_clock/per/qos:GrpWall
-				limits/max/wall_clock/per/job:MaxWall limits/max/jobs/active_jobs/per/account:MaxJobsPA
-				limits/max/jobs/active_jobs/per/user:MaxJobsPU limits/max/jobs/per/account:MaxSubmitPA
-				limits/max/jobs/per/user:MaxSubmitPU limits/max/accruing/per/account:MaxJobsAccruePA
-				limits/max/accruing/per/user:MaxJobsAccruePU`),
-			attributes(amounts, `limits/max/tres/total:GrpTRES limits/max/tres/per/account:MaxTRESPA limits/max/tres/per/job:MaxTRES
-				limits/max/tres/per/node:MaxTRESPerNode limits/max/tres/per/user:MaxTRESPU limits/min/tres/per/job:MinTRES
-				limits/max/tres/minutes/total:GrpTRESMins limits/max/tres/minutes/per/qos:GrpTRESRunMins
-				limits/max/tres/minutes/per/job:MaxTRESMins limits/max/tres/minutes/per/account:MaxTRESRunMinsPA
-				limits/max/tres/minutes/per/user:MaxTRESRunMinsPU`),
+				limits/min/priority_threshold:MinPrioThres`),
+			limitAttributes(slurmattr.QOS),
 		),
 		readOnly: "id", marker: "id",
 	}
@@ -72,25 +58,34 @@ func qosForm() form {
 
 // newAssociationForm is association_condition/association of a request that adds accounts or users.
 func newAssociationForm() form {
+	var limits []attribute
+	for _, l := range slurmattr.Association.Listed() {
+		limits = append(limits, limitAttribute(l, strings.ToLower(l.DumpKey())))
+	}
 	return form{
 		attributes: slices.Concat(
 			attributes(text, "parent:ParentName defaultqos:DefaultQOS"), attributes(list, "qoslevel:QOS"),
-			attributes(bound, `fairshare:Share priority:Priority minpriothresh:MinPrioThres grpjobs:GrpJobs
-				grpjobsaccrue:GrpJobsAccrue grpsubmitjobs:GrpSubmit grpwall:GrpWall maxjobs:MaxJobs maxjobsaccrue:MaxJobsAccrue
-				maxsubmitjobs:MaxSubmit maxwalldurationperjob:MaxWall`),
-			attributes(amounts, `grptres:GrpTRES grptresmins:GrpTRESMins grptresrunmins:GrpTRESRunMins maxtresperjob:MaxTRES
-				maxtrespernode:MaxTRESPerNode maxtresminsperjob:MaxTRESMins maxtresrunmins:MaxTRESRunMins`),
+			attributes(bound, "fairshare:Share priority:Priority minpriothresh:MinPrioThres"),
+			attributes(amounts, "maxtresrunmins:MaxTRESRunMins"), limits,
 		),
 		lacks: "comment",
 	}
 }
 
-// qosFlags has sacctmgr's name for each of the flags in JSON.
-var qosFlags = map[string]string{
-	"DENY_LIMIT": "DenyOnLimit", "OVERRIDE_PARTITION_QOS": "OverPartQOS", "REQUIRED_RESERVATION": "RequiresReservation",
-	"PARTITION_TIME_LIMIT": "PartitionTimeLimit", "PARTITION_MINIMUM_NODE": "PartitionMinNodes", "NO_DECAY": "NoDecay",
-	"PARTITION_MAXIMUM_NODE": "PartitionMaxNodes", "ENFORCE_USAGE_THRESHOLD": "EnforceUsageThreshold",
-	"NO_RESERVE": "NoReserve", "USAGE_FACTOR_SAFE": "UsageFactorSafe",
+func limitAttribute(l slurmattr.Limit, path string) attribute {
+	if l.Resource == "" {
+		return attribute{parameter: parameter{path, amounts}, key: l.Name()}
+	}
+	return attribute{parameter: parameter{path, bound}, key: l.Name()}
+}
+
+func limitAttributes(h slurmattr.Holder) (all []attribute) {
+	for _, l := range h.Listed() {
+		a := limitAttribute(l, l.Member(h))
+		a.clears = h == slurmattr.Association && l.Resource == ""
+		all = append(all, a)
+	}
+	return all
 }
 
 func setting(path, key, value string) acctedit.Setting {
@@ -140,7 +135,7 @@ func (p *posted) qosSettings() []acctedit.Setting {
 	}
 	list := p.settings()
 	for i, flag := range slices.Concat(added, removed) {
-		s := setting("flags", "Flags", cmp.Or(qosFlags[flag], flag))
+		s := setting("flags", "Flags", slurmattr.FlagName(flag))
 		s.Sign = map[bool]string{true: "+", false: "-"}[i < len(added)]
 		list = append(list, s)
 	}

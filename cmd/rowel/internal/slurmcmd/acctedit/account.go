@@ -82,8 +82,6 @@ func (e *Editor) SetAccount(name string, s Setting) error {
 			if err = e.setParent(a, s.Value); Organization(a) != organization && e.existed(a.Name) {
 				a.Organization = organization
 			}
-		case "GrpTRESMins", "GrpCPUMins", "GrpWall":
-			return e.setBudget(a.Name, &a.Limits.Budget, s)
 		default:
 			return e.setAssociation(Association{Account: a.Name}, values{&a.Shares, &a.ParentShares, &a.Limits, &a.QOS, &a.DefaultQOS}, s)
 		}

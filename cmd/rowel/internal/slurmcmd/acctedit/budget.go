@@ -3,11 +3,11 @@ package acctedit
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -87,24 +87,25 @@ func (e *Editor) needBudgets() error {
 }
 
 // eachAmount parses the minutes of a budget or of its usage. Those of a cleared item are -1.
-func (s Setting) eachAmount(use func(resource string, minutes int64) error) error {
-	if minutes, err := strconv.ParseUint(s.Value, 10, 32); err == nil && s.Key == "GrpWall" { // it can exceed any time limit
-		return use(core.ResourceWall, int64(minutes))
+func eachAmount(limit slurmattr.Limit, value string, use func(resource string, minutes int64) error) error {
+	for item, err := range limit.Parse(value) {
+		if err != nil {
+			return err
+		}
+		minutes := int64(-1)
+		if item.Most != nil {
+			minutes = int64(*item.Most)
+		}
+		if err := use(item.Resource, minutes); err != nil {
+			return err
+		}
 	}
-	return s.eachLimit(map[string]string{"GrpCPUMins": "cpu", "GrpWall": core.ResourceWall}[s.Key], func(l limit) error {
-		if l.most == nil {
-			return use(l.resource, -1)
-		}
-		if core.Budget("").With(l.resource, 1).Validate() != nil {
-			return fmt.Errorf("a budget of %.80s is not supported: use cpu, mem, node, billing, gres/NAME or license/NAME", l.resource)
-		}
-		return use(l.resource, int64(min(*l.most, core.MaxAmount)))
-	})
+	return nil
 }
 
 // setBudget changes a budget. account is empty unless it is an account's.
-func (e *Editor) setBudget(account string, to *core.Budget, s Setting) error {
-	return s.eachAmount(func(resource string, minutes int64) error {
+func (e *Editor) setBudget(account string, to *core.Budget, limit slurmattr.Limit, value string) error {
+	return eachAmount(limit, value, func(resource string, minutes int64) error {
 		key := budgetKeys[resource]
 		hours, configured := e.budgetConfig.Accounts[account][key]
 		switch {
@@ -165,7 +166,7 @@ func (e *Editor) setUsage(reset core.ResetUsage, s Setting) error {
 	var err error
 	switch seconds, invalid := strconv.ParseUint(s.Value, 10, 53); {
 	case s.Key == "GrpTRESRaw":
-		err = s.eachAmount(func(resource string, minutes int64) error {
+		err = eachAmount(slurmattr.Limit{Measure: slurmattr.Budget}, s.Value, func(resource string, minutes int64) error {
 			reset.Seconds = reset.Seconds.With(resource, min(60*max(minutes, 0), core.MaxAmount))
 			return e.needBudgets()
 		})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
@@ -119,7 +120,7 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 			return setPreemptMode(q, strings.ToLower(s.Value))
 		case "PreemptExemptTime":
 			d, err := notation.ParseTimeLimit(s.Value)
-			if q.MinRunTime = core.Duration(d); !clears(s.Value) {
+			if q.MinRunTime = core.Duration(d); !slurmattr.Clears(s.Value) {
 				return err
 			}
 		case "GraceTime":
@@ -128,12 +129,10 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 			return e.setUsageFactor(q, s.Value)
 		case "RawUsage", "GrpTRESRaw":
 			return e.setUsage(core.ResetUsage{QOS: name}, s)
-		case "GrpTRESMins", "GrpCPUMins", "GrpWall":
-			return e.setBudget("", &q.Limits.Budget, s)
 		case "Flags":
 			return setFlags(q, s.items())
 		default:
-			return setQOSLimit(&q.Limits, s)
+			return e.setLimit(slurmattr.QOS, "", &q.Limits, s)
 		}
 		return err
 	})
@@ -155,7 +154,7 @@ func setPreemptMode(q *core.QOS, mode string) error {
 
 func (e *Editor) setUsageFactor(q *core.QOS, value string) error {
 	factor, err := strconv.ParseFloat(value, 64)
-	if clears(value) {
+	if slurmattr.Clears(value) {
 		factor = 1
 	} else if err != nil || !(factor >= 0 && factor <= 1e6) {
 		return expected("a number such as 1.5")

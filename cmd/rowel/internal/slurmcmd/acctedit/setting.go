@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -45,12 +46,7 @@ func (s Setting) apply(change func() error) error {
 	return nil
 }
 
-func expected(what string) error { return errors.New("invalid value: use " + what) }
-
-// clears reports whether a value removes a limit or restores a default.
-func clears(value string) bool {
-	return slices.Contains([]string{"-1", "unlimited", "infinite"}, strings.ToLower(value))
-}
+func expected(what string) error { return slurmattr.Syntax(what) }
 
 // items returns the items of a list, each with the setting's sign.
 func (s Setting) items() (list []string) {
@@ -72,7 +68,7 @@ func cutSign(item string) (sign, name string) {
 // number returns 0 for a value that clears.
 func (s Setting) number() (uint32, error) {
 	n, err := strconv.ParseUint(s.Value, 10, 32)
-	if err != nil && !clears(s.Value) {
+	if err != nil && !slurmattr.Clears(s.Value) {
 		return 0, expected("a whole number, or -1 to clear it")
 	}
 	return uint32(n), nil
@@ -81,7 +77,7 @@ func (s Setting) number() (uint32, error) {
 // unsupported accepts a setting that Rowel lacks only if it has the value that Rowel behaves by.
 func (s Setting) unsupported(entity string) error {
 	isZero := strings.Trim(s.Value, "0:.") == "" && slices.Contains([]string{"Priority", "UsageThres"}, s.Key)
-	limits := func(item string) bool { return !clears(item[strings.LastIndex(item, "=")+1:]) }
+	limits := func(item string) bool { return !slurmattr.Clears(item[strings.LastIndex(item, "=")+1:]) }
 	if isZero || !slices.ContainsFunc(s.items(), limits) {
 		return nil
 	}
@@ -106,8 +102,6 @@ func (e *Editor) setAssociation(a Association, v values, s Setting) (err error) 
 		return e.setShares(v, s)
 	case "RawUsage", "GrpTRESRaw":
 		return e.setUsage(core.ResetUsage{Account: a.Account, User: a.User, Partition: a.Partition}, s)
-	case "GrpTRESMins", "GrpCPUMins", "GrpWall":
-		return e.setBudget("", &v.limits.Budget, s)
 	case "QOS":
 		e.regraded = append(e.regraded, a)
 		*v.qos, err = e.changedQOSList(*v.qos, s.items())
@@ -117,7 +111,11 @@ func (e *Editor) setAssociation(a Association, v values, s Setting) (err error) 
 			*v.defaultQOS, err = e.qosName(s.Value)
 		}
 	default:
-		return setAssociationLimit(v.limits, s)
+		account := a.Account
+		if a.User != "" {
+			account = ""
+		}
+		return e.setLimit(slurmattr.Association, account, v.limits, s)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -66,7 +67,7 @@ func TestSettingsOfAnAssociation(t *testing.T) {
 		"maxtres=billing=3":                "high|billing=3,cpu=4,gres/nic=2",
 		"maxtres=gres/nic=0,license/x=1":   "high|cpu=4,gres/nic=0,license/x=1",
 		"maxtres=energy=3":                 "maxtres=energy=3: a limit on energy",
-		"maxtres=wall=3":                   "maxtres=wall=3: invalid value",
+		"maxtres=wall=3":                   "maxtres=wall=3: a limit on wall",
 		"maxjobs+=1":                       "maxjobs+=1: only lists",
 		"qos=high,+normal":                 "qos=high,+normal: invalid value",
 		"qos='' qos-=high defaultqos=high": "user ann in account lab would have no access",
@@ -79,7 +80,7 @@ func TestSettingsOfAnAssociation(t *testing.T) {
 			continue
 		}
 		ann := userRows(newDatabase(spec, nil, true))[0]
-		if got := sortedList(ann.association.qos) + "|" + formatTRES(ann.limits().PerJob); got != want {
+		if got := sortedList(ann.association.qos) + "|" + slurmcli.FindField(fields(false), "MaxTRES").Value(ann); got != want {
 			t.Errorf("%s: got %q, want %q", words, got, want)
 		}
 	}

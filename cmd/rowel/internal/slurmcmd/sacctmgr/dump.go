@@ -11,24 +11,22 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// The keys of each kind of line, in Slurm's order. A trailing apostrophe means that the value is quoted.
+// The keys of each kind of line, in Slurm's order. A trailing apostrophe means that the value is quoted, and LIMITS
+// stands for those of package slurmattr.
 const (
-	dumpedLimits = ` DefaultQOS' Fairshare GrpTRESMins GrpTRESRunMins GrpTRES GrpJobs GrpJobsAccrue GrpSubmitJobs GrpWall
-		MaxTRESMinsPerJob MaxTRESPerJob MaxTRESPerNode MaxJobs MaxJobsAccrue MaxSubmitJobs MaxWallDurationPerJob QOS'`
+	dumpedLimits  = ` DefaultQOS' Fairshare LIMITS QOS'`
 	dumpedAccount = `Description' Organization'` + dumpedLimits
 	dumpedUser    = `Partition' DefaultAccount' AdminLevel' Coordinator'` + dumpedLimits
-	dumpedQOS     = `Description' Flags' GraceTime GrpJobs GrpJobsAccrue GrpSubmitJobs GrpTRES GrpTRESMins GrpTRESRunMins GrpWall
-		MaxJobsPA MaxJobsPU MaxJobsAccruePA MaxJobsAccruePU MaxSubmitJobsPA MaxSubmitJobsPU MaxTRESMinsPerJob
-		MaxTRESPerAccount MaxTRESPerJob MaxTRESPerNode MaxTRESPerUser MaxTRESRunMinsPerAccount MaxTRESRunMinsPerUser
-		MaxWallDurationPerJob MinTRESPerJob
-		Preempt' PreemptMode' PreemptExemptTime Priority UsageFactor`
+	dumpedQOS     = `Description' Flags' GraceTime LIMITS Preempt' PreemptMode' PreemptExemptTime Priority UsageFactor`
 )
 
 // dump writes the accounts, users and QOS to a file that load reads.
@@ -47,7 +45,8 @@ func (s *session) dump(args []string) error {
 			return err
 		}
 		for _, a := range spec.Accounts {
-			if limits := cmp.Or(formatTRES(a.Limits.PerUser), string(a.Limits.PerUser.Minutes)); limits != "" {
+			limits := cmp.Or(slurmfmt.JoinTRES(a.Limits.PerUser.Resources().Items(), slurmfmt.Units{}), string(a.Limits.PerUser.Minutes))
+			if limits != "" {
 				command.Warn(s.App.ErrWriter, fmt.Sprintf("the dump lacks account %s's limits.per_user (%s), which Slurm has no key for", a.Name, limits))
 			}
 		}
@@ -89,13 +88,19 @@ func formatDump(d *database) []byte {
 func (d *database) lineWriter(b *bytes.Buffer, title, keys string) func(name string, r row) {
 	var columns []*Field
 	denies := *d.spec.JobRulesOf(&core.Partition{}).DenyOnLimit
-	list, all := strings.Fields(keys), fields(false)
-	for _, key := range list {
-		column := *slurmcli.FindField(all, strings.TrimSuffix(key, "'"))
-		if key == "GrpWall" {
-			column.Value = func(r row) string { return r.minutesOf(core.ResourceWall) }
+	var list []string
+	all, holder := fields(false), slurmattr.Association
+	if title == "QOS" {
+		holder = slurmattr.QOS
+	}
+	for key := range strings.FieldsSeq(keys) {
+		if key != "LIMITS" {
+			list, columns = append(list, key), append(columns, slurmcli.FindField(all, strings.TrimSuffix(key, "'")))
+			continue
 		}
-		columns = append(columns, &column)
+		for _, l := range holder.Listed() {
+			list, columns = append(list, l.DumpKey()), append(columns, &Field{Value: func(r row) string { return l.Dumped(r.limits()) }})
+		}
 	}
 	return func(name string, r row) {
 		r.name = name
@@ -104,7 +109,7 @@ func (d *database) lineWriter(b *bytes.Buffer, title, keys string) func(name str
 			key, quoted := strings.CutSuffix(list[i], "'")
 			value := dumpedValue(column.Name, column.Value(r))
 			if key == "Flags" && denies && r.qos.DenyOnLimit != nil && !*r.qos.DenyOnLimit {
-				value = strings.TrimPrefix(value+",-"+acctedit.DenyOnLimit, ",")
+				value = strings.TrimPrefix(value+",-"+slurmattr.DenyOnLimit, ",")
 			}
 			if value != "" && quoted {
 				fmt.Fprintf(b, ":%s=%s", key, quote(value))
@@ -127,10 +132,6 @@ func dumpedValue(field, shown string) string {
 	if field == "GraceTime" {
 		d, _ := notation.ParseTimeLimit(shown) // the field has formatted it
 		return strconv.Itoa(int(d / time.Second))
-	}
-	if field == "MaxWall" && shown != "" {
-		d, _ := notation.ParseTimeLimit(shown) // the field has formatted it
-		return strconv.Itoa(int(d / time.Minute))
 	}
 	return shown
 }

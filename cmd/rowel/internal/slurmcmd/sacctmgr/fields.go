@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -117,7 +118,8 @@ func (r row) coordination() []string {
 func (r row) limits() core.Limits {
 	switch {
 	case r.association != nil:
-		l := r.association.limits
+		l, key := r.association.limits, r.association.key()
+		l.Budget = r.budgets[core.HolderOf(key.Account, key.User, key.Partition)]
 		counts := core.Bounds{Jobs: l.Max.Jobs, Submitted: l.Max.Submitted, Accruing: l.Max.Accruing}
 		l.PerUser, l.PerJob = tighter(l.PerUser, counts), tighter(l.PerJob, l.Max)
 		return l
@@ -127,47 +129,11 @@ func (r row) limits() core.Limits {
 	return core.Limits{}
 }
 
-func count[N uint32 | uint64](n *N) string {
-	if n == nil {
-		return ""
+func limitFields() (list []Field) {
+	for _, l := range slurmattr.Limits {
+		list = append(list, field(strings.Join(l.Names(), " "), l.Width, func(r row) string { return l.Shown(r.limits()) }))
 	}
-	return fmt.Sprint(*n)
-}
-
-func limitFields() []Field {
-	type bounds = core.Bounds
-	group := func(value func(bounds) string) func(row) string {
-		return func(r row) string { return value(r.limits().Group) }
-	}
-	perUser := func(value func(bounds) string) func(row) string {
-		return func(r row) string { return value(r.limits().PerUser) }
-	}
-	perJob := func(value func(bounds) string) func(row) string {
-		return func(r row) string { return value(r.limits().PerJob) }
-	}
-	jobs := func(b bounds) string { return count(b.Jobs) }
-	submitted := func(b bounds) string { return count(b.Submitted) }
-	cpus := func(b bounds) string { return count(b.CPUs) }
-	nodes := func(b bounds) string { return count(b.Nodes) }
-	return []Field{
-		field("GrpJobs", 7, group(jobs)),
-		field("GrpSubmit GrpSubmitJobs", 9, group(submitted)),
-		field("GrpTRES", 13, group(formatTRES)),
-		field("GrpCPUs", 8, group(cpus)),
-		field("GrpNodes", 8, group(nodes)),
-		field("GrpMem GrpMemory", 7, group(func(b bounds) string { return count(b.MemoryMiB) })),
-		field("MaxJobs", 7, perUser(jobs)),
-		field("MaxSubmit MaxSubmitJobs", 9, perUser(submitted)),
-		field("MaxTRES MaxTRESPerJob MaxTRESPJ", 13, perJob(formatTRES)),
-		field("MaxCPUs MaxCPUsPerJob", 8, perJob(cpus)),
-		field("MaxNodes MaxNodesPerJob", 8, perJob(nodes)),
-		field("MaxWall MaxWallDurationPerJob", 11, perJob(func(b bounds) string { return duration(b.Wall) })),
-		field("MaxJobsPU MaxJobsPerUser", 9, perUser(jobs)),
-		field("MaxSubmitPU MaxSubmitJobsPerUser MaxSubmitJobsPU MaxSubmitPerUser", 11, perUser(submitted)),
-		field("MaxTRESPU MaxTRESPerUser", 13, perUser(formatTRES)),
-		field("MaxCPUsPU MaxCPUsPerUser", 9, perUser(cpus)),
-		field("MaxNodesPU MaxNodesPerUser", 10, perUser(nodes)),
-	}
+	return list
 }
 
 func qosFields() []Field {
@@ -197,40 +163,17 @@ func clusterFields() []Field {
 
 // rareFields returns the other fields, most of which Rowel has no value for. Each item has a width and the arguments of field.
 func rareFields() []Field {
-	const table = `11 GrpWall, 13 GrpTRESMins, 13 GrpTRESRunMins, 11 GrpCPUMins, 13 GrpCPURunMins, 13 GrpJobsAccrue,
-		13 MaxJobsAccrue, 15 MaxJobsAccruePA MaxJobsAccruePerAccount, 15 MaxJobsAccruePU MaxJobsAccruePerUser,
-		14 MaxTRESPerNode MaxTRESPN, 13 MaxTRESMins MaxTRESMinsPerJob MaxTRESMinsPJ, 11 MaxCPUMins MaxCPUMinsPerJob,
-		13 MaxTRESPA MaxTRESPerAccount MaxTRESPerAcct, 9 MaxJobsPA MaxJobsPerAccount MaxJobsPerAcct,
-		11 MaxSubmitPA MaxSubmitJobsPerAccount MaxSubmitJobsPerAcct MaxSubmitJobsPA,
-		15 MaxTRESRunMinsPA MaxTRESRunMinsPerAccount, 15 MaxTRESRunMinsPU MaxTRESRunMinsPerUser,
-		13 MinTRES MinTRESPerJob, 8 MinCPUs MinCPUsPerJob, 12 MinPrioThres MinPrioThreshold, 11 LimitFactor,
+	const table = `12 MinPrioThres MinPrioThreshold, 11 LimitFactor,
 		19 PreemptExemptTime, 10 UsageThres UsageThreshold, 40 Flags, 10 QOSRAW:QOS_RAW QOSRAWLevel, 8 ParentID,
 		6 LFT, 6 RGT, -20 Lineage, 20 Comment, 10 DefaultWCKey:Def+WCKey, 10 WCKey WCKeys, 9 Class Classification,
 		20 Features, 10 Federation, 12 FedState, 12 FedStateRaw, 14 PluginIDSelect`
 	values := map[string]func(row) string{
-		"GrpTRESMins":       func(r row) string { return joinTRES(r.budget()) },
-		"GrpCPUMins":        func(r row) string { return r.minutesOf("cpu") },
-		"GrpWall":           row.groupWall,
 		"PreemptExemptTime": of(qosOf, func(q *core.QOS) string { return duration(q.MinRunTime) }),
-		"Flags":             of(qosOf, func(q *core.QOS) string { return strings.Join(acctedit.Flags(q), ",") }),
-		"MaxTRESPA":         func(r row) string { return formatTRES(r.limits().PerAccount) },
-		"MaxJobsPA":         func(r row) string { return count(r.limits().PerAccount.Jobs) },
-		"MaxSubmitPA":       func(r row) string { return count(r.limits().PerAccount.Submitted) },
-		"MinTRES":           func(r row) string { return formatTRES(r.limits().MinPerJob) },
-		"MinCPUs":           func(r row) string { return count(r.limits().MinPerJob.CPUs) },
-		"Lineage":           of(associationOf, (*association).lineage),
-
-		"GrpTRESRunMins":   func(r row) string { return joinTRES(listTRES(r.limits().Group.Minutes)) },
-		"GrpCPURunMins":    func(r row) string { return count(r.limits().Group.Minutes.Get("cpu")) },
-		"MaxTRESRunMinsPU": func(r row) string { return joinTRES(listTRES(r.limits().PerUser.Minutes)) },
-		"MaxTRESRunMinsPA": func(r row) string { return joinTRES(listTRES(r.limits().PerAccount.Minutes)) },
-		"MaxTRESMins":      func(r row) string { return joinTRES(listTRES(r.limits().PerJob.Minutes)) },
-		"MaxCPUMins":       func(r row) string { return count(r.limits().PerJob.Minutes.Get("cpu")) },
-		"MaxTRESPerNode":   func(r row) string { return joinTRES(listTRES(r.limits().PerJob.PerNode)) },
-		"GrpJobsAccrue":    func(r row) string { return count(r.limits().Group.Accruing) },
-		"MaxJobsAccrue":    func(r row) string { return count(r.limits().PerUser.Accruing) },
-		"MaxJobsAccruePU":  func(r row) string { return count(r.limits().PerUser.Accruing) },
-		"MaxJobsAccruePA":  func(r row) string { return count(r.limits().PerAccount.Accruing) },
+		"Flags": of(qosOf, func(q *core.QOS) string {
+			names, _ := slurmattr.FlagsOf(q)
+			return strings.Join(names, ",")
+		}),
+		"Lineage": of(associationOf, (*association).lineage),
 	}
 	var list []Field
 	for item := range strings.SplitSeq(table, ",") {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
@@ -97,16 +98,9 @@ func referencesJSON(rows []row) []object {
 	return list
 }
 
-func boundJSON(n *uint32) slurmfmt.OptionalNumber {
-	if n == nil {
-		return slurmfmt.Infinite()
-	}
-	return slurmfmt.Number(*n)
-}
-
 func associationJSON(rows []row) object {
 	a, o := rows[0].association, referencesJSON(rows)[0]
-	limits, parent := rows[0].limits(), ""
+	parent := ""
 	if a.user == nil && a.parent != nil {
 		parent = a.parent.account.Name
 	}
@@ -115,72 +109,27 @@ func associationJSON(rows []row) object {
 		"qos": slurmfmt.List(sortedList(a.qos)), "default": object{"qos": a.defaultQOS}, "flags": []string{},
 		"priority": slurmfmt.Infinite(), "lineage": a.lineage(), "accounting": []object{},
 		"min": object{"priority_threshold": slurmfmt.Infinite()},
-		"max": object{
-			"per": object{"account": object{"wall_clock": rows[0].groupWallJSON()}},
-			"jobs": object{
-				"active": boundJSON(limits.PerUser.Jobs), "total": boundJSON(limits.PerUser.Submitted),
-				"accruing": boundJSON(limits.PerUser.Accruing),
-				"per": object{
-					"count": boundJSON(limits.Group.Jobs), "submitted": boundJSON(limits.Group.Submitted),
-					"accruing": boundJSON(limits.Group.Accruing), "wall_clock": slurmfmt.Limit(time.Duration(limits.PerJob.Wall)),
-				},
-			},
-			"tres": object{
-				"total": limitTRES(limits.Group), "per": object{"job": limitTRES(limits.PerJob), "node": listTRES(limits.PerJob.PerNode)},
-				"group":   object{"minutes": rows[0].budget(), "active": listTRES(limits.Group.Minutes)},
-				"minutes": object{"total": []tres{}, "per": object{"job": listTRES(limits.PerJob.Minutes)}},
-			},
-		},
+		"max": object{"tres": object{"minutes": object{"total": []object{}}}},
 	})
-	return o
+	return slurmattr.Association.AddLimits(o, rows[0].limits())
 }
 
 func qosJSON(rows []row) object {
 	q, unlimited := rows[0].qos, slurmfmt.Infinite()
-	group, perUser, perJob := q.Limits.Group, q.Limits.PerUser, q.Limits.PerJob
 	exempt := unlimited
 	if q.MinRunTime > 0 {
 		exempt = slurmfmt.Number(uint32(time.Duration(q.MinRunTime) / time.Second))
 	}
-	least := object{"priority_threshold": unlimited, "tres": object{"per": object{"job": limitTRES(q.Limits.MinPerJob)}}}
-	minutes := object{"total": rows[0].budget(), "per": object{
-		"qos": listTRES(group.Minutes), "job": listTRES(perJob.Minutes),
-		"account": listTRES(q.Limits.PerAccount.Minutes), "user": listTRES(perUser.Minutes),
-	}}
-	return object{
-		"name": q.Name, "description": rows[0].description(), "id": 0, "usage_threshold": unlimited,
-		"flags":    flagsJSON(q),
+	_, flags := slurmattr.FlagsOf(q)
+	return slurmattr.QOS.AddLimits(object{
+		"name": q.Name, "description": rows[0].description(), "id": 0, "usage_threshold": unlimited, "flags": flags,
 		"priority": slurmfmt.Number(q.Priority), "usage_factor": slurmfmt.Number(usageFactor(q)),
 		"preempt": object{
 			"list": slurmfmt.List(sortedList(q.Preempts)), "mode": []string{strings.ToUpper(cmp.Or(q.Preempt, "disabled"))},
 			"exempt_time": exempt,
 		},
-		"limits": object{"grace_time": slurmfmt.Seconds(q.GraceTime), "factor": unlimited, "min": least, "max": object{
-			"accruing":    object{"per": object{"account": boundJSON(q.Limits.PerAccount.Accruing), "user": boundJSON(perUser.Accruing)}},
-			"active_jobs": object{"count": boundJSON(group.Jobs), "accruing": boundJSON(group.Accruing)},
-			"jobs": object{
-				"count":       boundJSON(group.Submitted),
-				"active_jobs": object{"per": object{"account": boundJSON(q.Limits.PerAccount.Jobs), "user": boundJSON(perUser.Jobs)}},
-				"per":         object{"account": boundJSON(q.Limits.PerAccount.Submitted), "user": boundJSON(perUser.Submitted)},
-			},
-			"tres": object{"total": limitTRES(group), "minutes": minutes, "per": object{
-				"account": limitTRES(q.Limits.PerAccount), "job": limitTRES(perJob), "node": listTRES(perJob.PerNode), "user": limitTRES(perUser),
-			}},
-			"wall_clock": object{"per": object{"qos": rows[0].groupWallJSON(), "job": slurmfmt.Limit(time.Duration(perJob.Wall))}},
-		}},
-	}
-}
-
-func flagsJSON(q *core.QOS) []string {
-	names, flags := map[string]string{
-		"DenyOnLimit": "DENY_LIMIT", "OverPartQOS": "OVERRIDE_PARTITION_QOS", "RequiresReservation": "REQUIRED_RESERVATION",
-		"PartitionTimeLimit": "PARTITION_TIME_LIMIT", "PartitionMinNodes": "PARTITION_MINIMUM_NODE", "PartitionMaxNodes": "PARTITION_MAXIMUM_NODE",
-		"NoDecay": "NO_DECAY",
-	}, []string{}
-	for _, flag := range acctedit.Flags(q) {
-		flags = append(flags, names[flag])
-	}
-	return flags
+		"limits": object{"grace_time": slurmfmt.Seconds(q.GraceTime), "factor": unlimited, "min": object{"priority_threshold": unlimited}},
+	}, q.Limits)
 }
 
 func clusterJSON(rows []row) object {
@@ -195,5 +144,5 @@ func clusterJSON(rows []row) object {
 
 func tresJSON(rows []row) object {
 	t := rows[0].tres
-	return object{"type": t.Type, "name": t.Name, "id": t.ID, "count": t.Count}
+	return object{"type": t.Type, "name": t.Name, "id": t.ID, "count": 0}
 }

@@ -53,67 +53,77 @@ func Allocated(j *core.Job) TRES {
 	return t
 }
 
-type tresItem struct {
-	kind, name string
-	id         int
-	count      uint64
-}
-
 // items lists the amounts in the order of Slurm's TRES IDs. A typed resource also counts under its plain name.
-func (t TRES) items() []tresItem {
-	items := []tresItem{
-		{"cpu", "", 1, t.CPUs}, {"mem", "", 2, t.MemoryMiB}, {"node", "", 4, t.Nodes}, {"billing", "", 5, t.Billing},
+func (t TRES) items() (items []core.Amount) {
+	add := func(name string, count uint64) {
+		if count > 0 {
+			items = append(items, core.Amount{Name: name, Count: count})
+		}
 	}
-	id := 1000
-	add := func(kind, name string, count uint32) {
-		id++
-		items = append(items, tresItem{kind, name, id, uint64(count)})
-	}
+	add("cpu", t.CPUs)
+	add("mem", t.MemoryMiB)
+	add("node", t.Nodes)
+	add("billing", t.Billing)
 	previous := ""
 	for _, item := range t.Gres.Items() {
 		if item.Name != previous {
-			add("gres", item.Name, t.Gres.Count(item.Name))
+			add("gres/"+item.Name, uint64(t.Gres.Count(item.Name)))
 		}
-		if previous = item.Name; item.Type != "" {
-			add("gres", item.Name+":"+item.Type, item.Count)
+		previous = item.Name
+		if item.Type != "" {
+			add("gres/"+item.Name+":"+item.Type, uint64(item.Count))
 		}
 	}
 	for _, item := range t.Licenses.Items() {
-		add("license", item.Name, item.Count)
+		add("license/"+item.Name, uint64(item.Count))
 	}
-	return slices.DeleteFunc(items, func(item tresItem) bool { return item.count == 0 })
+	return items
 }
 
-func (t TRES) pairs(units Units) []string {
-	var pairs []string
-	for _, item := range t.items() {
-		key, value := item.kind, strconv.FormatUint(item.count, 10)
-		if item.name != "" {
-			key += "/" + item.name
+// BuiltInTRES has the types that every Slurm has. Their IDs count from 1.
+var BuiltInTRES = []string{"cpu", "mem", "energy", "node", "billing", "fs/disk", "vmem", "pages"}
+
+// JoinTRES returns a list such as cpu=4,gres/gpu=2,mem=8G.
+func JoinTRES(items []core.Amount, units Units) string {
+	pairs := make([]string, len(items))
+	for i, item := range items {
+		value := strconv.FormatUint(item.Count, 10)
+		if item.Name == "mem" {
+			value = units.Memory(item.Count)
 		}
-		if item.kind == "mem" {
-			value = units.Memory(item.count)
-		}
-		pairs = append(pairs, key+"="+value)
+		pairs[i] = item.Name + "=" + value
 	}
-	return pairs
+	return strings.Join(pairs, ",")
+}
+
+// TRESObjects returns a list for JSON, never nil. The ID of a type that is not built in is 0.
+func TRESObjects(items []core.Amount) []Object {
+	list := []Object{}
+	for _, item := range items {
+		kind, name, _ := strings.Cut(item.Name, "/")
+		list = append(list, Object{"type": kind, "name": name, "id": 1 + slices.Index(BuiltInTRES, item.Name), "count": item.Count})
+	}
+	return list
 }
 
 // Format returns the list as squeue and scontrol print it: cpu=4,mem=1G,node=1,billing=4,gres/gpu=1.
-func (t TRES) Format(units Units) string { return strings.Join(t.pairs(units), ",") }
+func (t TRES) Format(units Units) string { return JoinTRES(t.items(), units) }
 
 // Sorted returns the list as sacct prints it: billing=4,cpu=4,gres/gpu=1,mem=1G,node=1.
 func (t TRES) Sorted(units Units) string {
-	pairs := t.pairs(units)
-	slices.Sort(pairs)
-	return strings.Join(pairs, ",")
+	items := t.items()
+	slices.SortFunc(items, func(a, b core.Amount) int { return strings.Compare(a.Name+"=", b.Name+"=") })
+	return JoinTRES(items, units)
 }
 
 // JSON returns the list as objects with type, name, id and count. It is never nil.
 func (t TRES) JSON() []Object {
-	list := []Object{}
-	for _, item := range t.items() {
-		list = append(list, Object{"type": item.kind, "name": item.name, "id": item.id, "count": item.count})
+	list, next := TRESObjects(t.items()), 1001
+	for _, item := range list {
+		if item["id"] == 0 {
+			item["id"] = next
+			next++
+		}
 	}
 	return list
 }

@@ -1,0 +1,78 @@
+package slurmrest
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/core"
+)
+
+// TestEveryAttribute sets each row of package slurmattr with a command, and copies its record through REST. The dump and
+// the import of that copy must have the value.
+func TestEveryAttribute(t *testing.T) {
+	s := newSite(t)
+	s.write("cluster.hcl", specification)
+	s.run("apply", "--yes", "cluster.hcl")
+	everyLimit(s)
+}
+
+func (s site) imported(partition string) *core.ClusterSpec {
+	s.Helper()
+	s.write("slurm.conf", "ClusterName=rowel\nSlurmctldHost=n1\nNodeName=n1 CPUs=8\nPartitionName=main Nodes=n1 Default=YES\n"+partition)
+	result, err := slurmimport.Import(slurmimport.Input{SlurmConf: filepath.Join(s.dir, "slurm.conf"), Dump: filepath.Join(s.dir, "dump"), Port: 1})
+	s.check(err)
+	return result.Spec
+}
+
+func everyLimit(s site) {
+	valueOf := func(l slurmattr.Limit) (given, dumped string) {
+		if l.Resource == "" {
+			return "cpu=1.5K,mem=2GB", "cpu=1536,mem=2G"
+		}
+		return "7", "7"
+	}
+	for i, l := range slurmattr.Limits {
+		given, _ := valueOf(l)
+		name, names := fmt.Sprint("l", i), l.Names()
+		s.run("sacctmgr", "-i", "add", "qos", name, names[len(names)-1]+"="+given)
+		s.post(newestDB+"qos", "%s", s.get(newestDB+"qos/"+name).edited("", `qos.0.name="copy`+name+`"`)).want(200)
+		if slurmattr.Association.Takes(l) {
+			s.run("sacctmgr", "-i", "add", "account", name, l.Name()+"="+given)
+			s.run("sacctmgr", "-i", "add", "account", "copy"+name)
+			record := s.get(newestDB+"associations?account="+name).edited("", `associations.0.account="copy`+name+`"`)
+			s.post(newestDB+"associations", "%s", record).want(200)
+		}
+	}
+	flags, _ := slurmattr.FlagsOf(nil)
+	s.run("sacctmgr", "-i", "add", "qos", "flags", "flags="+strings.Join(flags, ","))
+	s.post(newestDB+"qos", "%s", s.get(newestDB+"qos/flags").edited("", `qos.0.name="copyflags"`)).want(200)
+
+	s.run("sacctmgr", "dump", "rowel", "file=dump")
+	spec := s.imported("")
+	qos := func(name string) *core.QOS {
+		return &spec.Blocks(core.BlockKey{Kind: core.BlockQOS, Name: name}).QOS[0]
+	}
+	if got, _ := slurmattr.FlagsOf(qos("copyflags")); !slices.Equal(got, flags) {
+		s.Errorf("the flags %v became %v", flags, got)
+	}
+	for i, l := range slurmattr.Limits {
+		_, want := valueOf(l)
+		name := fmt.Sprint("copyl", i)
+		shown := strings.TrimSpace(s.run("sacctmgr", "-nP", "show", "qos", name, "format="+l.Name()))
+		if got := qos(name).Limits; l.Dumped(got) != want || l.Shown(got) != shown {
+			s.Errorf("a QOS's %s=%s is shown as %q, and imported as %q", l.Name(), want, shown, l.Dumped(got))
+		}
+		if slurmattr.Association.Takes(l) {
+			got := spec.Blocks(core.BlockKey{Kind: core.BlockAccount, Name: name}).Accounts[0].Limits
+			got.PerUser, got.PerJob = got.Max, got.Max
+			if l.Dumped(got) != want {
+				s.Errorf("an account's %s=%s is imported as %q", l.Name(), want, l.Dumped(got))
+			}
+		}
+	}
+}
