@@ -2,7 +2,6 @@ package slurmattr
 
 import (
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
@@ -75,14 +74,7 @@ func (l Limit) json(of core.Limits) any {
 // AddLimits adds the limits to a holder's JSON, and returns that.
 func (h Holder) AddLimits(record slurmfmt.Object, of core.Limits) slurmfmt.Object {
 	for _, l := range h.Listed() {
-		parent, path := record, strings.Split(l.Member(h), "/")
-		for _, name := range path[:len(path)-1] {
-			if parent[name] == nil {
-				parent[name] = slurmfmt.Object{}
-			}
-			parent = parent[name].(slurmfmt.Object)
-		}
-		parent[path[len(path)-1]] = l.json(of)
+		setMember(record, l.Member(h), l.json(of))
 	}
 	return record
 }

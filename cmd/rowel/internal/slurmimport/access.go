@@ -30,7 +30,6 @@ func (im *importer) partitionAccess(p *partition, line settings, defaults partit
 	if im.yes(cmp.Or(im.take(line, "disablerootjobs"), defaults.noRootJobs)) {
 		p.Deny.Users = im.knownUsers([]string{"root"})
 	}
-	p.RequiresReservation, p.Hidden = im.yes(im.take(line, "reqresv")), im.yes(im.take(line, "hidden"))
 }
 
 func (im *importer) accessLists(line settings, allowKey, denyKey string) (allow, deny *setting) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
@@ -28,16 +29,18 @@ func TextKey(kind, name, key string) string { return strings.ToLower(kind + " " 
 
 // shownPartitionKeys has the keys that "scontrol show partition" prints, each with the values that mean "not set".
 func shownPartitionKeys() map[string]string {
-	return map[string]string{
-		"allowgroups": "all", "allowaccounts": "all", "denyaccounts": "", "allowqos": "all", "denyqos": "", "allocnodes": "all",
-		"alternate": "", "default": "no", "qos": "n/a", "defaulttime": "none", "exclusiveuser": "no", "gracetime": "0",
-		"hidden": "no", "maxnodes": "unlimited", "maxtime": "unlimited", "minnodes": "0", "lln": "no", "disablerootjobs": "",
-		"maxcpuspernode": "unlimited", "maxcpuspersocket": "unlimited", "priority": "", "priorityjobfactor": "1",
-		"prioritytier": "1", "rootonly": "no", "reqresv": "no", "oversubscribe": "no", "shared": "", "overtimelimit": "none",
-		"state": "up", "defmempercpu": "unlimited", "defmempernode": "unlimited", "maxmempercpu": "unlimited",
-		"maxmempernode": "unlimited", "defcpupergpu": "", "defmempergpu": "", "tresbillingweights": "", "preemptmode": "",
-		"exclusivetopo": "no",
+	keys := map[string]string{}
+	for _, key := range slurmattr.PartitionKeys {
+		if name := strings.ToLower(key.Name); !inList("partitionname nodes totalcpus totalnodes selecttypeparameters jobdefaults tres", name) {
+			keys[name] = key.Zero
+		}
 	}
+	maps.Copy(keys, map[string]string{ // where Slurm has another default, or a key that Rowel does not show
+		"priorityjobfactor": "1", "prioritytier": "1", "disablerootjobs": "", "preemptmode": "", "defmempercpu": "unlimited",
+		"maxmempercpu": "unlimited", "maxcpuspersocket": "unlimited", "exclusivetopo": "no", "priority": "", "shared": "",
+		"defcpupergpu": "", "defmempergpu": "",
+	})
+	return keys
 }
 
 func (im *importer) liveSetting(command string, index int, key, value string) *setting {

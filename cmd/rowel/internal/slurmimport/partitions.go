@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -19,7 +20,8 @@ type partitionDefaults struct {
 // partition is a partition under conversion.
 type partition struct {
 	core.Partition
-	at *setting
+	at    *setting
+	given settings // those of partitionFields
 }
 
 func (im *importer) convertPartitions() {
@@ -48,10 +50,10 @@ func (im *importer) convertPartitions() {
 			p.Billing = im.billing(s)
 		}
 		im.partitionState(p, im.take(line, "state"))
+		im.partitionFields(p, line)
 		im.partitionLimits(p, line)
 		im.partitionJobRules(p, line, defaults)
 		im.partitionAccess(p, line, defaults)
-		im.partitionPriority(p, line)
 		if mode := im.take(line, "preemptmode"); lower(preemptType) == preemptByPartition {
 			p.Preempt = im.preemptMode(cmp.Or(mode, defaults.preemptMode))
 		} else if mode != nil && lower(mode) != "off" {
@@ -122,23 +124,18 @@ func (im *importer) closePartition(p *partition, s *setting, why string) {
 }
 
 func (im *importer) partitionLimits(p *partition, line settings) {
-	maxTime, maxNodes := im.take(line, "maxtime"), im.take(line, "maxnodes")
-	p.MaxTime, p.MaxNodes = im.minutes(maxTime), im.number(maxNodes)
-	for _, s := range []*setting{maxTime, maxNodes} {
+	for _, s := range []*setting{p.given["maxtime"], p.given["maxnodes"]} {
 		if s != nil && strings.Trim(s.Value, "0:-") == "" {
 			im.closePartition(p, s, "a limit of 0 admits no job")
 		}
 	}
-	p.MaxCPUsPerNode = im.number(im.take(line, "maxcpuspernode"))
-	defaultTime := im.take(line, "defaulttime")
-	if p.TimeLimit = im.minutes(defaultTime); p.MaxTime > 0 && p.TimeLimit > p.MaxTime {
+	if p.MaxTime > 0 && p.TimeLimit > p.MaxTime {
 		p.TimeLimit = 0
-		im.note(Changed, defaultTime, "exceeds MaxTime of partition %s, which is used instead", p.Name)
+		im.note(Changed, p.given["defaulttime"], "exceeds MaxTime of partition %s, which is used instead", p.Name)
 	}
-	minNodes := im.take(line, "minnodes")
-	if p.MinNodes = im.number(minNodes); p.MaxNodes > 0 && p.MinNodes > p.MaxNodes {
+	if p.MaxNodes > 0 && p.MinNodes > p.MaxNodes {
 		p.MinNodes = 0
-		im.closePartition(p, minNodes, "MinNodes exceeds MaxNodes")
+		im.closePartition(p, p.given["minnodes"], "MinNodes exceeds MaxNodes")
 	}
 	if s := im.take(line, "qos"); s != nil {
 		p.QOS = im.declareQOS(lower(s), s)
@@ -146,18 +143,31 @@ func (im *importer) partitionLimits(p *partition, line settings) {
 	}
 }
 
-// partitionPriority converts the tier and the job factor. Both default to 1; the old key Priority sets both.
-func (im *importer) partitionPriority(p *partition, line settings) {
-	both := im.take(line, "priority") // Slurm lets it replace the other two
-	p.Tier, p.Priority = 1, 1
-	if both != nil {
-		delete(line, "prioritytier")
-		delete(line, "priorityjobfactor")
+// partitionFields takes the keys that stand for one field.
+func (im *importer) partitionFields(p *partition, line settings) {
+	p.Tier, p.Priority, p.given = 1, 1, settings{}
+	if both := im.take(line, "priority"); both != nil { // Slurm lets the old key replace the other two
+		line["prioritytier"], line["priorityjobfactor"] = both, both
 	}
-	if s := cmp.Or(both, im.take(line, "prioritytier")); s != nil {
-		p.Tier = im.number(s)
-	}
-	if s := cmp.Or(both, im.take(line, "priorityjobfactor")); s != nil {
-		p.Priority = im.number(s)
+	described := slurmattr.PartitionOf(&im.spec, &p.Partition, nil)
+	for _, key := range slurmattr.PartitionKeys {
+		name := strings.ToLower(key.Name)
+		var read func(*setting)
+		switch field := key.Of(described).(type) {
+		case *bool:
+			read = func(s *setting) { *field = im.yes(s) }
+		case *uint32:
+			read = func(s *setting) { *field = im.number(s) }
+		case *core.Duration:
+			read = func(s *setting) { *field = im.minutes(s) }
+		case *string:
+			read = func(s *setting) { *field = slurmattr.Name(s.Value) }
+		default:
+			continue
+		}
+		if s := im.take(line, name); s != nil {
+			p.given[name] = s
+			read(s)
+		}
 	}
 }

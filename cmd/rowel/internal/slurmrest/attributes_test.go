@@ -1,6 +1,7 @@
 package slurmrest
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -19,6 +20,7 @@ func TestEveryAttribute(t *testing.T) {
 	s.write("cluster.hcl", specification)
 	s.run("apply", "--yes", "cluster.hcl")
 	everyLimit(s)
+	everyPartitionKey(s)
 }
 
 func (s site) imported(partition string) *core.ClusterSpec {
@@ -73,6 +75,38 @@ func everyLimit(s site) {
 			if l.Dumped(got) != want {
 				s.Errorf("an account's %s=%s is imported as %q", l.Name(), want, l.Dumped(got))
 			}
+		}
+	}
+}
+
+func everyPartitionKey(s site) {
+	// A key that stands for one field needs no entry. The others cannot be set, are missing from Slurm's JSON or
+	// slurm.conf, or are imported only beside other settings; changePartitions and the import's tests have those.
+	values := map[string]string{
+		"AllowGroups": "root", "AllowAccounts": "physics", "DenyAccounts": "physics", "AllowQos": "l0", "DenyQos": "l0", "QoS": "l0",
+		"ExclusiveUser": "YES", "Nodes": "n1", "OverSubscribe": "FORCE:2", "OverTimeLimit": "3", "State": "DRAIN",
+		"DefMemPerCPU": "5", "DefMemPerNode": "5", "MaxMemPerCPU": "5", "MaxMemPerNode": "5",
+	}
+	const others = `PartitionName AllocNodes Alternate LLN TotalCPUs TotalNodes SelectTypeParameters TRES DenyGroups AllowUsers DenyUsers
+		DisableRootJobs JobDefaults TRESBillingWeights Default RootOnly GraceTime PreemptMode`
+	plain := map[string]string{"*bool": "YES", "*uint32": "7", "*core.Duration": "00:07:00", "*string": "main"}
+	blank := slurmattr.PartitionOf(&core.ClusterSpec{}, &core.Partition{}, nil)
+	for i, key := range slurmattr.PartitionKeys {
+		if slices.Contains(strings.Fields(others), key.Name) {
+			continue
+		}
+		name, want := fmt.Sprint("p", i), cmp.Or(values[key.Name], plain[fmt.Sprintf("%T", key.Of(blank))])
+		pair := key.Name + "=" + want
+		s.run("scontrol", "create", "PartitionName="+name, pair)
+		record := s.get(newest+"partition/"+name).edited("partitions.0", `name="copy`+name+`"`)
+		s.post(newest+"partitions", `{"partitions": [%s]}`, record).want(200)
+		if shown := s.run("scontrol", "show", "partition", "copy"+name); !slices.Contains(strings.Fields(shown), pair) {
+			s.Errorf("%s is missing from\n%s", pair, shown)
+		}
+		spec := s.imported("PartitionName=p " + pair + "\n")
+		p := &spec.Blocks(core.BlockKey{Kind: core.BlockPartition, Name: "p"}).Partitions[0]
+		if got := slurmattr.PartitionOf(spec, p, []*core.Node{{Name: p.Nodes}}).Shown(key); got != want {
+			s.Errorf("%s is imported as %q", pair, got)
 		}
 	}
 }

@@ -7,8 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
+	"github.com/rowelhq/rowel/core"
 )
 
 // partitionMemory has the members for memory. Those of one group replace each other.
@@ -16,22 +18,32 @@ const partitionMemory = `defaults/memory_per_cpu:DefMemPerCPU defaults/partition
 	defaults/partition_memory_per_node:DefMemPerNode maximums/memory_per_cpu:MaxMemPerCPU
 	maximums/partition_memory_per_cpu:MaxMemPerCPU maximums/partition_memory_per_node:MaxMemPerNode`
 
-// partitionFlags has scontrol's key for each of Slurm's flags.
-var partitionFlags = map[string]string{
-	"DEFAULT": "Default", "HIDDEN": "Hidden", "NO_ROOT": "DisableRootJobs", "ROOT_ONLY": "RootOnly", "REQ_RESV": "ReqResv",
-	"LLN": "LLN", "EXCLUSIVE_USER": "ExclusiveUser", "EXC_USER": "ExclusiveUser",
+// partitionMembers returns the members that stand for one of scontrol's keys, and its key for each of Slurm's flags.
+func partitionMembers() (members []attribute, flags map[string]string) {
+	flags = map[string]string{"NO_ROOT": "DisableRootJobs", "EXCLUSIVE_USER": "ExclusiveUser", "EXC_USER": "ExclusiveUser"} // only in requests
+	blank := slurmattr.PartitionOf(&core.ClusterSpec{}, &core.Partition{}, nil)
+	for _, key := range slurmattr.PartitionKeys {
+		if key.Member == "" {
+			continue
+		}
+		switch blank.Value(key).(type) {
+		case bool:
+			flags[key.Member] = key.Name
+		case string:
+			members = append(members, attributes(text, key.Member+":"+key.Name)...)
+		default:
+			members = append(members, attributes(bound, key.Member+":"+key.Name)...)
+		}
+	}
+	return members, flags
 }
 
 func partitionForm() form {
+	members, _ := partitionMembers()
 	return form{
 		attributes: slices.Concat(
-			attributes(text, `name nodes/configured:Nodes nodes/allowed_allocation:AllocNodes alternate:Alternate
-				accounts/allowed:AllowAccounts accounts/deny:DenyAccounts groups/allowed:AllowGroups qos/allowed:AllowQOS
-				qos/deny:DenyQOS qos/assigned:QOS tres/billing_weights:TRESBillingWeights defaults/job:JobDefaults
-				partition/oversubscribe partition/exclusive`),
-			attributes(bound, `defaults/time:DefaultTime maximums/time:MaxTime maximums/nodes:MaxNodes minimums/nodes:MinNodes
-				maximums/cpus_per_node:MaxCPUsPerNode maximums/over_time_limit:OverTimeLimit grace_time:GraceTime
-				priority/tier:PriorityTier priority/job_factor:PriorityJobFactor`),
+			attributes(text, "name partition/oversubscribe partition/exclusive"), members,
+			attributes(bound, "maximums/over_time_limit:OverTimeLimit"),
 			attributes(number, "maximums/shares maximums/oversubscribe/jobs"),
 			attributes(flagSet, "partition/state:State flags preempt_mode maximums/oversubscribe/flags"),
 			attributes(scalar(memory.schema, parsePartitionMemory), partitionMemory),
@@ -102,6 +114,7 @@ func (p *posted) partition() (list []scontrol.Assignment, _ error) {
 	for i := 0; p.whole && i < len(removed); i++ {
 		added = append(added, removed[i]+"_CLEAR")
 	}
+	_, partitionFlags := partitionMembers()
 	for _, flag := range added {
 		name, clears := strings.CutSuffix(flag, "_CLEAR")
 		if partitionFlags[name] == "" {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
@@ -59,7 +60,7 @@ func (v *inventory) setPartition(c Change) error {
 	} else if err != nil {
 		return err
 	}
-	return assign(v.partitionSetters(&v.spec.Partitions[at]), c.Assignments)
+	return assign(v.allPartitionSetters(&v.spec.Partitions[at]), c.Assignments)
 }
 
 // DeletePartition refuses the default partition.
@@ -77,6 +78,31 @@ func (e *Editor) DeletePartition(ctx context.Context, name string) error {
 	})
 }
 
+// allPartitionSetters adds the keys that stand for one field to those with rules of their own.
+func (v *inventory) allPartitionSetters(p *core.Partition) []setter {
+	all, described := v.partitionSetters(p), slurmattr.PartitionOf(v.spec, p, nil)
+	for _, key := range slurmattr.PartitionKeys {
+		s, at := setter{key: key.Name}, len(all)
+		switch field := key.Of(described).(type) {
+		case *bool:
+			s.set = parsed(field, parseYesNo)
+		case *uint32:
+			s.set = parsed(field, parseCount)
+		case *core.Duration:
+			s.set = parsed(field, parseMinutes)
+		case *string:
+			s.set = parsed(field, func(text string) (string, error) { return slurmattr.Name(text), nil })
+		default:
+			continue
+		}
+		if key.Name == "MaxTime" || key.Name == "ReqResv" { // M and R abbreviate these
+			at = 0
+		}
+		all = slices.Insert(all, at, s)
+	}
+	return all
+}
+
 func (v *inventory) partitionSetters(p *core.Partition) []setter {
 	standard, most := &p.Jobs.DefaultMemory, &p.Jobs.MaxMemory
 	memory := func(rule *core.MemoryRule, field *uint64) func(assignment) error {
@@ -92,10 +118,6 @@ func (v *inventory) partitionSetters(p *core.Partition) []setter {
 		{"State", parsed(&p.State, choice("up down drain inactive"))},
 		{"Nodes", func(a assignment) error { return v.setPartitionNodes(p, a) }},
 		{"Default", func(a assignment) error { return v.setDefault(p, a.value) }},
-		{"MaxTime", parsed(&p.MaxTime, parseMinutes)},
-		{"DefaultTime", parsed(&p.TimeLimit, parseMinutes)},
-		{"MinNodes", parsed(&p.MinNodes, parseCount)},
-		{"MaxNodes", parsed(&p.MaxNodes, parseCount)},
 		{"AllowAccounts", allowList(&p.Allow.Accounts, v.foldAccount)},
 		{"AllowGroups", allowList(&p.Allow.Groups, nil)},
 		{"AllowQOS", allowList(&p.Allow.QOS, v.foldQOS)},
@@ -112,8 +134,6 @@ func (v *inventory) partitionSetters(p *core.Partition) []setter {
 		{"Priority", func(a assignment) error {
 			return cmp.Or(parsed(&p.Tier, parseCount)(a), parsed(&p.Priority, parseCount)(a))
 		}},
-		{"PriorityTier", parsed(&p.Tier, parseCount)},
-		{"PriorityJobFactor", parsed(&p.Priority, parseCount)},
 		{"PreemptMode", parsed(&p.Preempt, choice("off cancel requeue suspend"))},
 		{"DefMemPerCPU", memory(standard, &p.MemPerCPU)},
 		{"DefMemPerNode", memory(standard, &standard.PerNode)},

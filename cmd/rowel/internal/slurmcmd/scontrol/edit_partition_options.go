@@ -50,11 +50,8 @@ func (v *inventory) partitionOptions(p *core.Partition) []setter {
 			}
 			return err
 		}},
-		{"Hidden", parsed(&p.Hidden, parseYesNo)},
 		{"LLN", only("NO", `give the partition a policy with placement = "worst-fit"; see docs/plugins/policies.md`)},
-		{"MaxCPUsPerNode", parsed(&p.MaxCPUsPerNode, parseCount)},
 		{"OverTimeLimit", parsed(&p.Jobs.OverTimeLimit, parseOverTime)},
-		{"ReqResv", parsed(&p.RequiresReservation, parseYesNo)},
 		{"RootOnly", flag(slurmfmt.RootOnly(p), func(yes bool) {
 			p.Allow.Users = nil
 			if yes {

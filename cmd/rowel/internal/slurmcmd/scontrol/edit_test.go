@@ -76,7 +76,7 @@ func FuzzEdits(f *testing.F) {
 	f.Add("JobDefaults=DefCpuPerGPU=2 Shared=force:2 TRESB=mem=1G AllowQ=ALL")
 	f.Fuzz(func(t *testing.T, line string) {
 		v, b := smallSite().inventory, smallSite()
-		_, _ = assign(v.partitionSetters(&v.spec.Partitions[0]), assignments(line)), v.setNodes("ALL", assignments(line))
+		_, _ = assign(v.allPartitionSetters(&v.spec.Partitions[0]), assignments(line)), v.setNodes("ALL", assignments(line))
 		if b.book("", assignments(line)) == nil && (b.r.Nodes == "" || !b.r.End.After(b.r.Start)) {
 			t.Errorf("%+v", b.r)
 		}

@@ -234,3 +234,11 @@ func overTimeLimit(spec *core.ClusterSpec) string {
 	}
 	return minutes + " min"
 }
+
+// memorySetting returns the key and value of a default or maximum: per CPU, or else per node.
+func memorySetting(prefix string, m core.MemoryRule) []any {
+	if m.PerCPU > 0 {
+		return []any{prefix + "MemPerCPU", m.PerCPU}
+	}
+	return []any{prefix + "MemPerNode", cmp.Or[any](ifSet(m.PerNode), unlimited)}
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -34,64 +35,12 @@ func showPartitions(s *session, args []string) error {
 }
 
 func (v *inventory) partitionJSON(p core.Partition) slurmfmt.Object {
-	return slurmfmt.PartitionJSON(v.spec, &p, v.partition(p.Name))
+	return slurmattr.PartitionOf(v.spec, &p, v.partition(p.Name)).JSON()
 }
 
 // partitionRecord has no empty value: Open OnDemand fails on one.
 func (v *inventory) partitionRecord(p core.Partition) record {
-	nodes := v.partition(p.Name)
-	total := slurmfmt.NodesTRES(nodes)
-	rules := v.spec.JobRulesOf(&p)
-	defaultTime, isDefault := "NONE", "NO"
-	if p.TimeLimit > 0 {
-		defaultTime = notation.Duration(time.Duration(p.TimeLimit))
-	}
-	if p.Default {
-		isDefault = "YES"
-	}
-	allowed := func(allow, deny []string) any {
-		return when(len(allow) > 0 || len(deny) == 0, cmp.Or(join(allow), "ALL"))
-	}
-	return record{
-		{"PartitionName", p.Name},
-		{
-			"AllowGroups", cmp.Or(join(p.Allow.Groups), "ALL"), "DenyGroups", ifSet(join(p.Deny.Groups)),
-			"AllowAccounts", allowed(p.Allow.Accounts, p.Deny.Accounts), "DenyAccounts", ifSet(join(p.Deny.Accounts)),
-			"AllowQos", allowed(p.Allow.QOS, p.Deny.QOS), "DenyQos", ifSet(join(p.Deny.QOS)),
-			"AllowUsers", ifSet(join(p.Allow.Users)), "DenyUsers", ifSet(join(p.Deny.Users)),
-		},
-		{"AllocNodes", "ALL", "Default", isDefault, "QoS", cmp.Or(p.QOS, notAvailable)},
-		{
-			"DefaultTime", defaultTime, "DisableRootJobs", slurmfmt.YesNo(slices.Contains(p.Deny.Users, "root")),
-			"ExclusiveUser", slurmfmt.YesNo(*rules.ExclusiveUser), "GraceTime", slurmfmt.Seconds(*rules.GraceTime),
-			"Hidden", slurmfmt.YesNo(p.Hidden),
-		},
-		{
-			"MaxNodes", cmp.Or[any](ifSet(p.MaxNodes), unlimited), "MaxTime", notation.TimeLimit(time.Duration(p.MaxTime)),
-			"MinNodes", p.MinNodes, "LLN", "NO", "MaxCPUsPerNode", slurmfmt.MaxCPUsPerNode(&p),
-		},
-		{"Nodes", orNull(slurmfmt.NodeList(nodes))},
-		{
-			"PriorityJobFactor", p.Priority, "PriorityTier", p.Tier, "RootOnly", slurmfmt.YesNo(slurmfmt.RootOnly(&p)),
-			"ReqResv", slurmfmt.YesNo(p.RequiresReservation), "OverSubscribe", slurmfmt.OverSubscribe(rules),
-		},
-		{"OverTimeLimit", slurmfmt.OverTimeLimit(p.Jobs.OverTimeLimit), "PreemptMode", strings.ToUpper(cmp.Or(p.Preempt, core.PreemptOff))},
-		{
-			"State", strings.ToUpper(cmp.Or(p.State, core.PartitionUp)), "TotalCPUs", total.CPUs, "TotalNodes", total.Nodes,
-			"SelectTypeParameters", "NONE",
-		},
-		{"JobDefaults", orNull(slurmfmt.JobDefaults(rules))},
-		slices.Concat(memorySetting("Def", rules.DefaultMemory), memorySetting("Max", rules.MaxMemory)),
-		{"TRES", orNull(total.Format(slurmfmt.Units{}))},
-	}
-}
-
-// memorySetting returns the key and value of a default or maximum: per CPU, or else per node.
-func memorySetting(prefix string, m core.MemoryRule) []any {
-	if m.PerCPU > 0 {
-		return []any{prefix + "MemPerCPU", m.PerCPU}
-	}
-	return []any{prefix + "MemPerNode", cmp.Or[any](ifSet(m.PerNode), unlimited)}
+	return slurmattr.PartitionOf(v.spec, &p, v.partition(p.Name)).Lines()
 }
 
 func showReservations(s *session, args []string) error {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 )
@@ -18,7 +19,7 @@ func linesJSON(lines []*Line, s *site) []object {
 			for _, n := range s.members(l.partition) {
 				members = append(members, n.Node)
 			}
-			partitions[l.partition] = slurmfmt.PartitionJSON(s.spec, l.partition, members)
+			partitions[l.partition] = slurmattr.PartitionOf(s.spec, l.partition, members).JSON()
 		}
 		line := lineJSON(l)
 		line["partition"], line["cluster"] = partitions[l.partition], s.spec.Slurm.Name()

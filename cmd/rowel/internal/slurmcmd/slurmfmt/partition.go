@@ -1,7 +1,6 @@
 package slurmfmt
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -28,70 +27,6 @@ func NodeList(nodes []*core.Node) string {
 		names[i] = n.Name
 	}
 	return core.FoldHosts(names)
-}
-
-// PartitionJSON returns the JSON form of a partition that consists of nodes.
-func PartitionJSON(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node) Object {
-	join := func(list []string) string { return strings.Join(list, ",") }
-	rules := spec.JobRulesOf(p)
-	standard, most := rules.DefaultMemory, rules.MaxMemory
-	total, defaultTime := NodesTRES(nodes), Unset()
-	if p.TimeLimit > 0 {
-		defaultTime = Limit(time.Duration(p.TimeLimit))
-	}
-	overTime := Unset()
-	if over := p.Jobs.OverTimeLimit; over != nil && time.Duration(*over) == core.MaxTimeLimit {
-		overTime = Infinite()
-	} else if over != nil {
-		overTime = Number(Seconds(*over) / 60)
-	}
-	jobs := max(rules.Oversubscribe.Jobs, 1)
-	shares, flags := jobs, []string{}
-	if rules.Oversubscribe.Force {
-		shares, flags = jobs|1<<15, []string{"force"}
-	}
-	preempt := p.Preempt
-	if preempt == "" || preempt == core.PreemptOff {
-		preempt = "disabled"
-	}
-	return Object{
-		"name": p.Name, "alternate": "", "cluster": "", "node_sets": "", "grace_time": Seconds(*rules.GraceTime), "select_type": []string{},
-		"nodes":    Object{"allowed_allocation": "", "configured": NodeList(nodes), "total": len(nodes)},
-		"accounts": Object{"allowed": join(p.Allow.Accounts), "deny": join(p.Deny.Accounts)},
-		"groups":   Object{"allowed": join(p.Allow.Groups)},
-		"qos":      Object{"allowed": join(p.Allow.QOS), "deny": join(p.Deny.QOS), "assigned": p.QOS},
-		"tres":     Object{"billing_weights": BillingWeights(p.Billing), "configured": total.Format(Units{})},
-		"cpus":     Object{"task_binding": 0, "total": total.CPUs},
-		"defaults": Object{
-			"memory_per_cpu": standard.PerCPU, "partition_memory_per_cpu": NumberOr(standard.PerCPU, Unset()),
-			"partition_memory_per_node": NumberOr(standard.PerNode, Unset()), "time": defaultTime, "job": JobDefaults(rules),
-		},
-		"maximums": Object{
-			"cpus_per_node": NumberOr(p.MaxCPUsPerNode, Infinite()), "cpus_per_socket": Infinite(), "memory_per_cpu": most.PerCPU,
-			"partition_memory_per_cpu": NumberOr(most.PerCPU, Unset()), "partition_memory_per_node": Number(most.PerNode),
-			"nodes": NumberOr(p.MaxNodes, Infinite()), "time": Limit(time.Duration(p.MaxTime)),
-			"shares": shares, "oversubscribe": Object{"jobs": jobs, "flags": flags}, "over_time_limit": overTime,
-		},
-		"minimums": Object{"nodes": p.MinNodes},
-		"priority": Object{"job_factor": p.Priority, "tier": p.Tier},
-		"timeouts": Object{"resume": Unset(), "suspend": Unset()},
-		"partition": Object{
-			"state":         []string{strings.ToUpper(cmp.Or(p.State, core.PartitionUp))},
-			"exclusive":     Exclusive(rules.GivesWholeNodes(), *rules.ExclusiveUser),
-			"oversubscribe": strings.Replace(OverSubscribe(rules), "EXCLUSIVE", "NO", 1),
-		},
-		"flags": partitionFlags(p), "preempt_mode": []string{strings.ToUpper(preempt)},
-	}
-}
-
-func partitionFlags(p *core.Partition) []string {
-	var flags []string
-	for i, set := range []bool{p.Default, p.Hidden, RootOnly(p), p.RequiresReservation} {
-		if set {
-			flags = append(flags, []string{"DEFAULT", "HIDDEN", "ROOT_ONLY", "REQ_RESV"}[i])
-		}
-	}
-	return flags
 }
 
 // Exclusive returns NODE, USER or NO for a job or partition.
