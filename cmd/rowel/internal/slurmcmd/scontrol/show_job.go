@@ -162,7 +162,7 @@ func jobResources(j *slurmjob.Job, details jobAssignments, singleTRES bool) reco
 func jobFiles(j *slurmjob.Job) record {
 	spec, on := j.Spec, j.Spec.On()
 	file := func(pattern string) any { return when(j.Batch(), orNull(j.File(pattern, true))) }
-	return record{
+	r := record{
 		{"Command", orNull(spec.From().Command)},
 		{"WorkDir", spec.WorkDir},
 		{"AdminComment", ifSet(spec.On().AdminComment)},
@@ -170,11 +170,11 @@ func jobFiles(j *slurmjob.Job) record {
 		{"StdErr", file(view.ErrorFile(spec))},
 		{"StdIn", file(j.Input())},
 		{"StdOut", file(spec.Output)},
-		{"CpusPerTres", ifSet(slurmjob.PerGPU(on.CPUsPerGPU))},
-		{"MemPerTres", ifSet(slurmjob.PerGPU(on.MemPerGPU))},
-		{"TresPerJob", ifSet(slurmjob.GresRequest(on.GresPerJob))},
-		{"TresPerNode", ifSet(slurmjob.GresRequest(spec.Gres))},
-		{"TresPerTask", ifSet(j.TRESPerTask())},
+	}
+	for _, text := range slurmjob.Texts {
+		r = append(r, []any{text.Key, ifSet(text.Of(j))})
+	}
+	return slices.Concat(r, record{
 		{"MailUser", when(on.MailOn != "", cmp.Or(on.MailTo, spec.User)), "MailType", ifSet(on.MailOn)},
 		{
 			"Attempt", j.Attempt, "Policy", ifSet(j.PlacedBy().Policy), "Cycle", ifSet(j.PlacedBy().Cycle),
@@ -182,7 +182,7 @@ func jobFiles(j *slurmjob.Job) record {
 		},
 		{"PolicyHints", ifSet(join(on.Hints))},
 		{"Message", ifSet(j.Message)},
-	}
+	})
 }
 
 func showSteps(s *session, args []string) error {

@@ -187,6 +187,9 @@ func (j *Job) appendRequest(r row) row {
 	case "YES":
 		shared, exclusive = []string{"oversubscribe"}, []string{"false"}
 	}
+	for _, text := range &Texts {
+		r = append(r, text.Member, text.Of(j))
+	}
 	return append(r,
 		"time_limit", slurmfmt.Limit(s.TimeLimit), "time_minimum", number(on.MinTime/time.Minute),
 		"tasks", number(s.Tasks), "cpus_per_task", number(s.CPUsPerTask), "tasks_per_node", number(on.TasksPerNode),
@@ -200,9 +203,7 @@ func (j *Job) appendRequest(r row) row {
 		"contiguous", on.Contiguous, "shared", shared, "licenses", string(on.Licenses),
 		"exclusive", exclusive, "oversubscribe", j.OverSubscribe() == "YES", "segment_size", j.Hint(core.HintSegment),
 		"required_switches", j.Hint(core.HintSwitches), "maximum_switch_wait_time", j.Hint(core.HintSwitchesWait),
-		"tres_per_node", GresRequest(s.Gres), "tres_per_job", GresRequest(on.GresPerJob),
-		"tres_per_task", j.TRESPerTask(), "cpus_per_tres", PerGPU(on.CPUsPerGPU),
-		"memory_per_tres", PerGPU(on.MemPerGPU), "tres_req_str", slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
+		"tres_req_str", slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
 	)
 }
 

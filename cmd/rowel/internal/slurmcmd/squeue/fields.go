@@ -104,7 +104,11 @@ func constants[T any](value string, names ...string) (fields []columns.Field[T])
 
 // JobFields returns the fields of --format and --Format.
 func JobFields(style Style) []columns.Field[*slurmjob.Job] {
-	return slices.Concat(identityFields(style), stateFields(), timeFields(style.Now), resourceFields(style.Units),
+	var texts []columns.Field[job]
+	for _, text := range slurmjob.Texts {
+		texts = append(texts, optional(text.Column, notAvailable, text.Of))
+	}
+	return slices.Concat(identityFields(style), stateFields(), timeFields(style.Now), resourceFields(style.Units), texts,
 		constants[job](null, "BurstBuffer BURST_BUFFER",
 			"BurstBufferState BURST_BUFFER_STATE", "ClusterFeature CLUSTER_FEATURES", "Container CONTAINER",
 			"ContainerID CONTAINER_ID", "MCSLabel MCSLABEL", "Network NETWORK", "system_comment SYSTEM_COMMENT"),

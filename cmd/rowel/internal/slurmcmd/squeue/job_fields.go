@@ -120,7 +120,7 @@ func timeFields(now time.Time) []jobField {
 
 func resourceFields(units slurmfmt.Units) []jobField {
 	on := func(j job) *core.Terms { return j.Spec.On() }
-	star, gres := slurmjob.Star, slurmjob.GresRequest
+	star := slurmjob.Star
 	cpus := func(j job) uint64 { return j.TRES().CPUs }
 	orNA := func(n uint64) string { return cmp.Or(strings.TrimPrefix(strconv.FormatUint(n, 10), "0"), notAvailable) }
 	return []jobField{
@@ -145,13 +145,6 @@ func resourceFields(units slurmfmt.Units) []jobField {
 			return star(l.Sockets) + ":" + star(l.CoresPerSocket) + ":" + star(l.ThreadsPerCore)
 		}),
 		field("tres-alloc,tres TRES_ALLOC", func(j job) string { return j.TRES().Format(units) }),
-		optional("tres-per-node,gres TRES_PER_NODE b", notAvailable, func(j job) string { return gres(j.Spec.Gres) }),
-		optional("tres-per-job TRES_PER_JOB", notAvailable, func(j job) string { return gres(on(j).GresPerJob) }),
-		optional("tres-per-task TRES_PER_TASK", notAvailable, job.TRESPerTask),
-		optional("cpus-per-tres CPUS_PER_TRES", notAvailable, func(j job) string {
-			return slurmjob.PerGPU(on(j).CPUsPerGPU)
-		}),
-		optional("mem-per-tres MEM_PER_TRES", notAvailable, func(j job) string { return slurmjob.PerGPU(on(j).MemPerGPU) }),
 		optional("Licenses LICENSES W", null, func(j job) string { return string(on(j).Licenses) }),
 		optional("LicensesAlloc LICENSES_ALLOC", null, func(j job) string {
 			return string(slurmfmt.Allocated(j.Job).Licenses)

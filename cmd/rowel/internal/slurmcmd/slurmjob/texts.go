@@ -1,0 +1,18 @@
+package slurmjob
+
+// Text is an optional attribute that scontrol, squeue and the JSON show as the same text.
+type Text struct {
+	Key    string // in "scontrol show job", where it has a line of its own
+	Column string // squeue's "NAME[,ALIAS] HEADING [LETTER]"
+	Member any    // its name in JSON; a string, boxed once
+	Of     func(*Job) string
+}
+
+// Texts has these attributes, in scontrol's order.
+var Texts = [...]Text{
+	{"CpusPerTres", "cpus-per-tres CPUS_PER_TRES", "cpus_per_tres", func(j *Job) string { return PerGPU(j.Spec.On().CPUsPerGPU) }},
+	{"MemPerTres", "mem-per-tres MEM_PER_TRES", "memory_per_tres", func(j *Job) string { return PerGPU(j.Spec.On().MemPerGPU) }},
+	{"TresPerJob", "tres-per-job TRES_PER_JOB", "tres_per_job", func(j *Job) string { return GresRequest(j.Spec.On().GresPerJob) }},
+	{"TresPerNode", "tres-per-node,gres TRES_PER_NODE b", "tres_per_node", func(j *Job) string { return GresRequest(j.Spec.Gres) }},
+	{"TresPerTask", "tres-per-task TRES_PER_TASK", "tres_per_task", (*Job).TRESPerTask},
+}
