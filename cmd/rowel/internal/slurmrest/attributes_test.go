@@ -19,6 +19,7 @@ func TestEveryAttribute(t *testing.T) {
 	s := newSite(t)
 	s.write("cluster.hcl", specification)
 	s.run("apply", "--yes", "cluster.hcl")
+	submitLine(s)
 	everyLimit(s)
 	everyPartitionKey(s)
 }
@@ -109,4 +110,25 @@ func everyPartitionKey(s site) {
 			s.Errorf("%s is imported as %q", pair, got)
 		}
 	}
+}
+
+func (s site) held(options string) (id string) {
+	s.Helper()
+	return strings.TrimSpace(s.run(append(strings.Fields("sbatch --parsable --hold --account=physics "+options), "--wrap=echo a")...))
+}
+
+func (s site) prints(want string, args ...string) {
+	s.Helper()
+	if got := strings.TrimSpace(s.run(args...)); got != want {
+		s.Errorf("%v printed %q, want %q", args, got, want)
+	}
+}
+
+func submitLine(s site) {
+	const line = "sbatch --parsable --hold --account=physics --wrap='echo a'"
+	id := s.held("")
+	s.get(newest+"job/"+id).want(200, "jobs.0.submit_line="+line)
+	s.run("scancel", id)
+	s.prints(line, "sacct", "-nPX", "-j", id, "-o", "SubmitLine")
+	s.get(newestDB+"job/"+id).want(200, "jobs.0.submit_line="+line)
 }

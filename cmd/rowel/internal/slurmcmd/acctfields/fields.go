@@ -117,7 +117,7 @@ func emptyFields() []definition {
 	var table []definition
 	for _, group := range []struct{ job, step, fields string }{
 		{"", "", `BlockID:16 Container:19 Extra:14 FailedNode:10 McsLabel:12 ReservationId:8
-			SegmentSize:11 SLUID:14 OriginalSLUID:14 SubmitLine:20 SystemComment:15
+			SegmentSize:11 SLUID:14 OriginalSLUID:14 SystemComment:15
 			AveDiskRead:14 AveDiskWrite:14 AvePages:10 AveVMSize:10
 			MaxDiskRead:12 MaxDiskReadNode:15 MaxDiskReadTask:15 MaxDiskWrite:12 MaxDiskWriteNode:16 MaxDiskWriteTask:16
 			MaxPages:8 MaxPagesNode:12 MaxPagesTask:14 MaxVMSize:10 MaxVMSizeNode:14 MaxVMSizeTask:14
@@ -135,7 +135,7 @@ func emptyFields() []definition {
 			name, digits, _ := strings.Cut(field, ":")
 			width, _ := strconv.Atoi(digits)
 			kind := word
-			if slices.Contains([]string{"Container", "Extra", "SubmitLine", "SystemComment"}, name) { // imported jobs have them
+			if slices.Contains([]string{"Container", "Extra", "SystemComment"}, name) { // imported jobs have them
 				kind = text
 			}
 			table = append(table, definition{name, width, kind, ofJob, ofStep})

@@ -44,6 +44,7 @@ func (o *Options) identity() []definition {
 		{"WCKey", 10, text, func(j job) string { return j.Spec.On().WCKey }, nil},
 		{"AdminComment", 15, text, func(j job) string { return j.Spec.On().AdminComment }, nil},
 		{"Comment", 14, text, func(j job) string { return j.Spec.Comment }, nil},
+		{"SubmitLine", 20, text, func(j job) string { return j.Spec.From().Line }, nil},
 		{"WorkDir", 20, text, func(j job) string { return j.Spec.WorkDir }, nil},
 		{"StdIn", 20, text, func(j job) string { return input(j) }, nil},
 		{"StdOut", 20, text, func(j job) string { return j.Spec.Output }, nil},

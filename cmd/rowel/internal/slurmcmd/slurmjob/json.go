@@ -148,7 +148,7 @@ func (j *Job) appendIdentity(r row) row {
 		"het_job_id_set", view.HetIDSet(j.Job),
 		"user_id", s.UID, "user_name", s.User, "group_id", s.GID, "group_name", slurmfmt.GroupName(s.GID),
 		"account", s.Account, "qos", s.QOS, "partition", j.Partitions(), "wckey", on.WCKey, "resv_name", on.Reservation,
-		"batch_flag", j.Batch(), "command", s.From().Command, "allocating_node", s.From().Host,
+		"batch_flag", j.Batch(), "command", s.From().Command, "allocating_node", s.From().Host, "submit_line", j.SubmitLine(),
 		"current_working_directory", s.WorkDir, "signed_user_id", signed(s.UID), "signed_group_id", signed(s.GID),
 		"standard_input", input, "standard_output", output, "standard_error", errors,
 		"stdin_expanded", inputPath, "stdout_expanded", outputPath, "stderr_expanded", errorsPath,

@@ -1,5 +1,7 @@
 package slurmjob
 
+import "cmp"
+
 // Text is an optional attribute that scontrol, squeue and the JSON show as the same text.
 type Text struct {
 	Key    string // in "scontrol show job", where it has a line of its own
@@ -15,4 +17,10 @@ var Texts = [...]Text{
 	{"TresPerJob", "tres-per-job TRES_PER_JOB", "tres_per_job", func(j *Job) string { return GresRequest(j.Spec.On().GresPerJob) }},
 	{"TresPerNode", "tres-per-node,gres TRES_PER_NODE b", "tres_per_node", func(j *Job) string { return GresRequest(j.Spec.Gres) }},
 	{"TresPerTask", "tres-per-task TRES_PER_TASK", "tres_per_task", (*Job).TRESPerTask},
+}
+
+// SubmitLine returns the job's command line, if the caller may read it. That of an imported job is Slurm's.
+func (j *Job) SubmitLine() string {
+	imported, _ := j.Imported().Get("SubmitLine")
+	return cmp.Or(j.Spec.From().Line, imported)
 }
