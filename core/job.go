@@ -72,6 +72,9 @@ type Origin struct {
 	// it only to those who may read the job's output. It is kept from feature level 6.
 	Line string
 
+	// GPUBinding is the value of --gpu-bind, for display: steps inherit it as a variable. It is kept from feature level 7.
+	GPUBinding string
+
 	// Attached says that the job ends with its client, which calls Attend until then. It is kept from feature level 5.
 	Attached bool
 

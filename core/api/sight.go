@@ -102,6 +102,6 @@ func redacted(job *core.Job) *wire.Job {
 	spec := m.Spec
 	spec.Name, spec.User, spec.Account, spec.Comment = "", "", "", ""
 	spec.Uid, spec.Gid, spec.Command, spec.SubmitHost, spec.CommandLine = noID, noID, "", "", ""
-	spec.WorkDir, spec.Output, spec.Error, spec.Terms = "", "", "", nil
+	spec.WorkDir, spec.Output, spec.Error, spec.GpuBinding, spec.Terms = "", "", "", "", nil
 	return m
 }

@@ -1895,6 +1895,7 @@ func decodeJobSpec(v *core.JobSpec, m *JobSpec) (err error) {
 	vOrigin.Attached = m.Attached
 	vOrigin.Omitted = toOmitted(m.Omitted)
 	vOrigin.Line = m.CommandLine
+	vOrigin.GPUBinding = m.GpuBinding
 	if vOrigin != (core.Origin{}) {
 		v.Origin = new(vOrigin)
 	}
@@ -3865,6 +3866,7 @@ func encodeJobSpec(m *JobSpec, v *core.JobSpec) {
 	m.Attached = vOrigin.Attached
 	m.Omitted = uint32(vOrigin.Omitted)
 	m.CommandLine = vOrigin.Line
+	m.GpuBinding = vOrigin.GPUBinding
 }
 
 func encodeJobValues(m *JobValues, v *core.JobValues) {

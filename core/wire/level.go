@@ -53,6 +53,7 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.JobSpec.command":      true,
 	"rowel.v1.JobSpec.submit_host":  true,
 	"rowel.v1.JobSpec.command_line": true,
+	"rowel.v1.JobSpec.gpu_binding":  true,
 	"rowel.v1.RequeueJobs.finished": true, // only running jobs can be requeued
 
 	"rowel.v1.JobSpec.attached":    true, // the job outlives its client

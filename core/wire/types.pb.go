@@ -334,6 +334,7 @@ type JobSpec struct {
 	Attached         bool                   `protobuf:"varint,29,opt,name=attached,proto3" json:"attached,omitempty"`                         // the job is cancelled unless its client calls AttachedJobService.Attend; from feature level 5
 	Omitted          uint32                 `protobuf:"varint,30,opt,name=omitted,proto3" json:"omitted,omitempty"`                           // set by the cluster: the options left to the partition, as the bits of core.Omitted
 	CommandLine      string                 `protobuf:"bytes,31,opt,name=command_line,json=commandLine,proto3" json:"command_line,omitempty"` // as the client reports it; only for those who may read the output; from feature level 6
+	GpuBinding       string                 `protobuf:"bytes,32,opt,name=gpu_binding,json=gpuBinding,proto3" json:"gpu_binding,omitempty"`    // the value of --gpu-bind; for display only; from feature level 7
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -581,6 +582,13 @@ func (x *JobSpec) GetOmitted() uint32 {
 func (x *JobSpec) GetCommandLine() string {
 	if x != nil {
 		return x.CommandLine
+	}
+	return ""
+}
+
+func (x *JobSpec) GetGpuBinding() string {
+	if x != nil {
+		return x.GpuBinding
 	}
 	return ""
 }
@@ -3840,7 +3848,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tArraySpec\x12.\n" +
 	"\aindices\x18\x01 \x03(\v2\x14.rowel.v1.IndexRangeR\aindices\x12\x1e\n" +
 	"\vmax_at_once\x18\x02 \x01(\rR\tmaxAtOnce\x12 \n" +
-	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xdc\x06\n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xfd\x06\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x10\n" +
@@ -3876,7 +3884,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"submitHost\x12\x1a\n" +
 	"\battached\x18\x1d \x01(\bR\battached\x12\x18\n" +
 	"\aomitted\x18\x1e \x01(\rR\aomitted\x12!\n" +
-	"\fcommand_line\x18\x1f \x01(\tR\vcommandLine\"\xb0\f\n" +
+	"\fcommand_line\x18\x1f \x01(\tR\vcommandLine\x12\x1f\n" +
+	"\vgpu_binding\x18  \x01(\tR\n" +
+	"gpuBinding\"\xb0\f\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +

@@ -124,6 +124,9 @@ func (r *Request) Warn(text string) {
 // origin returns how the job is submitted. Text that a job cannot hold is left out.
 func (r *Request) origin(payload *core.Payload, by Submitter) *core.Origin {
 	o := core.Origin{Command: r.Command, Line: r.Line.recorded()}
+	if len(r.binding.gpu) <= core.MaxPathBytes {
+		o.GPUBinding = r.binding.gpu
+	}
 	if o.Command == "" && len(payload.Script) == 0 && len(payload.Argv) > 0 && payload.Argv[0] != core.HoldCommand {
 		o.Command = payload.Argv[0]
 	}

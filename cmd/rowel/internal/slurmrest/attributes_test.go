@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/core"
 )
@@ -20,6 +21,7 @@ func TestEveryAttribute(t *testing.T) {
 	s.write("cluster.hcl", specification)
 	s.run("apply", "--yes", "cluster.hcl")
 	submitLine(s)
+	everyJobText(s)
 	everyLimit(s)
 	everyPartitionKey(s)
 }
@@ -131,4 +133,29 @@ func submitLine(s site) {
 	s.run("scancel", id)
 	s.prints(line, "sacct", "-nPX", "-j", id, "-o", "SubmitLine")
 	s.get(newestDB+"job/"+id).want(200, "jobs.0.submit_line="+line)
+}
+
+func everyJobText(s site) {
+	cases := map[string]map[string]string{
+		"CpusPerTres": {"-G1 --cpus-per-gpu=2": "gres/gpu:2"}, "MemPerTres": {"-G1 --mem-per-gpu=9": "gres/gpu:9"},
+		"TresPerJob": {"-G2": "gres/gpu:2"}, "TresPerNode": {"--gres=gpu:2": "gres/gpu:2"}, "TresPerTask": {"-c2": "cpu=2"},
+		"TresBind": {
+			"-G2 --gpu-bind=verbose,map_gpu:0,1": "gres/gpu:verbose,map_gpu:0,1", "-n1 --gpus-per-task=2": "gres/gpu:per_task:2",
+			"-n1 --gpus-per-task=2 --tres-bind=gres/gpu:none": "gres/gpu:none", "-G2": "",
+		},
+	}
+	for _, text := range slurmjob.Texts {
+		if cases[text.Key] == nil {
+			s.Errorf("%s has no case", text.Key)
+		}
+		for options, want := range cases[text.Key] {
+			id := s.held(options)
+			s.prints(cmp.Or(want, "N/A"), "squeue", "-hj", id, "-O", text.Column[:strings.IndexAny(text.Column, " ,")]+":50")
+			s.get(newest+"job/"+id).want(200, fmt.Sprint("jobs.0.", text.Member, "=", want))
+			if shown := s.run("scontrol", "show", "job", id); strings.Contains(shown, text.Key+"="+want) != (want != "") {
+				s.Errorf("%s: want %s=%s in\n%s", options, text.Key, want, shown)
+			}
+			s.run("scancel", id)
+		}
+	}
 }

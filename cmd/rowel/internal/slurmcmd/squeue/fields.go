@@ -114,7 +114,7 @@ func JobFields(style Style) []columns.Field[*slurmjob.Job] {
 			"ContainerID CONTAINER_ID", "MCSLabel MCSLABEL", "Network NETWORK", "system_comment SYSTEM_COMMENT"),
 		constants[job](notAvailable, "CoreSpec CORE_SPEC X",
 			"NTPerCore NTASKS_PER_CORE", "ResizeTime RESIZE_TIME", "ResvPort RESERVED_PORTS",
-			"SLUID SLUID", "tres-bind TRES_BIND", "tres-freq TRES_FREQ", "tres-per-socket TRES_PER_SOCKET"),
+			"SLUID SLUID", "tres-freq TRES_FREQ", "tres-per-socket TRES_PER_SOCKET"),
 		constants[job]("NA", "Origin ORIGIN", "OriginRaw ORIGIN_RAW", "SiblingsActive ACTIVE_SIBLINGS",
 			"SiblingsActiveRaw ACTIVE_SIBLINGS_RAW", "SiblingsViable VIABLE_SIBLINGS", "SiblingsViableRaw VIABLE_SIBLINGS_RAW"),
 		constants[job]("0", "AllocSID ALLOC_SID", "AssocID ASSOC_ID", "BoardsPerNode BOARDS_PER_NODE",
