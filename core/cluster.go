@@ -73,6 +73,9 @@ type Partition struct {
 	RequiresReservation bool   `json:"requires_reservation,omitempty"` // it accepts only jobs that name a reservation
 	MaxCPUsPerNode      uint32 `json:"max_cpus_per_node,omitempty"`    // of all its jobs together; 0: no limit
 
+	// Alternate is the partition that gets its new jobs while it accepts none. It requires feature level 7.
+	Alternate string `json:"alternate,omitempty"`
+
 	Plugins []PluginUse `json:"plugins,omitempty" hcl:"plugin"` // its own policy, or none
 }
 

@@ -56,6 +56,9 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 	if p.QOS != "" {
 		c.known(at+".qos", "qos", c.qos, p.QOS)
 	}
+	if p.Alternate != "" {
+		c.known(at+".alternate", "partition", c.partitions, p.Alternate)
+	}
 	c.checkJobRulesOf(p, at)
 	c.checkPlugins(at+".plugin", p.Plugins)
 	if len(p.Plugins) > 1 {

@@ -79,6 +79,7 @@ func (d drafter) admitJob(ctx context.Context, job *core.Submission) (notes []st
 	if notes, err = d.server.config.Plugins.Admit(ctx, user, job); err != nil {
 		return nil, err
 	}
+	rules.Redirect(&job.Spec)
 	rules.Assign(&job.Spec)
 	rules.ApplyDefaults(job)
 	if err := rules.CheckAllocation(job.Spec, d.view.Nodes()); err != nil {

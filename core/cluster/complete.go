@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -123,4 +125,34 @@ func (r *Rules) TimeLimitOf(job *core.JobSpec) time.Duration {
 
 func (p *Partition) accepts() bool {
 	return p.State != core.PartitionDrain && p.State != core.PartitionInactive
+}
+
+// Alternates returns a list of partitions in which each that accepts no jobs is replaced by the first of its chain of
+// alternates that does, if there is one.
+func (r *Rules) Alternates(list string) string {
+	names := strings.Split(list, ",")
+	for i, name := range names {
+		p := r.partitions[name]
+		for n := 0; p != nil && !p.accepts() && n < len(r.partitions); n++ { // the chain may be a cycle
+			p = r.partitions[p.Alternate]
+		}
+		if p != nil && p.accepts() && !slices.Contains(names, p.Name) { // else admission leaves it out
+			names[i] = p.Name
+		}
+	}
+	return strings.Join(names, ",")
+}
+
+// Redirect gives a new job the Alternates of its partitions.
+func (r *Rules) Redirect(job *core.JobSpec) {
+	given := cmp.Or(job.On().Partitions, job.Partition, r.byDefault.Name)
+	open := r.Alternates(given)
+	switch {
+	case open == given:
+	case job.On().Partitions == "":
+		job.Partition = open
+	default:
+		job.Terms = new(*job.Terms)
+		job.Partition, job.Terms.Partitions = core.SplitPartitions(open)
+	}
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -136,5 +137,20 @@ func TestWhatAPartitionAddsToAJob(t *testing.T) {
 		on := job.On()
 		got := added{job.Exclusive, on.ExclusiveUser, job.Omits(core.OmittedExclusiveUser), on.ExactMemory, on.NodeMemory, on.CPUsPerGPU, on.CPUsPerNode}
 		expect(t, rule, got, c.want)
+	}
+}
+
+func TestClosedPartitionSendsJobsToItsAlternate(t *testing.T) {
+	rules := ruled(t, `"partitions":[{"name":"a","default":true,"state":"drain","alternate":"b"},
+		{"name":"b","state":"inactive","alternate":"c"},{"name":"c","alternate":"a"},{"name":"down","state":"down","alternate":"c"},
+		{"name":"loop","state":"drain","alternate":"loop"},{"name":"none","state":"drain"}]`)
+	for given, want := range map[string]string{
+		"": "c", "a": "c", "c": "c", "down": "down", "loop": "loop", "none": "none", "unknown": "unknown", "a,down": "c,down", "a,b": "c,b",
+	} {
+		job := &core.JobSpec{Terms: &core.Terms{}}
+		job.Partition, job.Terms.Partitions = core.SplitPartitions(given)
+		rules.Redirect(job)
+		expect(t, "partition "+given, strings.Join(job.Partitions(), ","), want)
+		expect(t, "the first of "+given, job.Partition, job.Partitions()[0])
 	}
 }

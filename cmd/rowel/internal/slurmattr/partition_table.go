@@ -25,7 +25,7 @@ var PartitionKeys = [...]PartitionKey{
 	{1, "AllowUsers", "", "", func(p Partition) any { return p.Allow.Users }},
 	{1, "DenyUsers", "", "", func(p Partition) any { return p.Deny.Users }},
 	{2, "AllocNodes", "ALL", "nodes/allowed_allocation", func(Partition) any { return "" }},
-	{2, "Alternate", "", "alternate", func(Partition) any { return "" }},
+	{2, "Alternate", "", "alternate", func(p Partition) any { return &p.Alternate }},
 	{2, "Default", "NO", "DEFAULT", func(p Partition) any { return p.Default }},
 	{2, "QoS", "N/A", "qos/assigned", func(p Partition) any { return p.QOS }},
 	{3, "DefaultTime", "NONE", "defaults/time", func(p Partition) any { return &p.TimeLimit }},

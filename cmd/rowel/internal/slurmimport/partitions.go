@@ -81,6 +81,10 @@ func (im *importer) convertPartitions() {
 	im.convertPreemption(all, preemptType, defaults.preemptMode)
 	im.linkPartitions(all)
 	for _, p := range all {
+		if p.Alternate != "" && !slices.ContainsFunc(all, func(other *partition) bool { return other.Name == p.Alternate }) {
+			p.Alternate = ""
+			im.note(Changed, p.given["alternate"], "left out: there is no such partition")
+		}
 		im.spec.Partitions = append(im.spec.Partitions, p.Partition)
 	}
 }

@@ -84,7 +84,6 @@ func partitionRules() []rule {
 		{Restriction, "allocnodes", "all", "not enforced: every node in rights.login_nodes can submit to the partition"},
 		{Restriction, "maxcpuspersocket", "unlimited infinite -1", "not enforced: set max_cpus_per_node instead"},
 		{Restriction, "exclusivetopo", unset, "not enforced: jobs of different users share switches"},
-		{Unsupported, "alternate", "", "jobs for a closed partition are refused; submit to a list such as --partition=a,b"},
 		{Unsupported, "lln selecttypeparameters", unset, "give the partition its own policy; see " +
 			"docs/plugins/policies.md"},
 		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},

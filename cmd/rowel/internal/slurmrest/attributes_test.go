@@ -24,6 +24,7 @@ func TestEveryAttribute(t *testing.T) {
 	everyJobText(s)
 	everyLimit(s)
 	everyPartitionKey(s)
+	alternates(s)
 }
 
 func (s site) imported(partition string) *core.ClusterSpec {
@@ -90,7 +91,7 @@ func everyPartitionKey(s site) {
 		"ExclusiveUser": "YES", "Nodes": "n1", "OverSubscribe": "FORCE:2", "OverTimeLimit": "3", "State": "DRAIN",
 		"DefMemPerCPU": "5", "DefMemPerNode": "5", "MaxMemPerCPU": "5", "MaxMemPerNode": "5",
 	}
-	const others = `PartitionName AllocNodes Alternate LLN TotalCPUs TotalNodes SelectTypeParameters TRES DenyGroups AllowUsers DenyUsers
+	const others = `PartitionName AllocNodes LLN TotalCPUs TotalNodes SelectTypeParameters TRES DenyGroups AllowUsers DenyUsers
 		DisableRootJobs JobDefaults TRESBillingWeights Default RootOnly GraceTime PreemptMode`
 	plain := map[string]string{"*bool": "YES", "*uint32": "7", "*core.Duration": "00:07:00", "*string": "main"}
 	blank := slurmattr.PartitionOf(&core.ClusterSpec{}, &core.Partition{}, nil)
@@ -157,5 +158,25 @@ func everyJobText(s site) {
 			}
 			s.run("scancel", id)
 		}
+	}
+}
+
+func alternates(s site) {
+	s.run("scontrol", "create", "PartitionName=c", "Nodes=n1", "MaxTime=7")
+	s.run("scontrol", "create", "PartitionName=a", "Nodes=n1", "MaxTime=5", "Alternate=c", "State=DRAIN")
+	s.prints("c 7:00", "squeue", "-hj", s.held("-p a"), "-o", "%P %l")
+	id := s.held("-t 6")
+	s.run("scontrol", "update", "job", id, "Partition=a")
+	s.prints("c", "squeue", "-hj", id, "-o", "%P")
+	s.run("scancel", "-p", "c")
+	for _, refused := range []string{"update PartitionName=a Alternate=nope", "delete PartitionName=c"} {
+		if out, err := s.command(strings.Fields("scontrol " + refused)...).CombinedOutput(); err == nil || !strings.Contains(string(out), "alternate") {
+			s.Errorf("%s: %s, %v", refused, out, err)
+		}
+	}
+	s.run("scontrol", "update", "PartitionName=a", "Alternate=NONE")
+	s.run("scontrol", "delete", "PartitionName=c")
+	if p := s.imported("PartitionName=p Alternate=nope\n").Partitions[1]; p.Alternate != "" {
+		s.Errorf("an unknown alternate is imported: %+v", p)
 	}
 }

@@ -154,7 +154,7 @@ func changePartitions(s site) {
 			s.Errorf("no %s in %s", want, shown)
 		}
 	}
-	post(s.get(newest+"partition/main").edited("partitions.0", `name="copy"`, "flags=[]"), `{"name": "p", "alternate": "main"}`).fails(422, 9000)
+	post(s.get(newest+"partition/main").edited("partitions.0", `name="copy"`, "flags=[]"), `{"name": "p", "nodes": {"allowed_allocation": "n1"}}`).fails(422, 9000)
 	post(`{"name": "p", "timeouts": {"resume": 5}}`).fails(422, 9000)
 	s.get(newest+"partitions").want(200, "partitions.*.name=[main p]")
 	s.send("DELETE", path, "").want(200)

@@ -34,7 +34,6 @@ func (v *inventory) partitionOptions(p *core.Partition) []setter {
 	}
 	return []setter{
 		{"AllocNodes", only("ALL", "restrict the partition with AllowGroups or AllowAccounts, and all submissions with rights.login_nodes")},
-		{"Alternate", only("NONE", "submit to a list such as --partition=a,b, which leaves out a closed partition")},
 		{"DisableRootJobs", flag(slices.Contains(p.Deny.Users, "root"), func(yes bool) {
 			p.Deny.Users = slices.DeleteFunc(slices.Clone(p.Deny.Users), func(user string) bool { return user == "root" })
 			if yes {
