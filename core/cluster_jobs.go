@@ -45,6 +45,10 @@ type JobRules struct {
 	SlurmTimeLimits *bool `json:"slurm_time_limits,omitempty"` // default time limits and operators' changes follow Slurm's rules
 	RecountLicenses *bool `json:"recount_licenses,omitempty"`  // a reserved license that is in use counts twice against other jobs
 
+	// ReportLostAccess reports an applied update as failed if no partition of the job would accept it now. It requires feature
+	// level 7. Unset, it is true only in strict mode.
+	ReportLostAccess *bool `json:"report_lost_access,omitempty"`
+
 	// These require feature level 6. JobRulesOf has their defaults.
 	MaxFailedStarts *uint32   `json:"max_failed_starts,omitempty"` // a job is held after so many starts of which nothing ran
 	MaxPeerRestarts *uint32   `json:"max_peer_restarts,omitempty"` // peers no longer preempt a job after so many restarts
@@ -113,6 +117,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		DenyOnLimit:             denies,
 		SlurmTimeLimits:         cmp.Or(own.SlurmTimeLimits, all.SlurmTimeLimits, new(*strict && !*denies)),
 		RecountLicenses:         cmp.Or(own.RecountLicenses, all.RecountLicenses, strict),
+		ReportLostAccess:        cmp.Or(own.ReportLostAccess, all.ReportLostAccess, strict),
 		MaxFailedStarts:         cmp.Or(own.MaxFailedStarts, all.MaxFailedStarts, new(uint32(3))),
 		MaxPeerRestarts:         cmp.Or(own.MaxPeerRestarts, all.MaxPeerRestarts, new(uint32(5))),
 		RecoveryGrace:           cmp.Or(own.RecoveryGrace, all.RecoveryGrace, new(Duration(2*time.Second))),

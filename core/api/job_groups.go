@@ -134,9 +134,9 @@ func (s *Server) updateGroups(ctx context.Context, view *state.View) error {
 }
 
 // keptOut returns an error if none of an updated job's partitions would accept it now. Slurm reports that although it has
-// applied the update, and so does strict mode.
+// applied the update; see core.JobRules.ReportLostAccess.
 func (s *Server) keptOut(view *state.View, preview *state.UpdatePreview) error {
-	if !view.Rules().Spec().Slurm.Strict || len(preview.Jobs) == 0 || preview.Jobs[0].State.Terminal() {
+	if len(preview.Jobs) == 0 || preview.Jobs[0].State.Terminal() || !*view.Rules().JobRules(preview.Jobs[0].Spec.Partition).ReportLostAccess {
 		return nil
 	}
 	job := *preview.Jobs[0].Spec

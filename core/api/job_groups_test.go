@@ -186,7 +186,7 @@ func TestGroupsAreUpdatedOnlyWhereTheyHaveChangedAndMatter(t *testing.T) {
 	sameList(t, "jobs", f.proposed[0].(core.UpdateJobs).Refs, core.JobRef{ID: left})
 }
 
-func TestOnlyStrictModeReportsAnUpdatedJobThatIsKeptOut(t *testing.T) {
+func TestUpdatedJobThatIsKeptOutIsReportedOnRequest(t *testing.T) {
 	f := newFixture(t)
 	f.withLab()
 	keptOut := func(partition string, in core.JobState) error {
@@ -199,4 +199,8 @@ func TestOnlyStrictModeReportsAnUpdatedJobThatIsKeptOut(t *testing.T) {
 	coded(t, "a finished job", keptOut("lab", core.JobFailed), "")
 	coded(t, "a partition that is gone", keptOut("gone", core.JobPending), "")
 	coded(t, "no job", f.server.keptOut(f.view(), &state.UpdatePreview{}), "")
+	f.respecify(func(s *core.ClusterSpec) { s.Jobs.ReportLostAccess = new(false) })
+	coded(t, "turned off in strict mode", keptOut("lab", core.JobPending), "")
+	f.respecify(func(s *core.ClusterSpec) { s.Slurm.Strict, s.Jobs.ReportLostAccess = false, new(true) })
+	coded(t, "turned on without it", keptOut("lab", core.JobPending), "updated_but_kept_out")
 }
