@@ -10,8 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// powerSettings returns Slurm's keys for the configuration of the automation power. The programs are named by their
-// command blocks, because only the controllers know the paths.
+// powerSettings returns Slurm's keys for the configuration of the automation that may suspend nodes. The programs are
+// named by their command blocks, because only the controllers know the paths.
 func powerSettings(plugins []core.PluginUse) map[string]string {
 	config := struct {
 		Idle          int64            `json:"idle_seconds"`
@@ -23,7 +23,10 @@ func powerSettings(plugins []core.PluginUse) map[string]string {
 		OnFailure     string           `json:"failure_command"`
 	}{Idle: -1, Suspend: 30, Resume: 600}
 	settings := map[string]string{"SuspendProgram": null, "ResumeProgram": null, "SuspendTime": "INFINITE"}
-	if at := slices.IndexFunc(plugins, func(p core.PluginUse) bool { return p.Name == "power" }); at >= 0 {
+	savesPower := func(p core.PluginUse) bool {
+		return slices.Contains(p.Grants, "action:"+core.ActionPower) && slices.Contains(p.Grants, "command:suspend")
+	}
+	if at := slices.IndexFunc(plugins, savesPower); at >= 0 {
 		config.Idle, settings["SuspendProgram"], settings["ResumeProgram"] = 600, "suspend", "resume"
 		_ = json.Unmarshal(plugins[at].Config, &config) // without a configuration the defaults apply
 	}
