@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,17 +15,37 @@ import (
 	"github.com/rowelhq/rowel/sdk/ledger"
 )
 
-// ledgerOf returns a copy of the ledger of the automation "budget", or nil if that is not active. It includes the events
+// bankOf returns the name of the automation whose balances are shown: the shipped one, which counts even before it has
+// published any, or else the first that may set allowances and has published one.
+func bankOf(view *state.View) string {
+	if view.EventCursor(core.BudgetPlugin) != nil {
+		return core.BudgetPlugin
+	}
+	for _, slot := range view.PluginSlots(core.PluginAutomation) {
+		if slot.Active == nil || slot.Name == core.ShadowSlot || !slices.Contains(slot.Active.Grants, "action:"+core.ActionAllow) {
+			continue
+		}
+		for entry := range view.StateEntries(slot.Name) {
+			if strings.HasPrefix(entry.Key, ledger.Prefix+core.AccountHolder) {
+				return slot.Name
+			}
+		}
+	}
+	return core.BudgetPlugin
+}
+
+// ledgerOf returns a copy of the published balances, or nil if no automation counts them. It includes the events
 // that the automation has not seen and the jobs that still run, so an answer does not depend on its progress.
 func ledgerOf(view *state.View, now time.Time) *ledger.Ledger {
-	cursor, rules := view.EventCursor(core.BudgetPlugin), view.Rules()
+	bank := bankOf(view)
+	cursor, rules := view.EventCursor(bank), view.Rules()
 	if cursor == nil {
 		return nil
 	}
-	spent := ledger.Open(new(plugindata.Reader).Read(view, core.BudgetPlugin, []string{abi.InputState}))
+	spent := ledger.Open(new(plugindata.Reader).Read(view, bank, []string{abi.InputState}))
 	for batch := range view.EventsFrom(cursor.Next) {
 		for _, e := range batch.Events[max(cursor.Next, batch.First)-batch.First:] {
-			if e.Slot != "" && e.Slot != core.BudgetPlugin {
+			if e.Slot != "" && e.Slot != bank {
 				continue
 			}
 			if e.Kind == core.EventUsageReset {
@@ -102,13 +123,14 @@ func accountAllowances(view *state.View) (list []*wire.Allowance) {
 	return list
 }
 
-// awaitBudget waits a few seconds at most until the automation "budget" has acted on all present events.
+// awaitBudget waits a few seconds at most until the automation of bankOf has acted on all present events.
 func (s *Server) awaitBudget(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	view := s.config.View()
+	bank := bankOf(view)
 	for next := view.NextEvent(); ctx.Err() == nil; view = s.config.View() {
-		if cursor := view.EventCursor(core.BudgetPlugin); cursor == nil || cursor.Next >= next {
+		if cursor := view.EventCursor(bank); cursor == nil || cursor.Next >= next {
 			return
 		}
 		select {

@@ -116,3 +116,24 @@ func TestStartingValuesOfUsageWaitForTheBudgetAutomation(t *testing.T) {
 		})
 	}
 }
+
+func TestBalancesOfASitesOwnBankAreShown(t *testing.T) {
+	for name, c := range map[string]struct {
+		grant, key string
+		want       uint64
+	}{
+		"a bank":                 {"action:allow", "spent/account:physics", 10},
+		"it sets no allowances":  {"action:drain", "spent/account:physics", 0},
+		"it publishes no record": {"action:allow", "spent/physics", 0},
+	} {
+		f := newFixture(t).withBudgets()
+		f.activate(core.PluginAutomation, "bank", c.grant)
+		next := f.view().EventCursor("bank").Next
+		f.must(core.ApplyActions{
+			Slot: "bank", Activation: f.view().PluginSlot(core.PluginAutomation, "bank").Active.Index, From: next, To: next,
+			State: []core.StateChange{{Plugin: "bank", Entries: []core.StateEntry{{Key: c.key, Value: []byte("0 0 0 account: cpu=600")}}}},
+		})
+		same(t, name, f.usedMinutes(asOperator)[""], c.want)
+		same(t, name+" counts", ledgerOf(f.view(), time.Now()) != nil, c.want > 0)
+	}
+}

@@ -73,7 +73,7 @@ func (c *Client) Allowances(ctx context.Context, stale bool) (all []core.Allowan
 }
 
 // SpentTime returns the usage that counts against budgets, in seconds by holder and resource; see [core.HolderOf]. It
-// is empty while the automation "budget" is not active.
+// is empty while no automation counts it.
 func (c *Client) SpentTime(ctx context.Context, stale bool) (spent map[string]map[string]float64, err error) {
 	response, err := callSpecLimits(ctx, c, &wire.LimitsRequest{Stale: stale, Spent: true})
 	spent = map[string]map[string]float64{}

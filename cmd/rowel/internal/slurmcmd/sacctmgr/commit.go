@@ -127,6 +127,9 @@ func (c committer) commit(ctx context.Context, filter client.SpecFilter, change 
 			}
 		}
 		if t.ActivatesBudget {
+			if spent, err := c.to.SpentTime(ctx, false); err != nil || len(spent) > 0 { // the site has a bank of its own
+				return err
+			}
 			return c.activateBudget() // the edit is then outdated, and is repeated
 		}
 		if t.OldBudgets() { // first, so that a new account never lacks its budget

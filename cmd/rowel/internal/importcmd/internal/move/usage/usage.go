@@ -53,18 +53,18 @@ func Import(ctx context.Context, run *move.Run) error {
 }
 
 func importBudgets(ctx context.Context, run *move.Run, spec *core.ClusterSpec, slurm *Slurm) error {
-	counts := func(use core.PluginUse) bool { return use.Name == core.BudgetPlugin && use.Version != "0.1.0" }
-	if len(slurm.Spent) > 0 && !slices.ContainsFunc(spec.Plugins, counts) {
+	spent, err := run.Rowel.SpentTime(ctx, false)
+	if err != nil {
+		return err
+	}
+	outdated := func(use core.PluginUse) bool { return use.Name == core.BudgetPlugin && use.Version == "0.1.0" }
+	if len(slurm.Spent) > 0 && (len(spent) == 0 || slices.ContainsFunc(spec.Plugins, outdated)) {
 		run.Report(move.Item{
 			Part: part, Subject: "budgets", Left: true,
 			Text: `the automation budget is inactive or outdated: run "rowel plugin activate budget --grant action:allow" ` +
 				`or "rowel plugin upgrade", and import again`,
 		})
 		return nil
-	}
-	spent, err := run.Rowel.SpentTime(ctx, false)
-	if err != nil {
-		return err
 	}
 	if slurm.KeepBudgeted(spec) {
 		run.Report(move.Item{
