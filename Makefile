@@ -61,7 +61,7 @@ proto-api:
 	$(RUN_BUF) generate
 	go run $(GOFUMPT) -w core/wire/*.pb.go core/wire/wireconnect/*.go
 
-proto: proto-api ## generate the messages, their conversions, the API's calls and docs/api.md from the .proto files, and the RowelJob CRD
+proto: proto-api ## generate the messages, their conversions, the API's calls and docs/reference/api.md from the .proto files, and the RowelJob CRD
 	go generate ./core/internal/wiregen ./core/internal/jobgen
 	cd kubernetes && go run $(CONTROLLER) object crd:maxDescLen=200 paths=./api/... output:crd:dir=../deploy/kubernetes/operator
 	@# The generated schema admits exponents and integers that Go cannot decode.

@@ -181,9 +181,9 @@ func TestHelpExamples(t *testing.T) {
 	run(offlineSteps...)
 }
 
-// helpExamples returns the examples by command. A test of cmd/rowel keeps docs/commands.md equal to the help.
+// helpExamples returns the examples by command. A test of cmd/rowel keeps docs/reference/commands.md equal to the help.
 func helpExamples(t *testing.T) map[string][]string {
-	page, err := os.ReadFile("../docs/commands.md")
+	page, err := os.ReadFile("../docs/reference/commands.md")
 	if err != nil {
 		t.Fatal(err)
 	}

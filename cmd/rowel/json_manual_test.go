@@ -23,7 +23,7 @@ import (
 const jsonManualIntro = `# JSON output
 
 With ~--json~, a command prints one JSON object, unless its section says otherwise. This page is generated from the output types;
-~cmd/rowel/testdata/json~ has tested examples. The Slurm commands print [Slurm's layout](slurm.md) instead.
+~cmd/rowel/testdata/json~ has tested examples. The Slurm commands print [Slurm's layout](../slurm.md) instead.
 
 - Fields are never renamed or removed. They are always present, except those marked optional, which are omitted when empty.
 - An unknown or inapplicable value is ~null~, except that lists and maps are empty.
@@ -32,13 +32,13 @@ With ~--json~, a command prints one JSON object, unless its section says otherwi
 
 ## export
 
-The cluster's [specification](specification.md), with the keys of its file. Default values are omitted.
+The cluster's [specification](../specification.md), with the keys of its file. Default values are omitted.
 `
 
-// TestJSONManualIsMadeOfTheOutputTypes keeps docs/json.md current. A struct is a command's output if its comment
+// TestJSONManualIsMadeOfTheOutputTypes keeps docs/reference/json.md current. A struct is a command's output if its comment
 // matches outputComment, and the line comment of each field is the field's description.
 func TestJSONManualIsMadeOfTheOutputTypes(t *testing.T) {
-	const path = "../../docs/json.md"
+	const path = "../../docs/reference/json.md"
 	m := loadOutputTypes(t)
 	page := m.render()
 	if *update {
@@ -47,7 +47,7 @@ func TestJSONManualIsMadeOfTheOutputTypes(t *testing.T) {
 		}
 	}
 	if written, err := os.ReadFile(path); err != nil || string(written) != page {
-		t.Errorf("docs/json.md is stale (%v): go test ./cmd/rowel -run Manual -update", err)
+		t.Errorf("docs/reference/json.md is stale (%v): go test ./cmd/rowel -run Manual -update", err)
 	}
 
 	documented := map[string]bool{"export": true}
@@ -64,7 +64,7 @@ func TestJSONManualIsMadeOfTheOutputTypes(t *testing.T) {
 	}
 	for use := range documented {
 		if !slices.ContainsFunc(withJSON, func(name string) bool { return strings.HasPrefix(use+" ", name+" ") }) {
-			t.Errorf("docs/json.md describes %q, which is not a command with --json", use)
+			t.Errorf("docs/reference/json.md describes %q, which is not a command with --json", use)
 		}
 	}
 }
@@ -95,8 +95,8 @@ var leafTypes = map[string]string{
 	"time.Time":        "time",
 	"core.Duration":    "string",
 	"core.JobState":    "string",
-	"core.Partition":   "object with the keys of a partition in the [specification](specification.md)",
-	"core.Reservation": "object with the keys of a reservation in the [specification](specification.md)",
+	"core.Partition":   "object with the keys of a partition in the [specification](../specification.md)",
+	"core.Reservation": "object with the keys of a reservation in the [specification](../specification.md)",
 }
 
 // outputType is a type declaration in a package that contributes to JSON output.
@@ -224,7 +224,7 @@ func (m *jsonManual) writeFields(b *strings.Builder, o *outputType, prefix strin
 		if options != "" {
 			kind += ", optional"
 		}
-		fmt.Fprintf(b, "| `%s` | %s | %s |\n", prefix+name, kind, pageName.ReplaceAllString(text, "[$1]($1)"))
+		fmt.Fprintf(b, "| `%s` | %s | %s |\n", prefix+name, kind, pageName.ReplaceAllString(text, "[$1](../$1)"))
 		if nested != nil && !nested.hasSection() {
 			m.writeFields(b, nested, prefix+name+path+".")
 		}

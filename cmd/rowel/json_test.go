@@ -14,7 +14,7 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/json anew; fields may be added, never renamed or removed")
 
-// The files in testdata/json are the contract of --json: see docs/json.md.
+// The files in testdata/json are the contract of --json: see docs/reference/json.md.
 func TestJSONIsStable(t *testing.T) {
 	f := populated(t)
 	f.payload = &core.Payload{Script: []byte("#!/bin/sh\necho '<&>'\n"), Argv: []string{"a"}, Environment: []string{"SECRET=1"}}

@@ -10,9 +10,9 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// TestCommandsManualIsMadeOfHelp keeps docs/commands.md true.
+// TestCommandsManualIsMadeOfHelp keeps docs/reference/commands.md true.
 func TestCommandsManualIsMadeOfHelp(t *testing.T) {
-	const path = "../../docs/commands.md"
+	const path = "../../docs/reference/commands.md"
 	manual := commandsManual(t)
 	if *update {
 		if err := os.WriteFile(path, []byte(manual), 0o644); err != nil {
@@ -20,7 +20,7 @@ func TestCommandsManualIsMadeOfHelp(t *testing.T) {
 		}
 	}
 	if written, err := os.ReadFile(path); err != nil || string(written) != manual {
-		t.Errorf("docs/commands.md is stale (%v): go test ./cmd/rowel -run Manual -update", err)
+		t.Errorf("docs/reference/commands.md is stale (%v): go test ./cmd/rowel -run Manual -update", err)
 	}
 }
 
@@ -35,7 +35,7 @@ func commandsManual(t *testing.T) string {
 	options := connectionOptions.FindString(rowel(t, "--help", "queue").ok(t))
 	list.WriteString(`# Commands
 
-The output of ` + "`rowel COMMAND --help`" + ` for every command. [cli.md](cli.md) covers addresses and exit codes, and
+The output of ` + "`rowel COMMAND --help`" + ` for every command. [cli.md](../cli.md) covers addresses and exit codes, and
 [json.md](json.md) the output of ` + "`--json`" + `. This page omits the common exit statuses 0, success, and 64, usage error.
 Commands with the status "no controller is reachable or ready" also take these options, unless they list one of them:
 

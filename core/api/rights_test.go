@@ -28,7 +28,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-var update = flag.Bool("update", false, "write docs/rights.md anew")
+var update = flag.Bool("update", false, "write docs/reference/rights.md anew")
 
 // calls returns every method that the API has, in the order of its services.
 func calls(t *testing.T) []protoreflect.MethodDescriptor {
@@ -305,9 +305,9 @@ func TestJobsRunAsWhoSubmitsThem(t *testing.T) {
 	}
 }
 
-// TestRightsManualIsMadeOfTheTable keeps docs/rights.md true.
+// TestRightsManualIsMadeOfTheTable keeps docs/reference/rights.md true.
 func TestRightsManualIsMadeOfTheTable(t *testing.T) {
-	const path = "../../docs/rights.md"
+	const path = "../../docs/reference/rights.md"
 	written, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -320,7 +320,7 @@ func TestRightsManualIsMadeOfTheTable(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if !bytes.Equal(written, manual) {
-		t.Error("docs/rights.md is not what the table of rights says: go test ./core/api -run Rights -update")
+		t.Error("docs/reference/rights.md is not what the table of rights says: go test ./core/api -run Rights -update")
 	}
 }
 

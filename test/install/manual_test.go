@@ -25,7 +25,7 @@ func checkManualPages(t *testing.T, m machine) {
 		}
 	}
 
-	reference, err := os.ReadFile("../../docs/commands.md")
+	reference, err := os.ReadFile("../../docs/reference/commands.md")
 	must(t, err)
 	commands := map[string]string{"sbatch.1rowel.gz": "submit"}
 	for _, match := range regexp.MustCompile(`(?m)^## rowel (.*)`).FindAllStringSubmatch(string(reference), -1) {

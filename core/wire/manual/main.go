@@ -1,4 +1,4 @@
-// Command manual is a protoc plugin that writes docs/api.md from the .proto files, comments
+// Command manual is a protoc plugin that writes docs/reference/api.md from the .proto files, comments
 // included. `make proto` runs it.
 package main
 
@@ -22,7 +22,7 @@ var intro string
 func main() {
 	protogen.Options{}.Run(func(plugin *protogen.Plugin) error {
 		plugin.SupportedFeatures = uint64(pluginpb.CodeGeneratorResponse_FEATURE_PROTO3_OPTIONAL)
-		manual := page{GeneratedFile: plugin.NewGeneratedFile("docs/api.md", "")}
+		manual := page{GeneratedFile: plugin.NewGeneratedFile("docs/reference/api.md", "")}
 		manual.P(strings.TrimSuffix(intro, "\n"))
 		for _, file := range plugin.Files {
 			for _, service := range file.Services {

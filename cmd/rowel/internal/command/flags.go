@@ -8,7 +8,7 @@ import (
 
 // JSONFlag returns the --json flag.
 func JSONFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "json", Usage: "print JSON, as documented in docs/json.md"}
+	return &cli.BoolFlag{Name: "json", Usage: "print JSON, as documented in docs/reference/json.md"}
 }
 
 // NoHeaderFlag returns the --noheader flag, with -h and any further aliases.
