@@ -17,7 +17,7 @@ import (
 )
 
 const remedy = "with the controller stopped, move it away; the controller creates a new file " +
-	"and refills it from the state and the other controllers (docs/recovery.md)"
+	"and refills it from the state and the other controllers (docs/backup.md)"
 
 // file is a bbolt database that reports corruption as an error. bbolt itself panics or faults.
 type file struct {

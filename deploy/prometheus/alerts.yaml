@@ -30,7 +30,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Controller {{ $labels.instance }} is unreachable"
-          description: "If it exited with code 70, the last lines of its log give the reason: see docs/recovery.md."
+          description: "If it exited with code 70, the last lines of its log give the reason: see docs/backup.md."
       - alert: RowelNoFailureTolerance
         expr: rowel_failure_tolerance < 1 and rowel_raft_leader == 1 and on (instance) sum by (instance) (rowel_members{role=~"leader|voter"}) > 1
         for: 5m
@@ -43,7 +43,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "State divergence on {{ $value }} controllers"
-          description: "They exit and quarantine their stores: see docs/recovery.md."
+          description: "They exit and quarantine their stores: see docs/backup.md."
       - alert: RowelDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(rowel_raft_append_seconds_bucket[5m]))) > 0.1
         for: 10m

@@ -151,7 +151,7 @@ func lostQuorum(t *testing.T, s site) {
 	for _, name := range []string{"ctl-1", "ctl-2", "ctl-3"} {
 		s.machines[name].sh(t, "systemctl stop rowel-controller")
 	}
-	s.machines["ctl-1"].sh(t, block(t, "recovery.md", "--accept-data-loss")+"systemctl start rowel-controller")
+	s.machines["ctl-1"].sh(t, block(t, "backup.md", "--accept-data-loss")+"systemctl start rowel-controller")
 	for _, name := range []string{"ctl-2", "ctl-3"} {
 		s.machines[name].sh(t, "mv /var/lib/rowel /var/lib/rowel.lost; systemctl start rowel-controller")
 	}

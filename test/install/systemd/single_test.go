@@ -76,7 +76,7 @@ func backup(t *testing.T, m *machine) {
 	m.sh(t, block(t, page, "backup inspect")+"cp /backup/*.backup saved; mv saved /backup/rowel-2026-12-01.backup; scancel -n kept-job")
 	m.sh(t, block(t, page, "before.snap")+"squeue", "kept-job")
 
-	m.sh(t, "systemctl stop rowel-controller\n"+block(t, "recovery.md", "raft verify")+"systemctl start rowel-controller; squeue", "kept-job")
+	m.sh(t, "systemctl stop rowel-controller\n"+block(t, "backup.md", "raft verify")+"systemctl start rowel-controller; squeue", "kept-job")
 
 	m.sh(t, "systemctl stop rowel-controller; rm -r /var/lib/rowel; systemctl start rowel-controller")
 	// Twice, because the lost cluster had restored this snapshot too (nodes.md, "Cluster ID").

@@ -76,7 +76,7 @@ func corruptionError(dir string, list []consensus.Damage) error {
 	if len(list) == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("corrupt data in %s, in %s; nothing was changed. See docs/recovery.md",
+	lines := []string{fmt.Sprintf("corrupt data in %s, in %s; nothing was changed. See docs/backup.md",
 		dir, countPlaces(len(list)))}
 	for _, d := range list {
 		lines = append(lines, view.Printable(d.String()))

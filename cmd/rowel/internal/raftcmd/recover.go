@@ -24,7 +24,7 @@ func raftRecoverCommand(now command.Clock) *cli.Command {
 		Description: command.Manual(`Makes the stopped controller the only member of a new cluster, with the state in
 DIR, its data_dir. Writes that only the lost controllers stored are lost, even if they were acknowledged. The
 old data is kept beside the new. Other controllers can rejoin only with empty directories.
-Refused while another member answers on its Raft port. Read docs/recovery.md first.`,
+Refused while another member answers on its Raft port. Read docs/backup.md first.`,
 			`rowel raft recover /var/lib/rowel --dry-run
 			rowel raft recover /var/lib/rowel --accept-data-loss`,
 			"0 recovered; with --dry-run, recovery is possible", "1 refused; the message gives the reason",

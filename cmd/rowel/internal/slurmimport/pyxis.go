@@ -32,7 +32,7 @@ func (im *importer) convertPyxis(s *setting, arguments []string) {
 		case key == "sbatch_support" && isSwitch && !on:
 			im.note(Changed, s, "sbatch_support: sbatch and salloc always accept container options")
 		case key == "importer":
-			im.note(Unsupported, s, "importer: Rowel pulls and caches images itself; see docs/images.md")
+			im.note(Unsupported, s, "importer: Rowel pulls and caches images itself; see docs/containers.md")
 		case inList("runtime_path use_enroot_load use_squashfuse sbatch_support", key):
 		default:
 			im.note(Unsupported, s, "%.40s: unknown argument or invalid value", key)

@@ -28,7 +28,7 @@ type amount struct {
 // maxMiB is far above any GPU's memory, and keeps sums from overflowing.
 const maxMiB = 1 << 24
 
-var errFormat = errors.New("unknown output format: use a command line from docs/gpu-usage.md")
+var errFormat = errors.New("unknown output format: use a command line from docs/gpus.md")
 
 // Add reads the output of one command. Its figures complete or replace those of earlier ones.
 func (s *Sample) Add(output string) error {

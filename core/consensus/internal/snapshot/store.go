@@ -94,7 +94,7 @@ func CheckContinuity(dir string, log logstore.Store, snapshots raft.SnapshotStor
 	}
 	if first > newest.Index+1 || max(last, newest.Index) < id.SnapshotIndex {
 		return fmt.Errorf("%s: %w: the snapshot with log entries up to %d is missing; put its files back, or move %s away "+
-			"so that this controller rejoins the others with an empty store (docs/recovery.md)",
+			"so that this controller rejoins the others with an empty store (docs/backup.md)",
 			filepath.Join(dir, datadir.SnapshotsDir), datadir.ErrCorrupt, max(max(first, 1)-1, id.SnapshotIndex), dir)
 	}
 	// raft stores a leader's snapshot, restores it, and only then drops the log that it replaces. After a crash
