@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -96,6 +97,6 @@ func writeReservation(w io.Writer, r *core.Reservation, now time.Time) error {
    Nodes=%s Flags=%s
    Users=%s Accounts=%s State=%s
 `, r.Name, notation.Time(r.Start), notation.Time(r.End), notation.TimeLimit(r.End.Sub(r.Start)),
-		nodes, strings.Join(slurmfmt.ReservationFlags(r), ","), users, strings.Join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts), ","), state)
+		nodes, strings.Join(slurmattr.FlagsOfReservation(r), ","), users, strings.Join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts), ","), state)
 	return err
 }

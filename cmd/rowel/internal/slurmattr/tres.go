@@ -1,5 +1,5 @@
-// Package slurmattr has one table for the attributes that Slurm gives an association, a QOS or a partition. The
-// commands, the REST API, the dump and the import take an attribute's names, syntax and meaning from it.
+// Package slurmattr has one table for the attributes that Slurm gives an association, a QOS, a partition or a reservation.
+// The commands, the REST API, the dump and the import take an attribute's names, syntax and meaning from it.
 package slurmattr
 
 import (

@@ -25,6 +25,7 @@ func TestEveryAttribute(t *testing.T) {
 	everyLimit(s)
 	everyPartitionKey(s)
 	alternates(s)
+	everyReservationFlag(s)
 }
 
 func (s site) imported(partition string) *core.ClusterSpec {
@@ -178,5 +179,14 @@ func alternates(s site) {
 	s.run("scontrol", "delete", "PartitionName=c")
 	if p := s.imported("PartitionName=p Alternate=nope\n").Partitions[1]; p.Alternate != "" {
 		s.Errorf("an unknown alternate is imported: %+v", p)
+	}
+}
+
+func everyReservationFlag(s site) {
+	for _, flag := range slurmattr.ReservationFlags {
+		s.run("scontrol", "create", "ReservationName=r", "StartTime=now+10days", "Duration=5", "Nodes=n1", "Accounts=physics", "Flags="+flag.Name)
+		s.get(newest+"reservation/r").want(200, "reservations.0.flags=["+flag.Name+" SPEC_NODES]")
+		s.post(newest+"reservation", `{"name": "r", "flags": ["NO_%s"]}`, flag.Name).want(200, "reservations.0.flags=[SPEC_NODES]")
+		s.run("scontrol", "delete", "ReservationName=r")
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -21,14 +22,6 @@ const (
 	unlimitedDuration = 365 * notation.Day // as in Slurm
 	startTolerance    = 10 * time.Minute   // how far in the past a reservation may start
 )
-
-// repeatFlags are the flags of recurring reservations.
-var repeatFlags = map[string]core.Duration{
-	"HOURLY": core.Duration(time.Hour), "DAILY": core.Duration(notation.Day), "WEEKLY": core.Duration(7 * notation.Day),
-	"WEEKDAY": core.Duration(notation.Day), "WEEKEND": core.Duration(notation.Day),
-}
-
-var dayFlags = map[string]string{"WEEKDAY": core.Weekdays, "WEEKEND": core.Weekends}
 
 // flagRemedies says what to do in place of the flags that Rowel lacks.
 var flagRemedies = map[string]string{
@@ -336,27 +329,14 @@ func (b *booking) setFlags(a assignment) error {
 	for _, item := range a.items() {
 		flag, on := strings.ToUpper(strings.TrimLeft(item, "+-")), a.sign != "-" && item[0] != '-'
 		is := func(full string) bool { return len(flag) > 2 && strings.HasPrefix(full, flag) }
-		switch period, days := repeatFlags[flag], dayFlags[flag]; {
-		case is("MAINTENANCE"):
-			b.r.Maintenance = on
-		case is("IGNORE_JOBS"):
-			b.r.IgnoreJobs = on
-		case is("OVERLAP"):
-			b.r.Overlap = on
-		case is("FLEX"):
-			b.r.Flex = on
-		case is("MAGNETIC"):
-			b.r.Magnetic = on
+		switch plain, found := slurmattr.FindReservationFlag(flag); {
+		case plain.Repeat != 0 && on && repeats:
+			return errors.New("a reservation takes only one of HOURLY, DAILY, WEEKLY, WEEKDAY and WEEKEND")
+		case found:
+			plain.Set(&b.r, on)
+			repeats = repeats || plain.Repeat != 0 && on
 		case is("ANY_NODES") || is("LICENSE_ONLY"):
 			b.anyNodes = on
-		case period != 0 && on && repeats:
-			return errors.New("a reservation takes only one of HOURLY, DAILY, WEEKLY, WEEKDAY and WEEKEND")
-		case period != 0 && on:
-			b.r.Repeat, b.r.Days, repeats = period, days, true
-		case period != 0:
-			if period == b.r.Repeat && days == b.r.Days {
-				b.r.Repeat, b.r.Days = 0, ""
-			}
 		case on && is("REPLACE"):
 			b.r.Replace, b.replaces = core.ReplaceBusy, true
 		case on && is("REPLACE_DOWN"):

@@ -16,7 +16,7 @@ func smallSite() *booking {
 	spec := &core.ClusterSpec{
 		Nodes: []core.NodeSpec{{Nodes: "n[1-4]", Features: []string{"ib"}, Weight: 2}, {Nodes: "n4", Features: []string{"big"}}},
 		Reservations: []core.Reservation{
-			{Name: "daily", Nodes: "n3", Users: []string{"a"}, Start: noon.Add(-22 * time.Hour), End: noon.Add(-21 * time.Hour), Repeat: repeatFlags["DAILY"]},
+			{Name: "daily", Nodes: "n3", Users: []string{"a"}, Start: noon.Add(-22 * time.Hour), End: noon.Add(-21 * time.Hour), Repeat: core.Duration(24 * time.Hour)},
 		},
 	}
 	nodes := []*core.Node{{Name: "n1", Jobs: 1}, {Name: "n2", Drain: true}, {Name: "n3", Labels: map[string]string{"ssd": ""}}, {Name: "n4"}}

@@ -67,7 +67,7 @@ func (v *inventory) describeReservation(r core.Reservation) shownReservation {
 	nodes := v.reserved(r)
 	total, cores := v.totalOf(r)
 	shown := shownReservation{
-		list: r.Nodes, flags: slurmfmt.ReservationFlags(&r), nodes: uint32(len(nodes)), cores: cores,
+		list: r.Nodes, flags: slurmattr.FlagsOfReservation(&r), nodes: uint32(len(nodes)), cores: cores,
 		users: join(slurmfmt.AccessList(r.Users, r.DenyUsers)), accounts: join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts)),
 	}
 	shown.partition = r.Partition

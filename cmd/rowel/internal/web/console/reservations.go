@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -92,7 +92,7 @@ func (v *reservation) Repeats() string {
 }
 
 // Flags returns its settings as scontrol names them.
-func (v *reservation) Flags() []string { return slurmfmt.ReservationFlags(v.defined) }
+func (v *reservation) Flags() []string { return slurmattr.FlagsOfReservation(v.defined) }
 
 // Access says whose jobs may use it.
 func (v *reservation) Access() string {

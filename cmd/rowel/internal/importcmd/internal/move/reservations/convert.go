@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -127,27 +128,11 @@ func (c *Converted) readFlags(record slurmlive.Record) {
 	const day = core.Duration(24 * time.Hour)
 	static := c.Nodes == ""
 	for _, item := range record.List("Flags") {
+		if plain, found := slurmattr.FindReservationFlag(item); found {
+			plain.Set(&c.Reservation, true)
+			continue
+		}
 		switch flag, _, _ := strings.Cut(item, "="); flag {
-		case "MAINT":
-			c.Maintenance, static = true, true
-		case "IGNORE_JOBS":
-			c.IgnoreJobs = true
-		case "OVERLAP":
-			c.Overlap = true
-		case "FLEX":
-			c.Flex = true
-		case "MAGNETIC":
-			c.Magnetic = true
-		case "HOURLY":
-			c.Repeat = day / 24
-		case "DAILY":
-			c.Repeat = day
-		case "WEEKDAY":
-			c.Repeat, c.Days = day, core.Weekdays
-		case "WEEKEND":
-			c.Repeat, c.Days = day, core.Weekends
-		case "WEEKLY":
-			c.Repeat = 7 * day
 		case "ALL_NODES":
 			c.Nodes, static = core.AllNodes, true
 		case "SPEC_NODES", "STATIC":
@@ -168,7 +153,7 @@ func (c *Converted) readFlags(record slurmlive.Record) {
 	if zone := core.ZoneRule(inputfile.LocalZoneRule()); c.Repeat >= day && zone.Valid() {
 		c.TimeZone = zone
 	}
-	if !static && len(c.Parts) == 0 {
+	if !static && !c.Maintenance && len(c.Parts) == 0 {
 		c.Replace = cmp.Or(c.Replace, core.ReplaceDown)
 	}
 	c.Partition = record.Get("PartitionName")
