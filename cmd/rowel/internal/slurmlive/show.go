@@ -167,6 +167,11 @@ type Settings map[string]string
 // Settings returns the configuration with which slurmctld runs.
 func (s *Slurm) Settings(ctx context.Context) (Settings, error) {
 	out, err := s.Output(ctx, "scontrol", "show", "config")
+	return ParseSettings(out), err
+}
+
+// ParseSettings reads that output.
+func ParseSettings(out string) Settings {
 	settings := Settings{}
 	for line := range strings.Lines(out) {
 		key, value, _ := strings.Cut(line, "=")
@@ -175,7 +180,7 @@ func (s *Slurm) Settings(ctx context.Context) (Settings, error) {
 			settings[key] = value
 		}
 	}
-	return settings, err
+	return settings
 }
 
 // Duration returns a setting such as PriorityCalcPeriod, or 0.

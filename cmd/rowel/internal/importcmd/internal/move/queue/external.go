@@ -177,7 +177,7 @@ func (p *pass) addPurged(ctx context.Context, all map[core.JobID]*outline, liste
 	}
 	var rows [][]string
 	err := p.readConfig(ctx)
-	if err == nil && p.hasDatabase() {
+	if err == nil && p.config.HasDatabase() {
 		rows, err = account(ctx, p.run, ids, "State", "Start")
 	}
 	if err != nil {

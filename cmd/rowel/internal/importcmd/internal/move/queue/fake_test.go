@@ -180,7 +180,7 @@ func (s *site) scontrol(out io.Writer, words []string) {
 		fmt.Fprintln(out, strings.Replace(words[2], "[1]", "1", 1))
 		return
 	case "show config":
-		fmt.Fprint(out, "AccountingStorageType = accounting_storage/slurmdbd\nSLURM_VERSION = 22.05.8\n", s.config)
+		fmt.Fprint(out, s.config, "AccountingStorageType = accounting_storage/slurmdbd\nSLURM_VERSION = 22.05.8\n") // the first value counts
 		return
 	case "show job":
 		fmt.Fprint(out, "JobId=1 JobName=a|b=c d\n   TimeLimit=00:10:00 Nice=0 OverSubscribe=OK\n   Command=\n   StdOut=x\n\n")

@@ -217,7 +217,7 @@ func TestWhichJobsMayStillReachSlurmsAccounting(t *testing.T) {
 		"an interactive job":          {database, "", stored{}, plainRecord("SubmitTime", fresh, "BatchFlag", "0"), false},
 		"a job older than one minute": {database, "", stored{}, plainRecord("SubmitTime", "2020-01-01T00:00:00"), false},
 	} {
-		r := reader{config: map[string]string{"AccountingStorageType": c.storage, "AccountingStoreFlags": c.flags}}
+		r := reader{config: map[string]string{"accountingstoragetype": c.storage, "accountingstoreflags": c.flags}}
 		expect(t, rule, r.arriving(&Job{source: source{stored: c.stored}, records: []*record{c.record}}), c.want)
 	}
 	for _, c := range []struct {

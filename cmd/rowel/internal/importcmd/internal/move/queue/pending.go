@@ -57,7 +57,7 @@ type reader struct {
 	assume   []string
 	patience time.Duration // how long to wait for slurmdbd to learn of new jobs
 
-	config map[string]string // Slurm's, once read
+	config slurmlive.Settings // once read
 }
 
 func (r *reader) readConfig(ctx context.Context) error {
@@ -65,16 +65,8 @@ func (r *reader) readConfig(ctx context.Context) error {
 		return nil
 	}
 	out, err := r.run.output(ctx, "", "scontrol", "show", "config")
-	r.config = map[string]string{}
-	for line := range strings.Lines(out) {
-		key, value, _ := strings.Cut(line, "=")
-		r.config[strings.TrimSpace(key)] = strings.TrimSpace(value)
-	}
+	r.config = slurmlive.ParseSettings(out)
 	return err
-}
-
-func (r *reader) hasDatabase() bool {
-	return strings.HasSuffix(r.config["AccountingStorageType"], "slurmdbd")
 }
 
 // read converts the jobs that are not known to stay.
@@ -92,7 +84,7 @@ func (r *reader) read(ctx context.Context, jobs []*Job) error {
 			return err
 		}
 		all := map[core.JobID]stored{}
-		for missing := part; len(missing) > 0 && r.hasDatabase() && r.config["SLURM_VERSION"] >= "21"; {
+		for missing := part; len(missing) > 0 && r.config.HasDatabase() && r.config["slurm_version"] >= "21"; {
 			if err := readStored(ctx, r.run, idsOf(missing), all); err != nil {
 				return err
 			}
@@ -117,8 +109,8 @@ func (r *reader) read(ctx context.Context, jobs []*Job) error {
 // arriving reports whether slurmdbd may still be about to store a job's submission.
 func (r *reader) arriving(job *Job) bool {
 	incomplete := job.source.uid == 0 && job.source.line == "" ||
-		job.source.environment == nil && strings.Contains(r.config["AccountingStoreFlags"], "job_env")
-	return incomplete && r.hasDatabase() && job.records[0].number("BatchFlag") > 0 &&
+		job.source.environment == nil && strings.Contains(r.config["accountingstoreflags"], "job_env")
+	return incomplete && r.config.HasDatabase() && job.records[0].number("BatchFlag") > 0 &&
 		time.Since(parseTime(job.records[0].get("SubmitTime"))) < time.Minute
 }
 
