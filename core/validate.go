@@ -48,7 +48,7 @@ func (s *JobSpec) ValidateAt(level uint32) error {
 		{"output", s.Output, MaxPathBytes},
 		{"error", s.Error, MaxPathBytes},
 		{"command", s.From().Command, MaxPathBytes},
-		{"GPU binding", s.From().GPUBinding, MaxPathBytes},
+		{"gpu-bind", s.From().GPUBinding, MaxPathBytes},
 		{"submit host", s.From().Host, MaxNameBytes},
 	}
 	for _, text := range texts {
