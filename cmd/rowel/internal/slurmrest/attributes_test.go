@@ -3,6 +3,7 @@ package slurmrest
 import (
 	"cmp"
 	"fmt"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // TestEveryAttribute sets each row of package slurmattr with a command, and copies its record through REST. The dump and
@@ -37,6 +39,8 @@ func (s site) imported(partition string) *core.ClusterSpec {
 }
 
 func everyLimit(s site) {
+	s.run("plugin", "install", testguest.File(s.T, "plugins/automation/budget"))
+	s.run("plugin", "activate", "budget", "--grant=action:allow")
 	valueOf := func(l slurmattr.Limit) (given, dumped string) {
 		if l.Resource == "" {
 			return "cpu=1.5K,mem=2GB", "cpu=1536,mem=2G"
@@ -59,6 +63,9 @@ func everyLimit(s site) {
 	s.run("sacctmgr", "-i", "add", "qos", "flags", "flags="+strings.Join(flags, ","))
 	s.post(newestDB+"qos", "%s", s.get(newestDB+"qos/flags").edited("", `qos.0.name="copyflags"`)).want(200)
 
+	me, err := user.Current()
+	s.check(err)
+	s.run("sacctmgr", "-i", "add", "user", me.Username, "account=physics")
 	s.run("sacctmgr", "dump", "rowel", "file=dump")
 	spec := s.imported("")
 	qos := func(name string) *core.QOS {
@@ -129,7 +136,7 @@ func (s site) prints(want string, args ...string) {
 }
 
 func submitLine(s site) {
-	const line = "sbatch --parsable --hold --account=physics --wrap='echo a'"
+	const line = "sbatch --account=physics --hold --wrap='echo a' --parsable"
 	id := s.held("")
 	s.get(newest+"job/"+id).want(200, "jobs.0.submit_line="+line)
 	s.run("scancel", id)
