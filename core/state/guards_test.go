@@ -1,7 +1,6 @@
 package state
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -87,15 +86,6 @@ func TestEachListingHasItsSecondRecord(t *testing.T) {
 func stopsAtEach[T any](t *testing.T, values func(func(T) bool)) int {
 	stopAtEach(t, values)
 	return len(slices.Collect(values))
-}
-
-type fullDisk struct{ writes int }
-
-var errFullDisk = errors.New("the disk is full")
-
-func (d *fullDisk) Write([]byte) (int, error) {
-	d.writes++
-	return 0, errFullDisk
 }
 
 func TestDamagedEditOrStepInASnapshotIsRefused(t *testing.T) {
