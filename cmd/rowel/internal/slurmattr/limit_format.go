@@ -62,7 +62,7 @@ func (l Limit) Shown(of core.Limits) string {
 func (l Limit) json(of core.Limits) any {
 	switch n := l.amount(of); {
 	case l.Resource == "":
-		return slurmfmt.TRESObjects(l.list(of).Items())
+		return slurmfmt.TRESRecords(l.list(of).Items())
 	case l.isTimeLimit():
 		return slurmfmt.Limit(time.Duration(of.PerJob.Wall))
 	case n != nil:

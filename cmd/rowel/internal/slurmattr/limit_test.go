@@ -1,6 +1,7 @@
 package slurmattr
 
 import (
+	"encoding/json"
 	"errors"
 	"testing"
 
@@ -66,4 +67,12 @@ func FuzzDumpedLimitReadsBack(f *testing.F) {
 			t.Errorf("%s=%s becomes %s, %v", l.Name(), l.Dumped(first), l.Dumped(second), err)
 		}
 	})
+}
+
+func TestListInJSONKeepsSlurmsOrderOfMembers(t *testing.T) {
+	l, _ := QOS.Find("GrpTRES")
+	limits, _ := set(l, "mem=0")
+	if got, _ := json.Marshal(l.json(limits)); string(got) != `[{"type":"mem","name":"","id":2,"count":0}]` {
+		t.Errorf("got %s", got)
+	}
 }

@@ -96,12 +96,20 @@ func JoinTRES(items []core.Amount, units Units) string {
 	return strings.Join(pairs, ",")
 }
 
-// TRESObjects returns a list for JSON, never nil. The ID of a type that is not built in is 0.
-func TRESObjects(items []core.Amount) []Object {
-	list := []Object{}
+// TRESRecord is an item of a list in JSON.
+type TRESRecord struct {
+	Type  string `json:"type"`
+	Name  string `json:"name"`
+	ID    int    `json:"id"`
+	Count uint64 `json:"count"`
+}
+
+// TRESRecords returns a list for JSON, never nil. The ID of a type that is not built in is 0.
+func TRESRecords(items []core.Amount) []TRESRecord {
+	list := []TRESRecord{}
 	for _, item := range items {
 		kind, name, _ := strings.Cut(item.Name, "/")
-		list = append(list, Object{"type": kind, "name": name, "id": 1 + slices.Index(BuiltInTRES, item.Name), "count": item.Count})
+		list = append(list, TRESRecord{kind, name, 1 + slices.Index(BuiltInTRES, item.Name), item.Count})
 	}
 	return list
 }
@@ -118,12 +126,13 @@ func (t TRES) Sorted(units Units) string {
 
 // JSON returns the list as objects with type, name, id and count. It is never nil.
 func (t TRES) JSON() []Object {
-	list, next := TRESObjects(t.items()), 1001
-	for _, item := range list {
-		if item["id"] == 0 {
-			item["id"] = next
+	list, next := []Object{}, 1001
+	for _, item := range TRESRecords(t.items()) {
+		if item.ID == 0 {
+			item.ID = next
 			next++
 		}
+		list = append(list, Object{"type": item.Type, "name": item.Name, "id": item.ID, "count": item.Count})
 	}
 	return list
 }
