@@ -299,7 +299,7 @@ func (r *record) encode() (text []byte) {
 
 // decode returns nil for a text that is no record, and skips invalid amounts.
 func decode(text string) *record {
-	fields := strings.Split(text, " ")
+	fields := strings.Split(strings.Trim(text, `"`), " ") // a Lua script stores a JSON string
 	if len(fields) < 4 {
 		return nil
 	}

@@ -122,3 +122,9 @@ func TestImportedUsageFollowsItsSource(t *testing.T) {
 		check("a reset in both", 8)
 	}
 }
+
+func TestRecordMayBeAJSONString(t *testing.T) {
+	if r := decode(`"7 0 0 account: cpu=600"`); r.at != 7 || r.seconds["cpu"] != 600 {
+		t.Errorf("got %+v", r)
+	}
+}
