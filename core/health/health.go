@@ -93,8 +93,9 @@ type Monitor struct {
 
 	news chan struct{} // holds a token while a check's word may change a node
 
-	outage  time.Time // see Config.PreviousTermEnd; only Run
-	waiting bool      // nodes have been given more time; only Run
+	outage    time.Time // see Config.PreviousTermEnd; only Run
+	waiting   bool      // nodes have been given more time; only Run
+	suspected time.Time // when the fault last seemed to be the leader's own; only Run
 
 	shadow   shadowCheck  // only Run
 	limited  bool         // the drain limit was reached at the last look; only Run

@@ -192,6 +192,32 @@ func TestLeaderSuspectsItselfBeforeItMarksNodesDown(t *testing.T) {
 	}
 }
 
+// After a network fault the agents reconnect one by one.
+func TestNodeKeepsItsExtraTimeWhenOthersReturnFirst(t *testing.T) {
+	for outage, want := range map[time.Duration]time.Duration{
+		15 * time.Second: time.Minute, // n1 has had time to reconnect
+		55 * time.Second: 85 * time.Second,
+		70 * time.Second: 90 * time.Second,
+	} {
+		t.Run(outage.String(), func(t *testing.T) {
+			bubble(t, func(t *testing.T, w *world) {
+				w.run()
+				time.Sleep(time.Second) // between the monitor's ticks
+				w.beat(time.Minute, "n1", "n2", "n3")
+				w.beat(outage)
+				w.beat(want-outage, "n2", "n3")
+				if w.down("n1") {
+					t.Fatalf("down before %s", want)
+				}
+				w.beat(5*time.Second, "n2", "n3")
+				if !w.down("n1") {
+					t.Fatalf("still up after %s", want)
+				}
+			}, "n1", "n2", "n3")
+		})
+	}
+}
+
 func TestNodeComesBackAfterTwoHeartbeats(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		w.run()

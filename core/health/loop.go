@@ -97,7 +97,7 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var marks []core.NodeMark
-	limit := m.silenceLimit(view, now)
+	m.suspectOwnNetwork(view, now)
 	for node := range view.Nodes() {
 		b := m.beatOf(node, now)
 		silence := now.Sub(b.since)
@@ -113,7 +113,7 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 			b.since = now
 		case node.Down && b.streak >= m.config.RecoverAfter && silence < missedBeats*m.config.HeartbeatEvery:
 			marks = append(marks, core.NodeMark{Name: node.Name})
-		case !node.Down && silence >= limit:
+		case !node.Down && silence >= m.silenceLimit(b.since, now):
 			b.streak = 0
 			heard := b.heard
 			if heard.IsZero() && !node.RegisteredAt.After(m.outage) {
@@ -131,9 +131,25 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 // handoverTime is enough for a leader to learn that it is unreachable, and to transfer leadership.
 const handoverTime = 20 * time.Second
 
-// silenceLimit returns the silence after which a node is down. It is longer while the fault may be the leader's own: when
-// most nodes are silent at once, or the leader may be about to hand over. The caller holds mu.
-func (m *Monitor) silenceLimit(view *state.View, now time.Time) time.Duration {
+// extraTime is what a silent node gets if the fault may be the leader's.
+func (m *Monitor) extraTime() time.Duration { return max(m.config.Reconnect, handoverTime) }
+
+// silenceLimit returns the silence after which a node that was last heard at since is down. Agents reconnect one by one
+// after a network fault, so the extra time outlasts the suspicion.
+func (m *Monitor) silenceLimit(since, now time.Time) time.Duration {
+	if m.missedBeat(m.suspected.Sub(since)) && now.Sub(m.suspected) < m.extraTime() {
+		return m.config.DownAfter + m.extraTime()
+	}
+	return m.config.DownAfter
+}
+
+func (m *Monitor) missedBeat(silence time.Duration) bool {
+	return silence >= min(m.config.DownAfter, m.config.HeartbeatEvery*6/5)
+}
+
+// suspectOwnNetwork records that the fault may be the leader's own: most nodes are silent at once, or the leader may be
+// about to hand over. The caller holds mu.
+func (m *Monitor) suspectOwnNetwork(view *state.View, now time.Time) {
 	var up, silent, overdue int
 	for node := range view.Nodes() {
 		if node.Down || node.Power.State != "" {
@@ -146,20 +162,19 @@ func (m *Monitor) silenceLimit(view *state.View, now time.Time) time.Duration {
 			overdue++
 		}
 		// A node that this leader has never heard has had Reconnect already.
-		if !b.heard.IsZero() && silence >= min(m.config.DownAfter, m.config.HeartbeatEvery*6/5) {
+		if !b.heard.IsZero() && m.missedBeat(silence) {
 			silent++
 		}
 	}
 	suspect := silent > 1 && silent > up/2 || m.config.HandingOver != nil && m.config.HandingOver()
+	if suspect {
+		m.suspected = now
+	}
 	waited := m.waiting
-	if m.waiting = suspect && overdue > 0; !m.waiting {
-		return m.config.DownAfter
+	m.waiting = suspect && overdue > 0
+	if m.waiting && !waited {
+		m.log.Warn("silent nodes get more time, because the fault may be in this controller's network", "nodes", silent, "duration", m.extraTime())
 	}
-	extra := max(m.config.Reconnect, handoverTime)
-	if !waited {
-		m.log.Warn("silent nodes get more time, because the fault may be in this controller's network", "nodes", silent, "duration", extra)
-	}
-	return m.config.DownAfter + extra
 }
 
 func (m *Monitor) tell(marks []core.NodeMark) {
