@@ -142,8 +142,8 @@ func (l Limit) parseItem(text string) (Item, error) {
 		return item, fmt.Errorf("%s %.80s is not supported: %w", kind, name, ErrResource)
 	case Clears(amount):
 		return item, nil
-	case strings.Trim(amount, "0123456789") == ".": // a fraction requires a suffix
-		return item, errAmount
+	case strings.Trim(amount, "0123456789") == "." && amount != ".": // 1.5 CPUs admit one
+		amount, _, _ = strings.Cut("0"+amount, ".")
 	}
 	most, err := ParseAmount(name, amount)
 	if name == core.ResourceWall && (l.Measure != Budget || err != nil) { // a budget can exceed any time limit

@@ -25,6 +25,7 @@ func TestValuesOfLimits(t *testing.T) {
 		{"GrpTRES", "Mem=1.5T", "mem=1.50T"},
 		{"GrpTRES", "mem=2GB, GRES/gpu:A100:0", "gres/gpu:A100=0,mem=2G"},
 		{"GrpTRES", "cpu=4,cpu=-1,energy=-1", ""},
+		{"GrpTRES", "cpu=1.5,node=1e3", "cpu=1,node=1000"}, // as the released imports read them
 		{"GrpMem", "1k", "1"},
 		{"GrpJobs", "9999999P", "4294967295"},
 		{"MaxWall", "1:01", "2"},
@@ -40,7 +41,7 @@ func TestValuesOfLimits(t *testing.T) {
 
 func TestInvalidListsAreRefused(t *testing.T) {
 	l, _ := QOS.Find("GrpTRESMins")
-	for _, value := range []string{"", "4", "cpu=", "cpu=1.5", "cpu=2GB", "cpu=1KM", "mem=2B", "cpu=-2", "cpu=NaN", "cpu=1e3"} {
+	for _, value := range []string{"", "4", "cpu=", "cpu=2GB", "cpu=1KM", "mem=2B", "cpu=-2", "cpu=NaN"} {
 		if _, err := set(l, value); !errors.As(err, new(Syntax)) {
 			t.Errorf("%q: %v", value, err)
 		}

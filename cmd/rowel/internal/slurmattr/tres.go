@@ -39,14 +39,15 @@ func cutTRES(item string) (name, amount string, found bool) {
 // ParseAmount reads a resource's amount, such as 64 or 1.5K, with the suffixes K to P for powers of 1024. Memory is in
 // MiB, and may end in B. The result is rounded up, and is at most core.MaxAmount.
 func ParseAmount(resource, text string) (uint64, error) {
-	suffix := strings.TrimLeft(text, "0123456789.")
-	n, err := strconv.ParseFloat(strings.TrimSuffix(text, suffix), 64)
-	if suffix = strings.ToUpper(suffix); resource == "mem" && len(suffix) == 2 {
+	digits := strings.TrimRight(text, "kKmMgGtTpPbB")
+	n, err := strconv.ParseFloat(digits, 64)
+	suffix := strings.ToUpper(text[len(digits):])
+	if resource == "mem" && len(suffix) == 2 {
 		suffix = strings.TrimSuffix(suffix, "B")
 	}
 	power := 1 + strings.Index("KMGTP", suffix)
 	switch {
-	case errors.Is(err, strconv.ErrSyntax), power == 0, len(suffix) > 1:
+	case errors.Is(err, strconv.ErrSyntax), !(n >= 0), power == 0, len(suffix) > 1:
 		return 0, errAmount
 	case suffix == "":
 		power = 0
