@@ -1,6 +1,6 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
-.PHONY: test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
+.PHONY: reference test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
 .PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
 
 # Each stage can keep two cores busy. Beside compilers, real clusters miss their heartbeats and deadlines.
@@ -41,6 +41,10 @@ test-kubernetes: plugins
 test-timed: plugins ## run the tests that assert a duration, one at a time; the machine must be idle
 	@sync --file-system "$${TMPDIR:-/tmp}"
 	@go $(GOTEST) -parallel 1 -run '^TestTimed' ./test
+
+reference: plugins ## generate the pages of docs/reference from the source
+	ROWEL_UPDATE_REFERENCE=1 go $(GOTEST) -run 'Reference|ManualIsMade' ./cmd/rowel ./cmd/rowel/internal/slurmcmd ./cmd/rowel/internal/slurmrest \
+		./core/controller ./sdk/abi ./test/differential ./test/structure
 
 test-short: test
 

@@ -7,7 +7,6 @@ import (
 	"go/parser"
 	"go/token"
 	"maps"
-	"os"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -18,6 +17,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 const jsonManualIntro = `# JSON output
@@ -41,14 +41,7 @@ func TestJSONManualIsMadeOfTheOutputTypes(t *testing.T) {
 	const path = "../../docs/reference/json.md"
 	m := loadOutputTypes(t)
 	page := m.render()
-	if *update {
-		if err := os.WriteFile(path, []byte(page), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if written, err := os.ReadFile(path); err != nil || string(written) != page {
-		t.Errorf("docs/reference/json.md is stale (%v): go test ./cmd/rowel -run Manual -update", err)
-	}
+	testenv.Reference(t, path, page)
 
 	documented := map[string]bool{"export": true}
 	for _, o := range m.types {

@@ -2,26 +2,20 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestCommandsManualIsMadeOfHelp keeps docs/reference/commands.md true.
 func TestCommandsManualIsMadeOfHelp(t *testing.T) {
 	const path = "../../docs/reference/commands.md"
 	manual := commandsManual(t)
-	if *update {
-		if err := os.WriteFile(path, []byte(manual), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if written, err := os.ReadFile(path); err != nil || string(written) != manual {
-		t.Errorf("docs/reference/commands.md is stale (%v): go test ./cmd/rowel -run Manual -update", err)
-	}
+	testenv.Reference(t, path, manual)
 }
 
 var (

@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
@@ -93,8 +92,8 @@ func submission() core.Submission {
 	}
 }
 
-// TestMetricsAreThoseOfTheManual compares what is served with docs/metrics.md.
-func TestMetricsAreThoseOfTheManual(t *testing.T) {
+// TestMetricsReference compares what is served with docs/metrics.md.
+func TestMetricsReference(t *testing.T) {
 	replica, client := run(t, func(*config.Config) {})
 	if _, err := client.Status(t.Context()); err != nil { // a call that was answered
 		t.Fatal(err)
@@ -118,10 +117,6 @@ func TestMetricsAreThoseOfTheManual(t *testing.T) {
 		}
 	}
 	runMeasuredJob(t, replica)
-	manual, err := os.ReadFile("../../docs/metrics.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	response, err := http.Get("http://" + replica.listeners.Metrics.Addr().String() + "/metrics")
 	if err != nil {
 		t.Fatal(err)
@@ -134,17 +129,18 @@ func TestMetricsAreThoseOfTheManual(t *testing.T) {
 	if want := `rowel_job_gpu_utilization{job_id="1"} 1.5`; !strings.Contains(string(served), want) {
 		t.Errorf("the metrics lack %s", want)
 	}
-	names := func(text []byte, pattern string) []string {
-		var found []string
-		for _, match := range regexp.MustCompile(pattern).FindAllSubmatch(text, -1) {
-			found = append(found, string(match[1]))
+	page := "# Metrics\n\nGenerated from a controller's `/metrics`, which also has the standard `go_*` and `process_*`. See [monitoring](../metrics.md).\n\n" +
+		"| name | type | labels | meaning |\n| --- | --- | --- | --- |\n"
+	for _, m := range regexp.MustCompile(`# HELP (rowel_\w+) (.*)\n# TYPE \w+ (\w+)\n(.*)`).FindAllStringSubmatch(string(served), -1) {
+		var labels []string
+		for _, label := range regexp.MustCompile(`[{,](\w+)="`).FindAllStringSubmatch(m[4], -1) {
+			if label[1] != "le" {
+				labels = append(labels, label[1])
+			}
 		}
-		slices.Sort(found)
-		return slices.Compact(found)
+		page += fmt.Sprintf("| %s | %s | %s | %s |\n", m[1], m[3], strings.Join(labels, ", "), m[2])
 	}
-	if diff := cmp.Diff(names(manual, `(?m)^\| (rowel_\w+) \|`), names(served, `(?m)^# TYPE (rowel_\w+) `)); diff != "" {
-		t.Errorf("metrics (-manual +served):\n%s", diff)
-	}
+	testenv.Reference(t, "../../docs/reference/metrics.md", page)
 }
 
 func TestMetricsPortBoundsHeaders(t *testing.T) {

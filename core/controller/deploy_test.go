@@ -14,7 +14,7 @@ import (
 
 // TestDashboardAndAlertsNameOnlyMetricsOfTheManual, which are those that are served.
 func TestDashboardAndAlertsNameOnlyMetricsOfTheManual(t *testing.T) {
-	manual := readFile(t, "../../docs/metrics.md")
+	manual := readFile(t, "../../docs/reference/metrics.md")
 	for _, path := range []string{"../../deploy/grafana/rowel.json", "../../deploy/prometheus/alerts.yaml"} {
 		names := regexp.MustCompile(`rowel_\w+`).FindAllString(readFile(t, path), -1)
 		if len(names) == 0 {

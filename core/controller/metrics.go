@@ -68,7 +68,7 @@ func serveScrapers(ctx context.Context, listener net.Listener, figures prometheu
 }
 
 // metrics reads every figure when it is asked for: nothing is counted twice, and
-// nothing is counted that nobody reads. Names and meanings are in docs/metrics.md.
+// nothing is counted that nobody reads. docs/reference/metrics.md is generated from them.
 type metrics struct {
 	controller *Controller
 	figures    []figure
@@ -116,11 +116,11 @@ func newMetrics(c *Controller) *metrics {
 	gauge("raft_state", "1 for this controller's current Raft role.", "state", raftState)
 	gauge("raft_last_contact_seconds", "Time since this follower's last contact with the leader; 0 on the leader.", "", lastContact)
 	gauge("raft_term", "Raft term.", "", func(c *Controller) map[string]float64 { return one(float64(c.member.Status().Term)) })
-	gauge("raft_index", "Raft log indexes.", "of", raftIndexes)
+	gauge("raft_index", "Raft log indexes: last, commit, applied and snapshot.", "of", raftIndexes)
 	gauge("raft_snapshot_bytes", "Size of the newest snapshot on disk.", "", func(c *Controller) map[string]float64 { return one(float64(c.member.Status().SnapshotBytes)) })
-	gauge("state_checkpoint_index", "Raft index of the last state digest, and of the last one that a majority of voters agreed on.", "of", checkpointIndexes)
+	gauge("state_checkpoint_index", "Raft index of the last state digest (noted), and of the last one that a majority shared (agreed).", "of", checkpointIndexes)
 	gauge("state_dissenters", "Controllers whose state diverged at the last comparison.", "", func(c *Controller) map[string]float64 { return one(float64(c.member.Status().Dissenters)) })
-	gauge("members", "Controllers by role, as seen by this controller.", "role", membersByRole)
+	gauge("members", "Controllers by role: leader, voter, non-voter or standby.", "role", membersByRole)
 	gauge("member_lag", "Replication lag of a controller, in log entries.", "member",
 		ofMembers(func(s consensus.Server) float64 { return float64(s.Lag) }))
 	gauge("member_storage_ok", "1 if a controller is above raft.disk_reserve and can write its job history.", "member",
@@ -133,13 +133,13 @@ func newMetrics(c *Controller) *metrics {
 	gauge("queue_usage", "Unfinished jobs, the bytes of their scripts and environments, and the controller's memory in bytes.", "of", queueUsage)
 	gauge("queue_limit", "The usage at which submissions are refused; 0: unlimited.", "of", queueLimits)
 	gauge("nodes", "Nodes by state.", "state", nodesByState)
-	gauge("cpus", "Total and allocated CPUs of the nodes that are up.", "of", cpus)
+	gauge("cpus", "CPUs of the nodes that are up (nodes), and the allocated ones (jobs).", "of", cpus)
 	gauge("job_gpu_utilization", "GPU utilization of a running job; each busy GPU adds 1.", "job_id", ofGPUJobs(busyGPUs))
 	gauge("job_gpu_memory_bytes", "GPU memory that a running job uses.", "job_id", ofGPUJobs(gpuMemory))
 	gauge("disk_free_bytes", "Free disk space under the data directory.", "", func(c *Controller) map[string]float64 { return one(float64(c.space.size())) })
 	gauge("certificate_expiry_timestamp_seconds", "When this controller's certificate expires, in Unix time; 0 without TLS.", "", certificateExpiry)
 	gauge("agent_certificate_expiry_timestamp_seconds", "When the first unrevoked agent certificate expires, in Unix time; 0 if there is none.", "", agentCertificateExpiry)
-	gauge("agent_certificates", "Agent certificates by state.", "state", agentCertificatesByState)
+	gauge("agent_certificates", "Agent certificates that are valid, expiring, expired or revoked.", "state", agentCertificatesByState)
 	gauge("agents_connected", "Agents connected to this controller.", "", func(c *Controller) map[string]float64 { return one(float64(c.dispatch.Sessions())) })
 	counter("step_relay_messages", "Job step messages that this controller relayed.", "", func(c *Controller) map[string]float64 {
 		messages, _ := c.dispatch.RelayedSteps()
@@ -160,15 +160,15 @@ func newMetrics(c *Controller) *metrics {
 	counter("scheduler_cycles", "Scheduling cycles in which a policy was called.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Cycles)) })
 	counter("scheduler_fallbacks", "Cycles that fell back to the embedded policy because another policy failed.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Fallbacks)) })
 	counter("scheduler_jobs_started", "Jobs started by this controller's scheduler.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Started)) })
-	counter("scheduler_seconds", "Time spent in scheduling cycles, by phase.", "phase", cyclePhases)
+	counter("scheduler_seconds", "Time spent in scheduling cycles: picture (building the input), policy and apply.", "phase", cyclePhases)
 	counter("automation_actions", "Actions that automations have proposed on this leader.", "plugin,action", automationActions)
 	gauge("automation_backlog_events", "Events that an automation has not committed as consumed.", "plugin", automationBacklog)
-	gauge("automation_runs", "Runs of an automation's commands that are unfinished, or kept after a failure or a skip.", "plugin,state", automationRuns)
+	gauge("automation_runs", "Runs of an automation's commands: waiting, running, retrying, failed or skipped. Followers count all unfinished ones as waiting.", "plugin,state", automationRuns)
 	gauge("automation_circuit_open", "1 while an automation is not running, because it has failed to start or its circuit breaker is open.", "plugin", automationStopped)
 	counter("policy_strikes", "Policy faults by kind.", "policy,kind", policyStrikes)
 	gauge("policy_stranded_jobs", "Runnable jobs that the policy leaves pending beside idle nodes without a reason.", "policy", strandedJobs)
 	gauge("scheduler_idle_wait_seconds", "Longest time that a job has been pending beside idle nodes that fit it.", "", idleWaitSeconds)
-	gauge("plugin_drains", "Nodes that plugins keep out of service, their limit, and unhealthy nodes that it keeps in service.", "of", pluginDrains)
+	gauge("plugin_drains", "Nodes that plugins keep out of service (drained), their limit, and unhealthy nodes that it keeps in service (withheld).", "of", pluginDrains)
 	gauge("policy_fuel_used", "Units of fuel that the policy's last cycle used.", "policy", ofPolicy(func(p policy) float64 { return float64(p.Stats().LastFuel) }))
 	gauge("policy_circuit_open", "1 while the policy's circuit breaker is open.", "policy", ofPolicy(func(p policy) float64 { return flag(p.Open())[""] }))
 	gauge("plugins", "Active plugins by their status on this controller.", "state", pluginStates)
@@ -179,9 +179,9 @@ func newMetrics(c *Controller) *metrics {
 	gauge("plugin_feed_bytes", "Size of a data feed.", "feed", ofFeeds(feedBytes))
 	gauge("plugin_feed_age_seconds", "Time since a data feed was last updated.", "feed", ofFeeds(feedAge))
 	gauge("plugin_memory_bytes", "Memory of a plugin's instance after its last successful call.", "plugin", ofPlugins(func(s activation.Standing) float64 { return float64(s.Memory) }))
-	gauge("check_nodes", "Nodes by the last verdict of each health check, as seen by the leader.", "check,verdict", checkVerdicts)
+	gauge("check_nodes", "Nodes by the last verdict of each health check: fit, unfit, or none if it failed.", "check,verdict", checkVerdicts)
 	gauge("check_fault_nodes", "Nodes on which a health check is not running, as seen by the leader.", "check", checkFaultNodes)
-	counter("admission_rulings", "Admission decisions by verdict.", "verdict", admissionRulings)
+	counter("admission_rulings", "Admission decisions: accepted, amended, rejected or failed.", "verdict", admissionRulings)
 	return m
 }
 

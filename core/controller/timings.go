@@ -49,7 +49,7 @@ func newTimings() *timings {
 			consensus.OperationAppend: appended, consensus.OperationApply: applied, consensus.OperationSnapshot: snapshot,
 		},
 		raft:      []prometheus.Collector{appended, applied, snapshot},
-		proposals: counter("proposals_total", "Commands that this controller proposed, by outcome.", "command", "outcome"),
+		proposals: counter("proposals_total", "Commands that this controller proposed: applied, refused, not-replicated or unknown.", "command", "outcome"),
 		proposal:  histogram("proposal_seconds", "Time from a proposal to its outcome.", diskBuckets),
 		requests:  counter("api_requests_total", "API calls by result.", "method", "code"),
 		request: prometheus.NewHistogramVec(prometheus.HistogramOpts{

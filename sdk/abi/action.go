@@ -89,17 +89,17 @@ type Action struct {
 
 	Account  string `json:"account,omitempty"`
 	Resource string `json:"resource,omitempty"`
-	Seconds  int64  `json:"seconds,omitempty"` // added to Allowance.Left, which starts at 0
+	Seconds  int64  `json:"seconds,omitempty"` // added to Allowance.Left, which starts at 0; to hold an end, up to 3600
 	Remove   bool   `json:"remove,omitempty"`
 
 	// Since ABI 1.5.
 	Set     *Amendment `json:"set,omitempty"`
-	User    string     `json:"user,omitempty"` // the owner of a new job; not root
-	Signal  int32      `json:"signal,omitempty"`
+	User    string     `json:"user,omitempty"`   // the owner of a new job; not root
+	Signal  int32      `json:"signal,omitempty"` // from 1 to 64
 	Scope   string     `json:"scope,omitempty"`
 	Undrain bool       `json:"undrain,omitempty"` // PoweringDown also ends any drain, also an operator's; requires ActionResume's grant
 	Split   bool       `json:"split,omitempty"`   // with Retry: each line of Stdin is a record, so a failing run can be halved
-	Holder  string     `json:"holder,omitempty"`  // in place of Account: of a Budget
+	Holder  string     `json:"holder,omitempty"`  // in place of Account: of a Budget; audited only if refused
 
 	// WithPrevious joins the action to the one before it: if either is refused, both are. Since ABI 1.6.
 	WithPrevious bool `json:"with_previous,omitempty"`

@@ -2,10 +2,10 @@ package abi
 
 // The inputs of an automation. The first four select events; the others add to a request.
 const (
-	InputJobStarts  = "job-starts" // EventSubmitted and EventStarted
-	InputJobEnds    = "job-ends"   // EventEnded and EventRequeued
-	InputNodeEvents = "node-events"
-	InputHealth     = "health" // EventUnhealthy and EventHealthy
+	InputJobStarts  = "job-starts"  // EventSubmitted and EventStarted
+	InputJobEnds    = "job-ends"    // EventEnded and EventRequeued
+	InputNodeEvents = "node-events" // from EventNodeUp to EventWanted
+	InputHealth     = "health"      // EventUnhealthy and EventHealthy
 
 	InputNodes      = "nodes"      // AutomationRequest.Nodes
 	InputMeasured   = "measured"   // AutomationRequest.Running
@@ -36,14 +36,14 @@ const (
 	EventNodeDown = "node_down"
 	EventDrained  = "drained" // by an operator, an agent or an automation
 	EventResumed  = "resumed"
-	EventPower    = "power"  // NodeInfo.Power or PowerRequest changed, or its command has ended
+	EventPower    = "power"  // NodeInfo.Power or PowerRequest changed, its command has ended, or it is due to power down
 	EventWanted   = "wanted" // a job waits for this node, which is powered down or idle
 
 	EventUnhealthy = "unhealthy"
 	EventHealthy   = "healthy"
 
 	// An automation always gets these two, about its own actions.
-	EventResult  = "result" // of a command or a submission with a tag
+	EventResult  = "result" // of a command, a signal or a submission with a tag
 	EventRefused = "refused"
 
 	// EventEnding is sent to an automation that has the grant of ActionHoldEnd, when a batch job has exited by itself.
@@ -78,7 +78,7 @@ const (
 type AutomationRequest struct {
 	Now    int64   `json:"now"`
 	Timer  bool    `json:"timer,omitempty"`  // WakeAt has come, or the automation has just been loaded
-	Behind bool    `json:"behind,omitempty"` // events were lost: reconcile with Nodes and Running. Implies Timer
+	Behind bool    `json:"behind,omitempty"` // after lost events or a restore: reconcile with Nodes and Running. Implies Timer
 	More   bool    `json:"more,omitempty"`   // further events wait; the other inputs already reflect them
 	Events []Event `json:"events,omitempty"` // oldest first
 

@@ -2,46 +2,11 @@ package abi
 
 import (
 	"encoding/hex"
-	"fmt"
-	"maps"
 	"os"
-	"regexp"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 )
-
-// page is what authors in other languages work from.
-func page(t *testing.T) string {
-	t.Helper()
-	text, err := os.ReadFile("../../docs/plugins/abi.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
-func TestPageListsEveryColumnWithItsType(t *testing.T) {
-	var p Picture
-	types := map[uint8]string{typeU8: "u8", typeU32: "u32", typeU64: "u64", typeI64: "i64"}
-	tables := map[int]string{1: "N", 2: "J", 3: "R", 4: "S x W", 5: "T"} // the others have no size in the header
-	var want []string
-	for _, c := range p.columns(1, 2, 3, 4, 5) {
-		want = append(want, fmt.Sprintf("%d %s %s", c.id, types[c.kind], tables[c.rows]))
-	}
-	var got []string
-	for _, row := range regexp.MustCompile(`(?m)^\| (\d+) \| (u8|u32|u64|i64) \| ([^|]+) \| `).FindAllStringSubmatch(page(t), -1) {
-		if !slices.Contains(slices.Collect(maps.Values(tables)), row[3]) {
-			row[3] = ""
-		}
-		got = append(got, strings.Join(row[1:], " "))
-	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
-	}
-}
 
 func TestVectorsOfThePageMatchTheEncoder(t *testing.T) {
 	p := &Picture{

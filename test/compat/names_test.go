@@ -147,11 +147,14 @@ func TestSlurmLinks(t *testing.T) {
 	})
 }
 
-// In every version, a test in core/controller compares docs/metrics.md with the metrics that are served.
+// In every version, a test in core/controller compares the manual with the metrics that are served.
 func TestMetricNamesAndTypes(t *testing.T) {
 	t.Parallel()
 	metrics := func(t *testing.T, tree string) []string {
-		page, err := os.ReadFile(filepath.Join(tree, "docs", "metrics.md"))
+		page, err := os.ReadFile(filepath.Join(tree, "docs", "reference", "metrics.md"))
+		if os.IsNotExist(err) { // up to 0.4.0
+			page, err = os.ReadFile(filepath.Join(tree, "docs", "metrics.md"))
+		}
 		check(t, err)
 		return regexp.MustCompile(`(?m)^\| rowel_[^|]+\| \w+`).FindAllString(string(page), -1)
 	}

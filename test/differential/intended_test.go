@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// exception is an intended difference from Slurm. docs/slurm.md repeats its reason.
+// exception is an intended difference from Slurm. docs/reference/differences.md is generated from the reasons.
 type exception struct {
 	name, reason string
 	applies      func(*scenario, *difference) bool
@@ -324,18 +326,20 @@ func (d *difference) submitted(s *scenario) []string {
 	return nil
 }
 
-func TestManualListsIntendedDifferences(t *testing.T) {
-	manual := strings.Join(strings.Fields(readFile(t, "../../docs/slurm.md")), " ")
-	var reasons []string
-	for _, e := range intended {
-		reasons = append(reasons, e.reason)
-	}
-	for _, e := range intendedInPairs {
-		reasons = append(reasons, e.reason)
-	}
-	for _, reason := range reasons {
-		if !strings.Contains(manual, reason) {
-			t.Errorf("docs/slurm.md lacks: %s", reason)
+func TestReference(t *testing.T) {
+	page := "# Intended differences from Slurm\n\nGenerated from the exceptions of the comparisons with Slurm 24.11. " +
+		"[Slurm compatibility](../slurm.md#other-differences) has others.\n\n## Scheduling\n\n"
+	add := func(reason string) {
+		if !strings.Contains(page, reason) {
+			page += "- " + reason + "\n"
 		}
 	}
+	for _, e := range intended {
+		add(e.reason)
+	}
+	page += "\n## Jobs and steps\n\n"
+	for _, e := range intendedInPairs {
+		add(e.reason)
+	}
+	testenv.Reference(t, "../../docs/reference/differences.md", page)
 }

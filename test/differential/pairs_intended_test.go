@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// pairException is an intended difference from Slurm. docs/slurm.md repeats its reason.
+// pairException is an intended difference from Slurm. docs/reference/differences.md is generated from the reasons.
 type pairException struct {
 	reason  string
 	keys    string                         // a regular expression

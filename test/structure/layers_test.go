@@ -4,10 +4,7 @@ import (
 	"fmt"
 	"go/parser"
 	"go/token"
-	"maps"
 	"path"
-	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -38,30 +35,14 @@ func TestEveryPackageBelongsToAPart(t *testing.T) {
 		c := componentOf(path.Dir(file))
 		used[c.name] = true
 		if c.name == "" && !isTestPackage(path.Dir(file)) {
-			t.Errorf("%s is in no part: add its package to parts_test.go and docs/architecture.md", file)
+			t.Errorf("%s is in no part: add its package to parts_test.go, and run make reference", file)
 		}
 	}
 	for _, p := range parts {
 		for name := range p.layers {
 			if !used[name] {
-				t.Errorf("%s has no source: remove it from parts_test.go and docs/architecture.md", name)
+				t.Errorf("%s has no source: remove it from parts_test.go, and run make reference", name)
 			}
-		}
-	}
-}
-
-func TestArchitecturePageShowsTheParts(t *testing.T) {
-	page := read(t, "docs/architecture.md")
-	row := regexp.MustCompile(`(?m)^\| (\d+) \| (\S+) \|`)
-	for _, p := range parts {
-		_, section, _ := strings.Cut(page, "\n### "+p.name+"\n")
-		section, _, _ = strings.Cut(section, "\n#")
-		documented := map[string]int{}
-		for _, match := range row.FindAllStringSubmatch(section, -1) {
-			documented[match[2]], _ = strconv.Atoi(match[1])
-		}
-		if !maps.Equal(documented, p.layers) {
-			t.Errorf("section %q has %v, want %v", p.name, documented, p.layers)
 		}
 	}
 }

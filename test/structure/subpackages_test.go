@@ -4,33 +4,61 @@ import (
 	"go/parser"
 	"go/token"
 	"path"
-	"regexp"
 	"strings"
 	"testing"
 )
 
-// The table in docs/consensus.md gives each package below core/consensus a layer. The jobs share the highest, so only
-// Member can connect them.
-func TestConsensusPackagesImportOnlyLowerLayers(t *testing.T) {
-	checkLayers(t, "core/consensus", "docs/consensus.md")
+// subpackages lists internal packages by layer. The jobs of consensus share the highest, so only Member can connect them.
+var subpackages = []struct {
+	name, tree string
+	layers     []string
+}{
+	{"Consensus", "core/consensus", []string{
+		1: "datadir identity",
+		2: "raftstate logstore snapfile transport",
+		3: "failstop",
+		4: "fsm local",
+		5: "replication",
+		6: "bootstrap membership election health proposal snapshot divergence offline",
+	}},
+	{"State machine", "core/state", []string{
+		0: "btree delta readahead",
+		1: "db",
+		2: "credentials receipts outbox plugins dependencies",
+		3: "usage",
+		4: "reservations snapshots",
+		5: "lifecycle",
+		6: "queue plans nodes",
+		7: "automations specs",
+		8: "machine",
+		9: "restore",
+	}},
 }
 
-func TestStatePackagesImportOnlyLowerLayers(t *testing.T) {
-	checkLayers(t, "core/state", "docs/state.md")
-}
-
-func checkLayers(t *testing.T, tree, page string) {
-	layers := map[string]string{tree: "top"} // which sorts after the digits
-	for _, row := range regexp.MustCompile("(?m)^\\| (\\d) \\| `(\\w+)` \\|").FindAllStringSubmatch(read(t, page), -1) {
-		layers[tree+"/internal/"+row[2]] = row[1]
+func TestInternalPackagesImportOnlyLowerLayers(t *testing.T) {
+	for _, s := range subpackages {
+		checkLayers(t, s.tree, layersBelow(s.tree, s.layers))
 	}
+}
+
+func layersBelow(tree string, names []string) map[string]int {
+	layers := map[string]int{tree: len(names)}
+	for layer := range names {
+		for name := range strings.FieldsSeq(names[layer]) {
+			layers[tree+"/internal/"+name] = layer
+		}
+	}
+	return layers
+}
+
+func checkLayers(t *testing.T, tree string, layers map[string]int) {
 	for _, file := range goFiles(t) {
 		pkg := path.Dir(file)
 		if !within(pkg, tree) || isTestPackage(pkg) || strings.HasSuffix(file, "_test.go") {
 			continue
 		}
-		if layers[pkg] == "" {
-			t.Fatalf("%s does not list %s", page, pkg)
+		if _, listed := layers[pkg]; !listed {
+			t.Fatalf("subpackages does not list %s", pkg)
 		}
 		parsed, err := parser.ParseFile(token.NewFileSet(), path.Join(root, file), nil, parser.ImportsOnly)
 		if err != nil {
@@ -38,7 +66,7 @@ func checkLayers(t *testing.T, tree, page string) {
 		}
 		for _, spec := range parsed.Imports {
 			target := strings.TrimPrefix(strings.Trim(spec.Path.Value, `"`), module+"/")
-			if layers[target] >= layers[pkg] {
+			if layer, listed := layers[target]; listed && layer >= layers[pkg] {
 				t.Errorf("%s imports %s, which is not in a lower layer", file, target)
 			}
 		}

@@ -2,58 +2,29 @@ package slurmcmd
 
 import (
 	"cmp"
-	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	gocmp "github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sprio"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/squeue"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
-var update = flag.Bool("update", false, "regenerate the tables of docs/slurm.md")
-
-// slurmManual has generated tables between a line "<!-- NAME -->" and the next empty line. Run this test with -update
-// to regenerate them.
-const slurmManual = "../../../../docs/slurm.md"
-
-func TestSlurmManualIsUpToDate(t *testing.T) {
-	content, err := os.ReadFile(slurmManual)
-	if err != nil {
-		t.Fatal(err)
-	}
-	manual := string(content)
-	for name, table := range map[string]string{
-		"variables":       optionVariables(),
-		"refused options": refusedOptions(),
-		"commands":        paragraph(slices.Sorted(slices.Values(slurmNames))),
-		"step fields":     fieldTable(squeue.StepFields(time.Time{}, nil)),
-		"sprio fields":    fieldTable(sprio.Fields(cluster.Factors{}, "")),
-	} {
-		before, after, ok := strings.Cut(manual, "<!-- "+name+" -->\n")
-		_, rest, closed := strings.Cut(after, "\n\n")
-		if !ok || !closed {
-			t.Fatalf("%s has no place for the table %q", slurmManual, name)
-		}
-		manual = before + "<!-- " + name + " -->\n" + table + "\n" + rest
-	}
-	if *update {
-		if err := os.WriteFile(slurmManual, []byte(manual), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if diff := gocmp.Diff(string(content), manual); diff != "" {
-		t.Errorf("%s differs from the code; run this test with -update: %s", slurmManual, diff)
-	}
+func TestReference(t *testing.T) {
+	testenv.Reference(t, "../../../../docs/reference/slurm.md", strings.Join([]string{
+		"# Slurm's commands, variables and fields\n\nGenerated from the commands' tables. See [Slurm compatibility](../slurm.md).\n",
+		"## Commands\n", paragraph(slices.Sorted(slices.Values(slurmNames))),
+		"## Variables of sbatch\n\nThey override the script, but not the command line.\n", optionVariables(),
+		"## Unsupported options\n", refusedOptions(),
+		"## Fields of steps\n\n`squeue --steps` has these:\n", fieldTable(squeue.StepFields(time.Time{}, nil)),
+		"## Fields of sprio\n\nLower case gives a factor without its weight.\n", fieldTable(sprio.Fields(cluster.Factors{}, "")),
+	}, "\n"))
 }
 
 // optionVariables lists the environment variables that set job options.

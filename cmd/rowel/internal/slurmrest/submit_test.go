@@ -1,7 +1,6 @@
 package slurmrest
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"os"
@@ -89,26 +88,6 @@ func TestRefusalsNameTheField(t *testing.T) {
 	} {
 		if _, err := submissionOf(fields); err == nil || !strings.Contains(err.Error(), strings.Split(fields, `"`)[1]) {
 			t.Errorf("%s: %v", fields, err)
-		}
-	}
-}
-
-func TestManualListsFieldsAndParameters(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/rest-api.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var all []parameter
-	for _, r := range routes() {
-		all = append(all, r.parameters...)
-	}
-	for _, f := range append(submitFields(41), versionFields(45)...) {
-		all = append(all, f.parameter)
-	}
-	all = append(all, updateParameters()...)
-	for _, p := range all {
-		if !bytes.Contains(page, []byte("`"+p.name+"`")) {
-			t.Errorf("docs/rest-api.md lacks %s", p.name)
 		}
 	}
 }
