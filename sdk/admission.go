@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/sdk/abi"
-	"github.com/rowelhq/rowel/sdk/json"
 )
 
 // Admission is an admission rule: a plugin that accepts, rejects or amends a job before it is queued.
@@ -51,27 +50,7 @@ func (a Admission) describe() []byte {
 func (a Admission) configure() Configure { return a.Configure }
 
 func (a Admission) work(request, out []byte) []byte {
-	d := json.NewDecoder(request)
-	r := readAdmission(d)
-	if err := d.End(); err != nil {
-		panic("read the request: " + err.Error())
-	}
-	return appendAdmission(out[:0], a.Judge(r))
-}
-
-func appendAdmission(out []byte, a abi.AdmissionAnswer) []byte {
-	out = json.AppendString(json.AppendField(append(out, '{'), "verdict"), a.Verdict)
-	if a.Message != "" {
-		message := strings.ToValidUTF8(a.Message[:min(len(a.Message), abi.MaxMessage)], "")
-		out = json.AppendString(json.AppendField(out, "message"), message)
-	}
-	if a.Failed {
-		out = append(json.AppendField(out, "failed"), "true"...)
-	}
-	if a.Set != nil {
-		out = append(json.AppendField(out, "set"), '{')
-		out = appendAmendment(out, a.Set)
-		out = append(out, '}')
-	}
-	return append(out, '}')
+	answer := a.Judge(decode(request, readAdmissionRequest))
+	answer.Message = strings.ToValidUTF8(answer.Message[:min(len(answer.Message), abi.MaxMessage)], "")
+	return appendAdmissionAnswer(out[:0], &answer)
 }

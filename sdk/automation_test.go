@@ -76,7 +76,7 @@ func FuzzAutomationRequest(f *testing.F) {
 	}
 	f.Add([]byte(`{"events":[{"job":{"id":18446744073709551615,"name":"<\u2028>","values":{"a":1e-7,"b":-1e300}}}]}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		readAutomation(json.NewDecoder(text))
+		readAutomationRequest(json.NewDecoder(text), new(abi.AutomationRequest))
 		var want abi.AutomationRequest
 		if stdjson.Unmarshal(text, &want) != nil {
 			return
@@ -85,7 +85,7 @@ func FuzzAutomationRequest(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := readAutomation(json.NewDecoder(text))
+		got := decode(text, readAutomationRequest)
 		if diff := cmp.Diff(&want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreFields(abi.JobInfo{}, "JSON")); diff != "" {
 			t.Error(diff)
 		}

@@ -84,17 +84,17 @@ func TestGuestReadsEveryFieldThatTheHostWrites(t *testing.T) {
 	next := uint64(0)
 	fill(reflect.ValueOf(&check).Elem(), &next)
 	fill(reflect.ValueOf(&admission).Elem(), &next)
-	decoder := func(v any) *json.Decoder {
+	encode := func(v any) []byte {
 		text, err := stdjson.Marshal(v)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return json.NewDecoder(text)
+		return text
 	}
-	if diff := cmp.Diff(&check, readCheck(decoder(check).Value())); diff != "" {
+	if diff := cmp.Diff(&check, decode(encode(check), readCheckRequest)); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff(&admission, readAdmission(decoder(admission))); diff != "" {
+	if diff := cmp.Diff(&admission, decode(encode(admission), readAdmissionRequest)); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -137,5 +137,16 @@ func TestConfigurationReachesThePlugin(t *testing.T) {
 	}
 	if err := SetUp(Check{}, []byte(`{}`)); err == nil {
 		t.Error("a plugin without Configure was configured")
+	}
+}
+
+func TestNullIsAbsentAndAnEmptyListIsMeasured(t *testing.T) {
+	for text, want := range map[string]abi.Facts{
+		`{"gpus": null, "labels": null, "failed_units": null, "cpus": 2}`: {CPUs: 2},
+		`{"gpus": 0, "labels": {}, "failed_units": []}`:                   {GPUs: new(uint32), Labels: map[string]string{}, FailedUnits: []string{}},
+	} {
+		if diff := cmp.Diff(&want, decode([]byte(text), readFacts)); diff != "" {
+			t.Errorf("%s: %s", text, diff)
+		}
 	}
 }

@@ -63,6 +63,9 @@ func (d *Decoder) begins(b byte) bool {
 	return false
 }
 
+// Null reports whether the value is null, and reads it only then.
+func (d *Decoder) Null() bool { return d.p.next() == 'n' && !d.p.value().Exists() }
+
 // Text reads a string.
 func (d *Decoder) Text() string {
 	if !d.begins('"') {

@@ -1,5 +1,5 @@
-// Command jobgen generates the code that copies a job's fields between core and admission rules. It parses
-// their structs instead of importing them, so it also runs while the generated files do not compile.
+// Command jobgen generates the code that copies a job's fields between core and admission rules, and the SDK's JSON codec.
+// It parses the structs instead of importing them, so it also runs while the generated files do not compile.
 package main
 
 //go:generate go run .
@@ -17,6 +17,7 @@ import (
 	"go/types"
 	"log"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -45,6 +46,7 @@ func main() {
 type field struct {
 	Name, Type, JSON string
 	Path             string // such as "terms.Layout.Sockets"
+	KeepsEmpty       bool   // in JSON, an empty list differs from none
 	Amendable        bool   // of abi.Submission
 	Other            *field // the field that it is copied to and from
 	conversion
@@ -52,20 +54,25 @@ type field struct {
 
 // generate returns the content of the generated files by path.
 func generate(readFile func(string) ([]byte, error)) (map[string][]byte, error) {
-	var problems []error
-	load := func(file, name, variable string) []*field {
-		fields, err := parseStruct(readFile, root+file, name, variable)
-		problems = append(problems, err)
+	core, coreErr := parseStructs(readFile, "core")
+	abi, abiErr := parseStructs(readFile, "sdk/abi")
+	held := func(variable string, fields []*field) []*field {
+		for _, f := range fields {
+			f.Path = variable + "." + f.Name
+		}
 		return fields
 	}
-	spec, terms := load("core/job.go", "JobSpec", "spec"), load("core/terms.go", "Terms", "terms")
-	layout := load("core/cpu_layout.go", "CPULayout", "terms.Layout")
-	submission := load("sdk/abi/submission.go", "Submission", "job")
-	problems = append(problems, matchABI(slices.Concat(spec, terms, layout), submission))
-	if err := errors.Join(problems...); err != nil {
+	job := slices.Concat(held("spec", core["JobSpec"]), held("terms", core["Terms"]), held("terms.Layout", core["CPULayout"]))
+	submission := held("job", abi["Submission"])
+	if err := cmp.Or(coreErr, abiErr, matchABI(job, submission)); err != nil {
 		return nil, err
 	}
-	data := map[string]any{"Submission": submission}
+	for _, f := range submission {
+		if f.Amendable {
+			abi["Amendment"] = append(abi["Amendment"], &field{Name: f.Name, Type: "*" + f.Type, JSON: f.JSON})
+		}
+	}
+	data := map[string]any{"Submission": submission, "Codec": generateCodec(abi)}
 	files := map[string][]byte{}
 	all := template.Must(template.New("").Funcs(template.FuncMap{"convert": convert}).Parse(templates))
 	for _, file := range all.Templates() {
@@ -91,35 +98,38 @@ func convert(function, value string) string {
 	return function + "(" + value + ")"
 }
 
-// parseStruct returns the fields of a struct that the generated code holds in a variable.
-func parseStruct(readFile func(string) ([]byte, error), path, name, variable string) (fields []*field, _ error) {
-	source, err := readFile(path)
-	if err != nil {
-		return nil, err
-	}
-	file, err := parser.ParseFile(token.NewFileSet(), path, source, parser.SkipObjectResolution)
-	if err != nil {
-		return nil, err
-	}
-	for node := range ast.Preorder(file) {
-		declared, ok := node.(*ast.TypeSpec)
-		if !ok || declared.Name.Name != name {
+// parseStructs returns the fields of a package's hand-written structs.
+func parseStructs(readFile func(string) ([]byte, error), dir string) (map[string][]*field, error) {
+	structs := map[string][]*field{}
+	paths, _ := filepath.Glob(root + dir + "/*.go")
+	for _, path := range paths {
+		source, readErr := readFile(path)
+		file, err := parser.ParseFile(token.NewFileSet(), path, source, parser.SkipObjectResolution)
+		if strings.HasSuffix(path, ".gen.go") || strings.HasSuffix(path, "_test.go") {
 			continue
+		} else if err := cmp.Or(readErr, err); err != nil {
+			return nil, err
 		}
-		for _, f := range declared.Type.(*ast.StructType).Fields.List {
-			kind, key := types.ExprString(f.Type), ""
-			if f.Tag != nil {
-				key, _, _ = strings.Cut(reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("json"), ",")
-			}
-			for _, id := range f.Names {
-				fields = append(fields, &field{
-					Name: id.Name, Type: kind, JSON: key, Path: variable + "." + id.Name, conversion: conversions[kind],
-				})
+		for node := range ast.Preorder(file) {
+			if declared, ok := node.(*ast.TypeSpec); ok {
+				if s, ok := declared.Type.(*ast.StructType); ok {
+					structs[declared.Name.Name] = fieldsOf(s)
+				}
 			}
 		}
-		return fields, nil
 	}
-	return nil, fmt.Errorf("%s declares no %s", path, name)
+	return structs, nil
+}
+
+func fieldsOf(s *ast.StructType) (fields []*field) {
+	for _, f := range s.Fields.List {
+		kind, tag := types.ExprString(f.Type), cmp.Or(f.Tag, &ast.BasicLit{}).Value
+		key, option, _ := strings.Cut(reflect.StructTag(strings.Trim(tag, "`")).Get("json"), ",")
+		for _, id := range f.Names {
+			fields = append(fields, &field{Name: id.Name, Type: kind, JSON: key, KeepsEmpty: option == "omitzero", conversion: conversions[kind]})
+		}
+	}
+	return fields
 }
 
 // matchABI sets Other and Amendable in the fields of abi.Submission.
