@@ -121,21 +121,21 @@ func newMetrics(c *Controller) *metrics {
 	gauge("state_checkpoint_index", "Raft index of the last state digest (noted), and of the last one that a majority shared (agreed).", "of", checkpointIndexes)
 	gauge("state_dissenters", "Controllers whose state diverged at the last comparison.", "", func(c *Controller) map[string]float64 { return one(float64(c.member.Status().Dissenters)) })
 	gauge("members", "Controllers by role: leader, voter, non-voter or standby.", "role", membersByRole)
-	gauge("member_lag", "Replication lag of a controller, in log entries.", "member",
+	gauge("member_lag", "Replication lag of a controller, in log entries. Leader only.", "member",
 		ofMembers(func(s consensus.Server) float64 { return float64(s.Lag) }))
-	gauge("member_storage_ok", "1 if a controller is above raft.disk_reserve and can write its job history.", "member",
+	gauge("member_storage_ok", "1 if a controller is above raft.disk_reserve and can write its job history. Leader only.", "member",
 		ofMembers(storageOK))
 	gauge("member_silent_seconds", "Time since the leader's last contact with a controller.", "member",
 		ofMembers(func(s consensus.Server) float64 { return time.Since(s.LastContact).Seconds() }))
-	gauge("failure_tolerance", "Voters that can fail without loss of quorum.", "", failureTolerance)
+	gauge("failure_tolerance", "Voters that can fail without loss of quorum. Leader only.", "", failureTolerance)
 	gauge("jobs", "Jobs in the replicated state, by state; each array element counts as a job.", "state", jobsByState)
 	gauge("queue_jobs", "Unfinished jobs by partition and state; each array element counts as a job.", "partition,state", queueByPartition)
 	gauge("queue_usage", "Unfinished jobs, the bytes of their scripts and environments, and the controller's memory in bytes.", "of", queueUsage)
 	gauge("queue_limit", "The usage at which submissions are refused; 0: unlimited.", "of", queueLimits)
 	gauge("nodes", "Nodes by state.", "state", nodesByState)
 	gauge("cpus", "CPUs of the nodes that are up (nodes), and the allocated ones (jobs).", "of", cpus)
-	gauge("job_gpu_utilization", "GPU utilization of a running job; each busy GPU adds 1.", "job_id", ofGPUJobs(busyGPUs))
-	gauge("job_gpu_memory_bytes", "GPU memory that a running job uses.", "job_id", ofGPUJobs(gpuMemory))
+	gauge("job_gpu_utilization", "GPU utilization of a running job; each busy GPU adds 1. Leader only.", "job_id", ofGPUJobs(busyGPUs))
+	gauge("job_gpu_memory_bytes", "GPU memory that a running job uses. Leader only.", "job_id", ofGPUJobs(gpuMemory))
 	gauge("disk_free_bytes", "Free disk space under the data directory.", "", func(c *Controller) map[string]float64 { return one(float64(c.space.size())) })
 	gauge("certificate_expiry_timestamp_seconds", "When this controller's certificate expires, in Unix time; 0 without TLS.", "", certificateExpiry)
 	gauge("agent_certificate_expiry_timestamp_seconds", "When the first unrevoked agent certificate expires, in Unix time; 0 if there is none.", "", agentCertificateExpiry)

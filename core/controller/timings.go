@@ -15,7 +15,7 @@ import (
 )
 
 // timings are the metrics that nobody can read off anything later: how long things took,
-// and how they ended. Names and meanings are in docs/metrics.md.
+// and how they ended. Names and meanings are in docs/reference/metrics.md.
 type timings struct {
 	operations map[string]prometheus.Observer // of the Raft member, by their names
 	raft       []prometheus.Collector

@@ -1,4 +1,4 @@
-# Prometheus alerting rules, each with a remedy. docs/metrics.md describes every metric.
+# Prometheus alerting rules, each with a remedy. docs/reference/metrics.md describes every metric.
 # Check a change with: promtool check rules alerts.yaml
 groups:
   - name: rowel-controllers

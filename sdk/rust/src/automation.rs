@@ -1,4 +1,4 @@
-//! The answer of an [`Automation`](crate::Automation). docs/plugins/abi-automation.md describes each kind of action.
+//! The answer of an [`Automation`](crate::Automation). docs/reference/abi.md describes each kind of action.
 
 use crate::{export::MAX_MESSAGE, truncate, Json};
 

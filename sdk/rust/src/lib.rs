@@ -59,7 +59,7 @@ pub trait Check: Plugin {
     /// The grants that the check requires, such as `"command:nhc"`.
     const GRANTS: &'static [&'static str] = &[];
 
-    /// Returns why the node is unhealthy. docs/plugins/abi-checks.md describes the request.
+    /// Returns why the node is unhealthy. docs/reference/abi.md describes the request.
     fn check(&mut self, request: &Json) -> Result<(), String>;
 }
 
@@ -68,7 +68,7 @@ pub trait Admission: Plugin {
     /// Whether a job is rejected when the plugin fails.
     const DENY_ON_FAILURE: bool;
 
-    /// Decides on a job. docs/plugins/abi-admission.md describes the request.
+    /// Decides on a job. docs/reference/abi.md describes the request.
     fn admit(&mut self, request: &Json) -> Verdict;
 }
 
@@ -77,7 +77,7 @@ pub trait Automation: Plugin {
     /// The actions and commands that it requires, such as `"action:cancel"` or `"command:export"`.
     const GRANTS: &'static [&'static str] = &[];
 
-    /// Adds its actions to the answer. docs/plugins/abi-automation.md describes the request.
+    /// Adds its actions to the answer. docs/reference/abi.md describes the request.
     fn react(&mut self, request: &Json, answer: &mut automation::Answer);
 }
 

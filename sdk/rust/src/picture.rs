@@ -15,7 +15,7 @@ pub const UNMEASURED: u32 = u32::MAX;
 macro_rules! columns {
     ($($(#[$doc:meta])* $id:literal $name:ident: $type:ty = $code:literal,)*) => {
         /// The scheduling input, as parallel columns with a row for each node, pending job or running placement.
-        /// docs/plugins/abi.md describes them. The columns of an input that the plugin does not declare are empty.
+        /// docs/reference/abi.md describes them. The columns of an input that the plugin does not declare are empty.
         #[derive(Clone, Debug, Default)]
         pub struct Picture {
             pub cycle: u64,

@@ -43,12 +43,12 @@ func readOwnInput(c *cli.Context, setup *trial.Config) (err error) {
 	if path := c.String("submission"); c.IsSet("submission") {
 		if setup.Submission, err = readSubmission(path); err != nil {
 			return core.Errorf(core.Invalid, "invalid --submission %s: %w; give a script that starts with #!, "+
-				"or JSON as in docs/plugins/abi-admission.md", path, err)
+				"or JSON as in docs/reference/abi.md", path, err)
 		}
 	}
 	if path := c.String("facts"); c.IsSet("facts") {
 		if setup.Node, err = readFacts(path); err != nil {
-			return core.Errorf(core.Invalid, "invalid --facts %s: %w; docs/plugins/abi-checks.md has the format", path, err)
+			return core.Errorf(core.Invalid, "invalid --facts %s: %w; docs/reference/abi.md has the format", path, err)
 		}
 	}
 	return nil
