@@ -39,7 +39,7 @@ func TestLayoutOptionsShapeTheJob(t *testing.T) {
 }
 
 func applyBinding(r *Request, words ...string) error {
-	settings, err := match(Options(), words)
+	settings, err := match(words)
 	if err != nil {
 		return err
 	}

@@ -92,14 +92,11 @@ func ParseCommandLine(text string) (l CommandLine, _ error) {
 			last.Operands = words[i+1:]
 			break
 		}
-		o, value, hasValue, err := Lookup(word)
+		setting, _, err := ReadOption(word)
 		if err != nil {
 			return CommandLine{}, err
 		}
-		if !hasValue {
-			value = o.Bare
-		}
-		last.Settings = append(last.Settings, Setting{o, value})
+		last.Settings = append(last.Settings, setting)
 	}
 	return l, nil
 }
@@ -114,7 +111,7 @@ func ParseOptions(text string) (l CommandLine, _ error) {
 			end = len(words)
 		}
 		var settings []Setting
-		settings, err = match(sharedOptions(), words[:end])
+		settings, err = match(words[:end])
 		l.Add("sbatch", settings, nil)
 		if end == len(words) {
 			break

@@ -35,7 +35,6 @@ func beginsComponent(word string) bool {
 }
 
 func readDirectives(script []byte, most int) ([][]Setting, error) {
-	options := sharedOptions()
 	components := [][]Setting{nil}
 	number := 0
 	for line := range bytes.Lines(script) {
@@ -65,7 +64,7 @@ func readDirectives(script []byte, most int) ([][]Setting, error) {
 			}
 			components, words = append(components, nil), words[1:]
 		}
-		found, err := match(options, words)
+		found, err := match(words)
 		if err != nil {
 			return nil, core.Errorf(core.Invalid, "line %d: %w", number, err)
 		}

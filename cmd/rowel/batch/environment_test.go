@@ -131,7 +131,7 @@ func (r *Request) try(words ...string) error {
 			options[i].Lacks = ""
 		}
 	}
-	settings, err := match(options, words)
+	settings, err := match(words)
 	if err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ type Setting struct {
 
 // match reads words as options with their values, as getopt_long does: "--name=value",
 // "--name value", "--na=value" if no other name begins so, "-Nvalue", "-N value".
-func match(options []Option, words []string) ([]Setting, error) {
+func match(words []string) ([]Setting, error) {
 	var settings []Setting
 	for len(words) > 0 {
 		word := words[0]
@@ -70,30 +70,27 @@ func match(options []Option, words []string) ([]Setting, error) {
 		if !strings.HasPrefix(word, "-") {
 			return nil, fmt.Errorf("unexpected argument %.80q: expected an option", word)
 		}
-		o, value, hasValue, err := find(options, word)
-		switch {
-		case err != nil:
+		s, takesNext, err := ReadOption(word)
+		if err != nil {
 			return nil, err
-		case o.AcceptsEmpty() && hasValue && value == "":
-			continue
-		case o.AcceptsEmpty() && !hasValue && len(words) > 0 && words[0] == "":
-			words = words[1:]
+		}
+		o, given := s.Option, strings.Contains(word, "=")
+		if len(words) > 0 && (takesNext || !given && o.AcceptsEmpty() && s.Value == o.Bare && words[0] == "") {
+			s.Value, words, given = words[0], words[1:], true
+		}
+		switch {
+		case o.AcceptsEmpty() && given && s.Value == "":
 			continue
 		case o.Lacks != "":
 			return nil, o.Refusal()
 		case !o.At(InScript):
 			return nil, fmt.Errorf("--%s can only be given on the command line", o.Name)
-		case o.Value == "" && hasValue:
+		case o.Value == "" && (given || s.Value != ""):
 			return nil, fmt.Errorf("--%s takes no value", o.Name)
-		case o.Value != "" && !hasValue && o.Bare != "":
-			value = o.Bare
-		case o.Value != "" && !hasValue:
-			if len(words) == 0 {
-				return nil, fmt.Errorf("--%s needs a value", o.Name)
-			}
-			value, words = words[0], words[1:]
+		case takesNext && !given:
+			return nil, fmt.Errorf("--%s needs a value", o.Name)
 		}
-		settings = append(settings, Setting{o, value})
+		settings = append(settings, s)
 	}
 	return settings, nil
 }

@@ -5,16 +5,13 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -34,52 +31,9 @@ JOB is a job ID (7) or array elements (7_3, 7_[1-3]). Omitted options keep their
 			`rowel update 7 --time=2:00:00 --partition=long
 			rowel update 7 --time=+30
 			rowel update 12 --array-limit=20`, exitEachDone, exitSomeDone, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(slices.Concat([]cli.Flag{
-			&cli.StringFlag{
-				Name: "time", Aliases: []string{"t"},
-				Usage: "`LIMIT` time limit, in the format of submit; +LIMIT adds and -LIMIT subtracts (default: unchanged)",
-			},
-			&cli.StringFlag{Name: "job-name", Aliases: []string{"J"}, Usage: "`NAME` job name (default: unchanged)"},
-			&cli.StringFlag{
-				Name: "partition", Aliases: []string{"p"},
-				Usage: "`NAMES` partition, or a comma-separated list (default: unchanged)",
-			},
-			&cli.StringFlag{Name: "comment", Usage: "`TEXT` comment; empty clears it (default: unchanged)"},
-			&cli.StringFlag{Name: "nice", Usage: "`N` lower the computed priority by N; also undoes --priority (default: unchanged)"},
-			&cli.StringFlag{Name: "priority", Usage: "`N` fixed priority; higher starts first (default: unchanged)"},
-			&cli.BoolFlag{
-				Name:  "first",
-				Usage: "move ahead of the owner's pending jobs with the same partition, account and QOS; operators only",
-			},
-			&cli.StringFlag{
-				Name:  "array-limit",
-				Usage: "`N` maximum number of array elements running at once; 0 is unlimited (default: unchanged)",
-			},
-			&cli.StringFlag{Name: "account", Aliases: []string{"A"}, Usage: "`NAME` account to charge (default: unchanged)"},
-			&cli.StringFlag{Name: "qos", Aliases: []string{"q"}, Usage: "`NAME` quality of service (default: unchanged)"},
-			&cli.StringFlag{
-				Name: "constraint", Aliases: []string{"C"},
-				Usage: "`FEATURES` required node features; empty clears them (default: unchanged)",
-			},
-			&cli.StringFlag{
-				Name: "nodelist", Aliases: []string{"w"},
-				Usage: "`NODES` nodes that the allocation must include; empty clears them (default: unchanged)",
-			},
-			&cli.StringFlag{
-				Name: "exclude", Aliases: []string{"x"},
-				Usage: "`NODES` nodes that the allocation must not include; empty clears them (default: unchanged)",
-			},
-			&cli.StringFlag{
-				Name: "begin", Aliases: []string{"b"},
-				Usage: "`TIME` earliest start time; empty clears it (default: unchanged)",
-			},
-			&cli.StringFlag{Name: "deadline", Usage: "`TIME` latest end time; empty clears it (default: unchanged)"},
-			&cli.StringFlag{
-				Name: "dependency", Aliases: []string{"d"},
-				Usage: "`LIST` dependencies, such as afterok:7; empty clears them (default: unchanged)",
-			},
-			&cli.StringFlag{Name: "reservation", Usage: "`NAME` reservation to run in; empty clears it (default: unchanged)"},
-		}, requestFlags(), []cli.Flag{command.JSONFlag()})...),
+		Flags: remote.Flags(append(requestFlags(), &cli.BoolFlag{
+			Name: "first", Usage: "move ahead of the owner's pending jobs with the same partition, account and QOS; operators only",
+		}, command.JSONFlag())...),
 		Before: command.Args(1, -1),
 		Action: func(c *cli.Context) error {
 			changes, err := jobChanges(c, now())
@@ -143,50 +97,10 @@ func firstPriority(ctx context.Context, client *api.Client, refs []core.JobRef) 
 	return priority, nil
 }
 
-// basicOptions returns the options of update that every feature level has. Their flags have the usage.
-func basicOptions(c *core.JobChanges, now time.Time) []requestOption {
-	var options []requestOption
-	add := func(name string, set func(string) error) {
-		options = append(options, requestOption{name: name, set: set})
-	}
-	for name, field := range map[string]**string{
-		"job-name": &c.Name, "partition": &c.Partition, "comment": &c.Comment, "account": &c.Account, "qos": &c.QOS,
-		"constraint": &c.Constraint, "nodelist": &c.NodeList, "exclude": &c.Exclude, "reservation": &c.Reservation,
-	} {
-		add(name, into(field, asText))
-	}
-	for name, field := range map[string]**uint32{"nice": &c.Nice, "priority": &c.Priority, "array-limit": &c.MaxAtOnce} {
-		add(name, into(field, func(text string) (uint32, error) {
-			n, err := strconv.ParseUint(text, 10, 32)
-			if err != nil {
-				return 0, fmt.Errorf("invalid value %.80q: use a non-negative whole number", text)
-			}
-			return uint32(n), nil
-		}))
-	}
-	for name, field := range map[string]**time.Time{"begin": &c.Begin, "deadline": &c.End} {
-		add(name, into(field, func(text string) (time.Time, error) {
-			if text == "" {
-				return time.Time{}, nil
-			}
-			return notation.ParseNext(text, now)
-		}))
-	}
-	add("dependency", into(&c.Dependencies, func(text string) (d core.Dependencies, err error) {
-		d.List, d.AnyOf, err = batch.ParseDependencies(text)
-		return d, err
-	}))
-	add("time", into(&c.TimeLimit, func(text string) (time.Duration, error) {
-		limit, _, err := parseTimeChange(text)
-		return limit, err
-	}))
-	return options
-}
-
 // SetChange parses the value of one option of update, such as "time", into changes.
 func SetChange(changes *core.JobChanges, option, text string, now time.Time) error {
-	for _, o := range append(basicOptions(changes, now), requestOptions(changes)...) {
-		if o.name == option {
+	for _, o := range requestOptions(changes, now) {
+		if o.name() == option {
 			return o.set(text)
 		}
 	}
@@ -196,16 +110,13 @@ func SetChange(changes *core.JobChanges, option, text string, now time.Time) err
 // jobChanges parses the flags of update.
 func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 	var changes core.JobChanges
-	for _, o := range basicOptions(&changes, now) {
-		if !c.IsSet(o.name) {
+	for _, o := range requestOptions(&changes, now) {
+		if !c.IsSet(o.name()) {
 			continue
 		}
-		if err := o.set(c.String(o.name)); err != nil {
-			return core.JobChanges{}, command.UsageErrorf("%s: --%s: %w", command.Name(c), o.name, err)
+		if err := o.set(c.String(o.name())); err != nil {
+			return core.JobChanges{}, command.UsageErrorf("%s: invalid --%s %.80q: %w", command.Name(c), o.name(), c.String(o.name()), err)
 		}
-	}
-	if err := parseRequestOptions(c, &changes); err != nil {
-		return core.JobChanges{}, err
 	}
 	if changes.Empty() && !c.Bool("first") {
 		return core.JobChanges{}, command.UsageErrorf("%s: nothing to change: give an option such as --time or --priority",

@@ -8,21 +8,51 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
 
 // requestOption is an option of update.
 type requestOption struct {
-	name, usage string
-	set         func(text string) error
+	names, usage string
+	set          func(text string) error
 }
 
-// requestOptions returns the options that require feature level 5.
-func requestOptions(c *core.JobChanges) []requestOption {
+func (o requestOption) name() string { return strings.Fields(o.names)[0] }
+
+// requestOptions returns the options of update, which scontrol and the REST API use too.
+func requestOptions(c *core.JobChanges, now time.Time) []requestOption {
 	size := &c.Size
+	point := func(text string) (time.Time, error) {
+		if text == "" {
+			return time.Time{}, nil
+		}
+		return notation.ParseNext(text, now)
+	}
 	return []requestOption{
+		{"time t", "`LIMIT` time limit, in the format of submit; +LIMIT adds and -LIMIT subtracts", into(&c.TimeLimit, func(text string) (time.Duration, error) {
+			limit, _, err := parseTimeChange(text)
+			return limit, err
+		})},
+		{"job-name J", "`NAME` job name", into(&c.Name, asText)},
+		{"partition p", "`NAMES` partition, or a comma-separated list", into(&c.Partition, asText)},
+		{"comment", "`TEXT` comment; empty clears it", into(&c.Comment, asText)},
+		{"nice", "`N` lower the computed priority by N; also undoes --priority", into(&c.Nice, parseNumber)},
+		{"priority", "`N` fixed priority; higher starts first", into(&c.Priority, parseNumber)},
+		{"array-limit", "`N` maximum number of array elements running at once; 0 is unlimited", into(&c.MaxAtOnce, parseNumber)},
+		{"account A", "`NAME` account to charge", into(&c.Account, asText)},
+		{"qos q", "`NAME` quality of service", into(&c.QOS, asText)},
+		{"constraint C", "`FEATURES` required node features; empty clears them", into(&c.Constraint, asText)},
+		{"nodelist w", "`NODES` nodes that the allocation must include; empty clears them", into(&c.NodeList, asText)},
+		{"exclude x", "`NODES` nodes that the allocation must not include; empty clears them", into(&c.Exclude, asText)},
+		{"begin b", "`TIME` earliest start time; empty clears it", into(&c.Begin, point)},
+		{"deadline", "`TIME` latest end time; empty clears it", into(&c.End, point)},
+		{"dependency d", "`LIST` dependencies, such as afterok:7; empty clears them", into(&c.Dependencies, func(text string) (d core.Dependencies, err error) {
+			d.List, d.AnyOf, err = batch.ParseDependencies(text)
+			return d, err
+		})},
+		{"reservation", "`NAME` reservation to run in; empty clears it", into(&c.Reservation, asText)},
 		{"nodes", "`N` number of nodes, or MIN-MAX", func(text string) error {
 			least, most, ranged := strings.Cut(text, "-")
 			if err := into(&size.Nodes, parseCount)(least); err != nil || !ranged {
@@ -68,6 +98,14 @@ func into[T any](field **T, parse func(string) (T, error)) func(string) error {
 
 func asText(text string) (string, error) { return text, nil }
 
+func parseNumber(text string) (uint32, error) {
+	n, err := strconv.ParseUint(text, 10, 32)
+	if err != nil {
+		return 0, errors.New("use a non-negative whole number")
+	}
+	return uint32(n), nil
+}
+
 func parseCount(text string) (uint32, error) {
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || n == 0 {
@@ -85,20 +123,8 @@ func parseGres(text string) (core.Gres, error) {
 }
 
 func requestFlags() (flags []cli.Flag) {
-	for _, o := range requestOptions(&core.JobChanges{}) {
-		flags = append(flags, &cli.StringFlag{Name: o.name, Usage: o.usage + " (default: unchanged)"})
+	for _, o := range requestOptions(&core.JobChanges{}, time.Time{}) {
+		flags = append(flags, &cli.StringFlag{Name: o.name(), Aliases: strings.Fields(o.names)[1:], Usage: o.usage + " (default: unchanged)"})
 	}
 	return flags
-}
-
-func parseRequestOptions(c *cli.Context, changes *core.JobChanges) error {
-	for _, o := range requestOptions(changes) {
-		if !c.IsSet(o.name) {
-			continue
-		}
-		if err := o.set(c.String(o.name)); err != nil {
-			return command.UsageErrorf("%s: invalid --%s %.80q: %w", command.Name(c), o.name, c.String(o.name), err)
-		}
-	}
-	return nil
 }

@@ -244,9 +244,3 @@ func ParseDuration(cell string) (d time.Duration, err error) {
 	err = readDuration(&d, cell, time.Second)
 	return d, err
 }
-
-// ParseMemory reads a cell such as 1.5G, in MiB.
-func ParseMemory(cell string) (mib uint64, err error) {
-	err = readAmount(&mib, cell, "mem")
-	return mib, err
-}

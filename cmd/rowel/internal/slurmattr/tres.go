@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -55,4 +56,40 @@ func ParseAmount(resource, text string) (uint64, error) {
 		power -= 2
 	}
 	return uint64(min(math.Ceil(math.Ldexp(n, 10*power)), core.MaxAmount)), nil
+}
+
+// ParseTRES reads a list that Slurm has printed, such as cpu=4,mem=8G,gres/gpu=3,gres/gpu:a100=2. It skips the items that
+// Rowel cannot hold. A count without a type includes those with one, and loses them here.
+func ParseTRES(list string) (t slurmfmt.TRES) {
+	var typed core.Gres
+	for item := range strings.SplitSeq(list, ",") {
+		name, amount, _ := cutTRES(item)
+		n, _ := ParseAmount(name, amount)
+		switch kind, _, _ := strings.Cut(name, "/"); kind {
+		case "cpu":
+			t.CPUs = n
+		case "mem":
+			t.MemoryMiB = min(n, core.MaxMemoryMiB)
+		case "node":
+			t.Nodes = n
+		case "billing":
+			t.Billing = n
+		case "license":
+			t.Licenses = t.Licenses.Plus(gresOf(item, n))
+		case "gres":
+			t.Gres = t.Gres.Plus(gresOf(item, n))
+			if plain, _, hasType := strings.Cut(item, ":"); hasType {
+				typed = typed.Plus(gresOf(plain, n))
+			}
+		}
+	}
+	t.Gres = t.Gres.Minus(typed)
+	return t
+}
+
+// gresOf returns n of the resource that an item such as gres/gpu:a100=2 names.
+func gresOf(item string, n uint64) core.Gres {
+	name, _, _ := strings.Cut(item[strings.Index(item, "/")+1:], "=")
+	gres, _ := core.ParseGres(name + ":" + strconv.FormatUint(n, 10))
+	return gres
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
@@ -130,13 +129,10 @@ func (im *importer) readAccount(a *account, line settings) {
 	im.rest(line, associationRules(), Restriction)
 }
 
-// parentShares is how a dump writes Fairshare=parent.
-const parentShares = math.MaxInt32
-
 func (im *importer) readAssociation(a *association, line settings) {
 	switch s := im.take(line, "fairshare", "shares", "share"); {
 	case s == nil:
-	case lower(s) == "parent" || im.number(s) == parentShares:
+	case lower(s) == "parent" || im.number(s) == slurmattr.ParentShares:
 		a.parentShares = a.parent != nil
 	case im.number(s) == 0:
 		im.note(Changed, s, "imported as 1 share, the minimum")

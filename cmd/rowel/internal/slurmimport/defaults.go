@@ -43,7 +43,7 @@ func (im *importer) addDefaults() {
 			"priority/basic, which ignores them"},
 		{
 			lower(im.global["schedulertype"]) != "sched/builtin", Changed, "SchedulerParameters", "bf_interval=30,bf_window=1440",
-			"Rowel backfills in every cycle; see docs/slurm.md#differences-in-scheduling",
+			"Rowel backfills in every cycle; see docs/reference/differences.md",
 		},
 		{written("ResumeProgram"), Unsupported, "ResumeRate", "300", powerRateReason},
 		{written("SuspendProgram"), Unsupported, "SuspendRate", "60", powerRateReason},

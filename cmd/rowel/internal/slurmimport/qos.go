@@ -2,9 +2,10 @@ package slurmimport
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
@@ -31,7 +32,7 @@ func (im *importer) readQOSFile(path string) ([]slurmconf.Record, error) {
 	})
 	if len(absent) > 0 && len(records) > 0 {
 		im.note(Restriction, records[0][0], "any %s of this and the other QOS is lost, because the file has no such column: "+
-			"export it with the format= in docs/slurm.md", strings.Join(absent, ", "))
+			"export it with the format= in docs/migration.md", strings.Join(absent, ", "))
 	}
 	return records, err
 }
@@ -49,14 +50,17 @@ func (im *importer) readQOS(first *setting, line settings) {
 	if im.Dump == "" {
 		im.note(Restriction, first, "any user can ask for this QOS, and it is not the default of any: %s", needsDump)
 	}
-	q := &qos{QOS: core.QOS{Name: name, OverridesAccounts: true, Priority: im.number(im.take(line, "priority"))}}
+	q := &qos{QOS: core.QOS{Name: name, OverridesAccounts: true}}
 	q.Description = im.text(im.take(line, "description", "descr"))
 	q.preempts, q.preemptMode = im.take(line, "preempt"), im.take(line, "preemptmode")
 	q.amounts = im.readLimits(slurmattr.QOS, line)
 	q.Limits = im.convertLimits(slurmattr.QOS, q.amounts)
-	im.usageFactor(q, im.take(line, "usagefactor"))
-	q.GraceTime = im.graceTime(im.take(line, "gracetime"))
-	q.MinRunTime = im.graceTime(im.take(line, "preemptexempttime")) // a dump has both in seconds
+	q.MinRunTime = im.graceTime(im.take(line, "preemptexempttime")) // unlike a command, a dump has seconds
+	for _, key := range slurmattr.Keys {
+		if key.Set != nil {
+			im.setKey(q, key, im.take(line, strings.ToLower(key.Name())))
+		}
+	}
 	flags := cmp.Or(im.take(line, "flags"), &setting{})
 	for _, flag := range split(flags.Value) {
 		switch name := strings.TrimPrefix(flag, "-"); {
@@ -73,14 +77,19 @@ func (im *importer) readQOS(first *setting, line settings) {
 	im.qos[name] = q
 }
 
-func (im *importer) usageFactor(q *qos, s *setting) {
+func (im *importer) setKey(q *qos, key slurmattr.Key, s *setting) {
 	if s == nil {
 		return
 	}
-	if factor, err := strconv.ParseFloat(s.Value, 64); err != nil || !(factor >= 0 && factor <= 1e6) {
-		im.invalid(s, "a number such as 1.5")
-	} else if !q.SetUsageFactor(factor) {
-		im.note(Changed, s, "imported as %d percent", q.UsagePercent())
+	value := s.Value
+	if n, ok := scaled(value); ok {
+		value = fmt.Sprint(n)
+	}
+	if err := key.Set(&q.QOS, value); errors.As(err, new(slurmattr.Rounded)) {
+		im.note(Changed, s, "imported as %v", err)
+	} else if err != nil {
+		valid, _ := errors.AsType[slurmattr.Syntax](err)
+		im.invalid(s, cmp.Or(string(valid), "seconds, or a time such as 00:05:00"))
 	}
 }
 

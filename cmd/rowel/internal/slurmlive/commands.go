@@ -6,11 +6,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -19,6 +21,8 @@ import (
 type Slurm struct {
 	Dir  string // of the commands
 	Conf string // slurm.conf; "": the commands find it
+
+	UnixTimes bool // the commands print times as seconds since 1970
 }
 
 // Find returns the installation in dir or, if that is "", the first in PATH. It skips Rowel's commands of the same names.
@@ -43,31 +47,44 @@ var optionVariables = []string{
 	"SACCT_", "SACCTMGR_", "SCONTROL_", "SINFO_", "SPRIO_", "SQUEUE_", "SSHARE_", "SBATCH_", "SLURM_CLUSTERS=", "SLURM_JSON=", "SLURM_YAML=",
 }
 
-// Command prepares a command. Whatever the caller's environment, it reads and prints times in UTC, and lists in full.
-func (s *Slurm) Command(ctx context.Context, name string, args ...string) *exec.Cmd {
+// Runner runs one of Slurm's commands.
+type Runner func(ctx context.Context, stdin string, stdout io.Writer, name string, args ...string) error
+
+// Run is a Runner. Whatever the caller's environment, the command reads and prints times in UTC, and lists in full.
+// An error includes its message.
+func (s *Slurm) Run(ctx context.Context, stdin string, stdout io.Writer, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, filepath.Join(s.Dir, name), args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return slices.ContainsFunc(optionVariables, func(prefix string) bool { return strings.HasPrefix(variable, prefix) })
 	})
 	cmd.Env = append(cmd.Env, "TZ=UTC", "LC_ALL=C", "SLURM_TIME_FORMAT=standard", "SLURM_BITSTR_LEN=0")
+	if s.UnixTimes {
+		cmd.Env = append(cmd.Env, "SLURM_TIME_FORMAT=%s")
+	}
 	if s.Conf != "" {
 		cmd.Env = append(cmd.Env, "SLURM_CONF="+s.Conf)
 	}
-	return cmd
+	var stderr bytes.Buffer
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), stdout, &stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // it must not release a job under the next import
+	err := cmd.Run()
+	if err == nil {
+		return nil
+	}
+	if out, kept := stdout.(fmt.Stringer); kept && stdin == "" && name != "sacct" && stderr.Len() == 0 { // never a user's script
+		stderr.WriteString(out.String())
+	}
+	return core.Errorf(core.Unavailable, "run Slurm's %s %.200s: %w: %.500s", name, strings.Join(args, " "), err, bytes.TrimSpace(stderr.Bytes()))
 }
 
-// Output runs a command and returns its standard output. An error includes the command's message.
+// Output runs a command without input, and returns its standard output.
 func (s *Slurm) Output(ctx context.Context, name string, args ...string) (string, error) {
-	var stderr bytes.Buffer
-	cmd := s.Command(ctx, name, args...)
-	cmd.Stderr = &stderr
-	stdout, err := cmd.Output()
-	if err != nil {
-		message := bytes.TrimSpace(stderr.Bytes())
-		if len(message) == 0 {
-			message = bytes.TrimSpace(stdout)
-		}
-		return "", core.Errorf(core.Unavailable, "run Slurm's %s %.200s: %w: %.500s", name, strings.Join(args, " "), err, message)
-	}
-	return string(stdout), nil
+	return Runner(s.Run).Output(ctx, "", name, args...)
+}
+
+// Output returns a command's standard output, also after an error.
+func (run Runner) Output(ctx context.Context, stdin, name string, args ...string) (string, error) {
+	var out strings.Builder
+	err := run(ctx, stdin, &out, name, args...)
+	return out.String(), err
 }

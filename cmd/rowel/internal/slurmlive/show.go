@@ -34,8 +34,11 @@ func (r Record) List(key string) []string {
 }
 
 // Time returns a point in time, or zero.
-func (r Record) Time(key string) time.Time {
-	at, _ := time.Parse(timeLayout, r.Get(key)) // None, Unknown and the like are zero
+func (r Record) Time(key string) time.Time { return ParseTime(r.Get(key)) }
+
+// ParseTime returns the zero time for None, Unknown and the like.
+func ParseTime(text string) time.Time {
+	at, _ := time.Parse(timeLayout, text)
 	return at
 }
 

@@ -33,10 +33,10 @@ func userForm() form {
 func associationForm() form {
 	return form{
 		attributes: slices.Concat(
-			attributes(text, "account user partition cluster parent_account:ParentName default/qos:DefaultQOS"),
-			attributes(boolean, "is_default"), attributes(nameSet, "qos:QOS"),
-			attributes(bound, "shares_raw:Share priority:Priority min/priority_threshold:MinPrioThres"),
-			clearing(attributes(amounts, "max/tres/minutes/total:MaxTRESRunMins")), limitAttributes(slurmattr.Association),
+			attributes(text, "account user partition cluster parent_account:ParentName"),
+			attributes(boolean, "is_default"),
+			attributes(bound, "priority:Priority min/priority_threshold:MinPrioThres"),
+			clearing(attributes(amounts, "max/tres/minutes/total:MaxTRESRunMins")), holderAttributes(slurmattr.Association),
 		),
 		lacks: "comment flags", readOnly: "id lineage accounting", marker: "lineage",
 	}
@@ -45,12 +45,9 @@ func associationForm() form {
 func qosForm() form {
 	return form{
 		attributes: slices.Concat(
-			attributes(text, "name description:Descr"), attributes(flagSet, "flags preempt/mode:PreemptMode"),
-			clearing(attributes(nameSet, "preempt/list:Preempt")),
-			attributes(decimal, "usage_factor:UsageFactor usage_threshold:UsageThres limits/factor:LimitFactor"),
-			attributes(bound, `priority:Priority preempt/exempt_time:PreemptExemptTime limits/grace_time:GraceTime
-				limits/min/priority_threshold:MinPrioThres`),
-			limitAttributes(slurmattr.QOS),
+			attributes(text, "name description:Descr"), attributes(flagSet, "flags"),
+			attributes(decimal, "usage_threshold:UsageThres limits/factor:LimitFactor"),
+			attributes(bound, "limits/min/priority_threshold:MinPrioThres"), holderAttributes(slurmattr.QOS),
 		),
 		readOnly: "id", marker: "id",
 	}
@@ -79,7 +76,14 @@ func limitAttribute(l slurmattr.Limit, path string) attribute {
 	return attribute{parameter: parameter{path, bound}, key: l.Name()}
 }
 
-func limitAttributes(h slurmattr.Holder) (all []attribute) {
+func holderAttributes(h slurmattr.Holder) (all []attribute) {
+	for _, key := range slurmattr.Keys {
+		if key.Holder == h && key.Name() == "Preempt" {
+			all = append(all, clearing(tableAttribute(key.Kind, key.Member, key.Name()))...)
+		} else if key.Holder == h {
+			all = append(all, tableAttribute(key.Kind, key.Member, key.Name())...)
+		}
+	}
 	for _, l := range h.Listed() {
 		a := limitAttribute(l, l.Member(h))
 		a.clears = h == slurmattr.Association && l.Resource == ""

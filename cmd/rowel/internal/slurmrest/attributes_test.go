@@ -8,10 +8,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testguest"
 )
@@ -23,11 +25,14 @@ func TestEveryAttribute(t *testing.T) {
 	s.write("cluster.hcl", specification)
 	s.run("apply", "--yes", "cluster.hcl")
 	submitLine(s)
-	everyJobText(s)
 	everyLimit(s)
+	everyAccountingKey(s)
 	everyPartitionKey(s)
 	alternates(s)
 	everyReservationFlag(s)
+	everyReservationKey(s)
+	everyJobText(s)
+	everyJobNumber(s)
 }
 
 func (s site) imported(partition string) *core.ClusterSpec {
@@ -145,9 +150,15 @@ func submitLine(s site) {
 }
 
 func everyJobText(s site) {
+	first := s.held("")
 	cases := map[string]map[string]string{
 		"CpusPerTres": {"-G1 --cpus-per-gpu=2": "gres/gpu:2"}, "MemPerTres": {"-G1 --mem-per-gpu=9": "gres/gpu:9"},
 		"TresPerJob": {"-G2": "gres/gpu:2"}, "TresPerNode": {"--gres=gpu:2": "gres/gpu:2"}, "TresPerTask": {"-c2": "cpu=2"},
+		"JobName": {"-Jx": "x"}, "Account": {"": "physics"}, "QOS": {"-qkeys": "keys"}, "WCKey": {"--wckey=x": "x"},
+		"Reservation": {"--reservation=r -t1": "r"}, "Licenses": {"-Lmatlab:1": "matlab:1"}, "Features": {"-Cx": "x"}, "Prefer": {"--prefer=x": "x"},
+		"ReqNodeList": {"-wn1": "n1"}, "ExcNodeList": {"-xn1": "n1"}, "WorkDir": {"-D/x": "/x"}, "Comment": {"--comment=x": "x"},
+		"Dependency": {"-dafterok:" + first: "afterok:" + first + "(unfulfilled)"},
+		"Command":    {"": ""}, "AdminComment": {"": ""}, "SchedNodeList": {"": ""}, "BatchHost": {"": ""}, "HetJobIdSet": {"": ""},
 		"TresBind": {
 			"-G2 --gpu-bind=verbose,map_gpu:0,1": "gres/gpu:verbose,map_gpu:0,1", "-n1 --gpus-per-task=2": "gres/gpu:per_task:2",
 			"-n1 --gpus-per-task=2 --tres-bind=gres/gpu:none": "gres/gpu:none", "-G2": "",
@@ -159,12 +170,15 @@ func everyJobText(s site) {
 		}
 		for options, want := range cases[text.Key] {
 			id := s.held(options)
-			s.prints(cmp.Or(want, "N/A"), "squeue", "-hj", id, "-O", text.Column[:strings.IndexAny(text.Column, " ,")]+":50")
+			s.prints(cmp.Or(want, strings.Replace(text.Empty, slurmjob.FreeText, "(null)", 1)), "squeue", "-hj", id, "-O", text.Column[:strings.IndexAny(text.Column, " ,")]+":50")
 			s.get(newest+"job/"+id).want(200, fmt.Sprint("jobs.0.", text.Member, "=", want))
-			if shown := s.run("scontrol", "show", "job", id); strings.Contains(shown, text.Key+"="+want) != (want != "") {
+			if shown := s.run("scontrol", "show", "job", id); strings.Contains(strings.ReplaceAll(shown, "=(null)", ""), " "+text.Key+"="+want) != (want != "") {
 				s.Errorf("%s: want %s=%s in\n%s", options, text.Key, want, shown)
 			}
 			s.run("scancel", id)
+			for field := range strings.FieldsSeq(text.Fields) {
+				s.prints(want, "sacct", "-nPX", "-j", id, "-o", strings.Split(field, ":")[0])
+			}
 		}
 	}
 }
@@ -195,5 +209,75 @@ func everyReservationFlag(s site) {
 		s.get(newest+"reservation/r").want(200, "reservations.0.flags=["+flag.Name+" SPEC_NODES]")
 		s.post(newest+"reservation", `{"name": "r", "flags": ["NO_%s"]}`, flag.Name).want(200, "reservations.0.flags=[SPEC_NODES]")
 		s.run("scontrol", "delete", "ReservationName=r")
+	}
+}
+
+// shownValues returns the pairs that scontrol shows.
+func (s site) shownValues(kind, name string) slurmlive.Record {
+	text := s.run("scontrol", "show", kind, name)
+	return slurmlive.ParseRecords(text, text[:strings.Index(text, "=")])[0]
+}
+
+func everyJobNumber(s site) {
+	id := s.held("-n3 -c2 --mincpus=5 -t1 --deadline=now+1day")
+	s.run("scancel", id)
+	shown, record := s.shownValues("job", id), s.get(newest+"job/"+id)
+	check := func(key, column string, member, number any) {
+		want := cmp.Or(strings.Replace(shown.Get(key), "Unknown", "", 1), "N/A")
+		s.prints(want, "squeue", "-tall", "-hj", id, "-O", column[:strings.IndexAny(column, " ,")])
+		record.want(200, fmt.Sprint("jobs.0.", member, ".number=", number))
+	}
+	for _, a := range slurmjob.Counts {
+		check(a.Key, a.Column, a.Member, cmp.Or(map[string]string{"NumTasks": "3", "CPUs/Task": "2", "MinCPUsNode": "5"}[a.Key], shown.Get(a.Key)))
+	}
+	for _, a := range slurmjob.Times {
+		at, _ := time.ParseInLocation("2006-01-02T15:04:05", shown.Get(a.Key), time.Local)
+		check(a.Key, a.Column, a.Member, max(at.Unix(), 0))
+	}
+}
+
+func everyAccountingKey(s site) {
+	values := map[string]string{
+		"Share": "7", "QOS": "keys,normal", "DefaultQOS": "keys", "Priority": "7", "Preempt": "l0,l1", "PreemptMode": "requeue",
+		"UsageFactor": "1.500000", "GraceTime": "00:00:07", "PreemptExemptTime": "00:07:00", "Flags": "NoDecay",
+	}
+	add := map[slurmattr.Holder][]string{}
+	for _, key := range slurmattr.Keys {
+		add[key.Holder] = append(add[key.Holder], key.Name()+"="+cmp.Or(values[key.Name()], "7"))
+	}
+	s.run(append(strings.Fields("sacctmgr -i add qos keys"), add[slurmattr.QOS]...)...)
+	s.run(append(strings.Fields("sacctmgr -i add account keys"), add[slurmattr.Association]...)...)
+	s.run("sacctmgr", "-i", "add", "account", "copy")
+	s.run("sacctmgr", "-i", "modify", "account", "physics", "set", "qos+=keys")
+	s.post(newestDB+"qos", "%s", s.get(newestDB+"qos/keys").edited("", `qos.0.name="copy"`)).want(200)
+	s.post(newestDB+"associations", "%s", s.get(newestDB+"associations?account=keys").edited("", `associations.0.account="copy"`)).want(200)
+	s.run("sacctmgr", "dump", "rowel", "file=dump")
+	spec := s.imported("PreemptType=preempt/qos\nPreemptMode=cancel\n").
+		Blocks(core.BlockKey{Kind: core.BlockQOS, Name: "copy"}, core.BlockKey{Kind: core.BlockAccount, Name: "copy"})
+	a := spec.Accounts[0]
+	for _, key := range slurmattr.Keys {
+		want, which := cmp.Or(values[key.Name()], "7"), map[bool]string{true: "qos copy", false: "assoc account=copy"}[key.Holder == slurmattr.QOS]
+		s.prints(want, strings.Fields("sacctmgr -nP show "+which+" format="+key.Name())...)
+		if got, _ := key.Of(slurmattr.Record{QOS: &spec.QOS[0], Shares: a.Shares, AllowedQOS: a.QOS, DefaultQOS: a.DefaultQOS}); got != want {
+			s.Errorf("%s=%s is imported as %q", key.Name(), want, got)
+		}
+	}
+}
+
+// everyReservationKey creates a reservation again from what scontrol shows, and copies that one through REST.
+func everyReservationKey(s site) {
+	s.run(strings.Fields("scontrol create ReservationName=r StartTime=now+10days Duration=5 Nodes=n1 Accounts=physics Licenses=matlab:1 " +
+		"PartitionName=main Flags=FLEX")...)
+	want, line := s.shownValues("reservation", "r"), s.run("scontrol", "-o", "show", "reservation", "r")
+	s.run("scontrol", "delete", "ReservationName=r")
+	s.run(strings.Fields("scontrol create " + line)...)
+	record := s.get(newest + "reservation/r").edited("reservations.0")
+	s.run("scontrol", "delete", "ReservationName=r")
+	s.post(newest+"reservation", "%s", record).want(200)
+	got := s.shownValues("reservation", "r")
+	for i, key := range slurmattr.ReservationKeys {
+		if got[i].Key != key.Name || got[i] != want[i] {
+			s.Errorf("%s: %v became %v", key.Name, want[i], got[i])
+		}
 	}
 }

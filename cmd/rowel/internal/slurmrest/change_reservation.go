@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
@@ -11,14 +12,13 @@ import (
 )
 
 func reservationForm() form {
+	all := slices.Concat(attributes(text, "name"), attributes(point, "start_time end_time"), attributes(bound, "duration"), attributes(flagSet, "flags"))
+	for _, key := range slurmattr.ReservationKeys {
+		all = append(all, tableAttribute(key.Kind, key.Member, key.Name)...)
+	}
 	return form{
-		attributes: slices.Concat(
-			attributes(text, "name partition:PartitionName features:Features"),
-			attributes(list, "users:Users groups:Groups accounts:Accounts licenses:Licenses node_list:Nodes"),
-			attributes(number, "node_count:NodeCnt core_count:CoreCnt"), attributes(amounts, "tres:TRES"),
-			attributes(point, "start_time end_time"), attributes(bound, "duration"), attributes(flagSet, "flags"),
-		),
-		lacks: "burst_buffer comment max_start_delay purge_completed", readOnly: "core_specializations watts",
+		attributes: all,
+		lacks:      "burst_buffer comment max_start_delay purge_completed", readOnly: "core_specializations watts",
 		marker: "core_specializations",
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 )
 
 // form describes a record that a request changes. Clients send either the members to change, or all that GET returned,
@@ -288,3 +290,14 @@ func (c *call) shown(schema string, records iter.Seq[object], nameOf func(object
 }
 
 func ownName(record object) string { return textOf(record, "name") }
+
+// tableAttribute returns the attribute for a row of package slurmattr, unless that is irregular.
+func tableAttribute(k slurmattr.Kind, member, key string) []attribute {
+	if k == slurmattr.Irregular {
+		return nil
+	}
+	return attributes([]kind{
+		slurmattr.Text: text, slurmattr.List: list, slurmattr.Names: nameSet, slurmattr.FlagSet: flagSet,
+		slurmattr.Number: number, slurmattr.Bound: bound, slurmattr.Decimal: decimal, slurmattr.Amounts: amounts,
+	}[k], member+":"+key)
+}

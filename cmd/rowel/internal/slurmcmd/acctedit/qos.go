@@ -2,14 +2,12 @@ package acctedit
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
-	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -112,57 +110,25 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 		switch s.Key {
 		case "Descr":
 			q.Description = s.text(q.Description, q.Name)
-		case "Priority":
-			q.Priority, err = s.number()
 		case "Preempt":
 			q.Preempts, _, err = e.changedList(q.Preempts, s.items())
-		case "PreemptMode":
-			return setPreemptMode(q, strings.ToLower(s.Value))
-		case "PreemptExemptTime":
-			d, err := notation.ParseTimeLimit(s.Value)
-			if q.MinRunTime = core.Duration(d); !slurmattr.Clears(s.Value) {
-				return err
-			}
-		case "GraceTime":
-			q.GraceTime, err = graceTime(s)
-		case "UsageFactor":
-			return e.setUsageFactor(q, s.Value)
 		case "RawUsage", "GrpTRESRaw":
 			return e.setUsage(core.ResetUsage{QOS: name}, s)
 		case "Flags":
 			return setFlags(q, s.items())
 		default:
-			return e.setLimit(slurmattr.QOS, "", &q.Limits, s)
+			at := slices.IndexFunc(slurmattr.Keys[:], func(k slurmattr.Key) bool { return k.Name() == s.Key && k.Set != nil })
+			if at < 0 {
+				return e.setLimit(slurmattr.QOS, "", &q.Limits, s)
+			}
+			err = slurmattr.Keys[at].Set(q, s.Value)
+		}
+		if errors.As(err, new(slurmattr.Rounded)) {
+			e.notef("%s=%s is stored as %v", s.Key, s.Value, err)
+			return nil
 		}
 		return err
 	})
-}
-
-func setPreemptMode(q *core.QOS, mode string) error {
-	switch mode {
-	case "cluster", "off", "-1": // Slurm stores both words as the same value
-		q.Preempt = ""
-	case core.PreemptCancel, core.PreemptRequeue, core.PreemptSuspend:
-		q.Preempt = mode
-	case "gang,suspend", "suspend,gang": // Slurm needs gang to resume a job
-		q.Preempt = core.PreemptSuspend
-	default:
-		return expected("cluster, cancel, requeue or suspend")
-	}
-	return nil
-}
-
-func (e *Editor) setUsageFactor(q *core.QOS, value string) error {
-	factor, err := strconv.ParseFloat(value, 64)
-	if slurmattr.Clears(value) {
-		factor = 1
-	} else if err != nil || !(factor >= 0 && factor <= 1e6) {
-		return expected("a number such as 1.5")
-	}
-	if !q.SetUsageFactor(factor) {
-		e.notef("UsageFactor=%s is stored as %d percent", value, q.UsagePercent())
-	}
-	return nil
 }
 
 // DeleteQOS removes a QOS, also from all lists. It refuses one that is a default. The name is exact.
@@ -203,14 +169,4 @@ func (e *Editor) DeleteQOS(name string) (err error) {
 	}
 	delete(e.qos.byName, name)
 	return cmp.Or(err, e.forget("QOS", map[string]bool{name: true}, func(a *core.Access) *[]string { return &a.QOS }))
-}
-
-// graceTime reads seconds, or the form with colons that sacctmgr shows.
-func graceTime(s Setting) (core.Duration, error) {
-	if strings.Contains(s.Value, ":") {
-		d, err := notation.ParseTimeLimit(s.Value)
-		return core.Duration(d), err
-	}
-	seconds, err := s.number()
-	return core.Duration(time.Duration(seconds) * time.Second), err
 }

@@ -3,9 +3,7 @@ package acctedit
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
@@ -65,15 +63,6 @@ func cutSign(item string) (sign, name string) {
 	return "", item
 }
 
-// number returns 0 for a value that clears.
-func (s Setting) number() (uint32, error) {
-	n, err := strconv.ParseUint(s.Value, 10, 32)
-	if err != nil && !slurmattr.Clears(s.Value) {
-		return 0, expected("a whole number, or -1 to clear it")
-	}
-	return uint32(n), nil
-}
-
 // unsupported accepts a setting that Rowel lacks only if it has the value that Rowel behaves by.
 func (s Setting) unsupported(entity string) error {
 	isZero := strings.Trim(s.Value, "0:.") == "" && slices.Contains([]string{"Priority", "UsageThres"}, s.Key)
@@ -92,9 +81,6 @@ type values struct {
 	qos          *[]string
 	defaultQOS   *string
 }
-
-// ParentShares is how a dump writes Fairshare=parent.
-const ParentShares = math.MaxInt32
 
 func (e *Editor) setAssociation(a Association, v values, s Setting) (err error) {
 	switch s.Key {
@@ -121,10 +107,9 @@ func (e *Editor) setAssociation(a Association, v values, s Setting) (err error) 
 }
 
 func (e *Editor) setShares(v values, s Setting) error {
-	n, err := s.number()
-	if *v.parentShares = n == ParentShares || strings.EqualFold(s.Value, "parent"); *v.parentShares {
-		n, err = 0, nil
-	} else if s.Value == "0" {
+	n, parent, err := slurmattr.ParseShares(s.Value)
+	*v.parentShares = parent
+	if s.Value == "0" {
 		e.notef("Fairshare=0 is stored as 1, the smallest share")
 	}
 	if max(n, 1) != max(*v.shares, 1) {

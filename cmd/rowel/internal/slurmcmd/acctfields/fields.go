@@ -60,7 +60,7 @@ const (
 
 // Fields returns the fields of current Slurm releases, sorted by name. Abbreviations select the first match.
 func (o *Options) Fields() []Field {
-	return o.fieldsOf(slices.Concat(o.identity(), o.times(), o.resources(), o.usage(), emptyFields()))
+	return o.fieldsOf(slices.Concat(o.identity(), sharedTexts(), o.times(), o.resources(), o.usage(), emptyFields()))
 }
 
 // FormerFields returns the fields that only earlier Slurm releases have.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
@@ -20,8 +21,6 @@ type (
 // identity returns the fields that name a job or step and give its outcome.
 func (o *Options) identity() []definition {
 	account := func(j job) string { return j.Spec.Account }
-	qos := func(j job) string { return j.Spec.QOS }
-	reservation := func(j job) string { return j.Spec.On().Reservation }
 	return []definition{
 		{"JobID", -12, word, job.DisplayID, step.ID},
 		{
@@ -36,16 +35,8 @@ func (o *Options) identity() []definition {
 		{"GID", 6, number, func(j job) string { return view.Decimal(j.Spec.GID) }, nil},
 		{"Account", 10, text, account, func(r step) string { return account(r.Job) }},
 		{"Partition", 10, word, func(j job) string { return slurmjob.Of(j).Partitions() }, nil},
-		{"QOS", 10, text, qos, nil},
-		{"QOSREQ", 10, text, qos, nil},
-		{"Reservation", 20, text, reservation, nil},
-		{"ReqReservation", 20, text, reservation, nil},
 		{"Priority", 10, number, func(j job) string { return view.Decimal(j.Priority) }, nil},
-		{"WCKey", 10, text, func(j job) string { return j.Spec.On().WCKey }, nil},
-		{"AdminComment", 15, text, func(j job) string { return j.Spec.On().AdminComment }, nil},
-		{"Comment", 14, text, func(j job) string { return j.Spec.Comment }, nil},
 		{"SubmitLine", 20, text, func(j job) string { return j.Spec.From().Line }, nil},
-		{"WorkDir", 20, text, func(j job) string { return j.Spec.WorkDir }, nil},
 		{"StdIn", 20, text, func(j job) string { return input(j) }, nil},
 		{"StdOut", 20, text, func(j job) string { return j.Spec.Output }, nil},
 		{"StdErr", 20, text, func(j job) string { return j.Spec.Error }, nil},
@@ -64,6 +55,17 @@ func (o *Options) identity() []definition {
 			return exitCode(o.DerivedExit(j))
 		}, nil},
 	}
+}
+
+func sharedTexts() (table []definition) {
+	for _, a := range slurmjob.Texts {
+		for field := range strings.FieldsSeq(a.Fields) {
+			name, digits, _ := strings.Cut(field, ":")
+			width, _ := strconv.Atoi(digits)
+			table = append(table, definition{name, width, text, func(j job) string { return a.Of(&slurmjob.Job{Job: j}) }, nil})
+		}
+	}
+	return table
 }
 
 func state(j job) string {
@@ -120,10 +122,8 @@ func (o *Options) resources() []definition {
 		{"ReqTRES", 10, word, func(j job) string { return slurmfmt.Requested(j).Sorted(o.Units) }, nil},
 		{
 			"AllocTRES", 10, word, func(j job) string { return slurmfmt.Allocated(j).Sorted(o.Units) },
-			func(r step) string { return StepTRES(r.Step).Sorted(o.Units) },
+			func(r step) string { return slurmfmt.StepTRES(r.Step).Sorted(o.Units) },
 		},
-		{"Constraints", 19, text, func(j job) string { return j.Spec.On().Constraint }, nil},
-		{"Licenses", 10, text, func(j job) string { return string(j.Spec.On().Licenses) }, nil},
 	}
 }
 
@@ -140,13 +140,6 @@ func (o *Options) unlessStrict(value func(job) string) func(job) string {
 // NodeList returns a job's nodes as a host list, or Slurm's text for none.
 func NodeList(j *core.Job) string {
 	return cmp.Or(core.FoldHosts(view.PlacementNodes(j)), "None assigned")
-}
-
-// StepTRES returns the resources of a step.
-func StepTRES(s *core.Step) slurmfmt.TRES {
-	return slurmfmt.TRES{
-		CPUs: uint64(s.CPUs), MemoryMiB: s.MemoryMiB, Nodes: uint64(s.NodeCount), Gres: slurmfmt.StepGres(s),
-	}
 }
 
 // input returns the standard input of a job's script. An imported job has what Slurm has stored.

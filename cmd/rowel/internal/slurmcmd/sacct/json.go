@@ -111,7 +111,7 @@ func stepJSON(r view.Record, o *acctfields.Options) object {
 		},
 		"statistics": object{"CPU": object{"actual_frequency": 0}, "energy": object{"consumed": slurmfmt.Unset()}},
 		"tres": object{
-			"allocated": acctfields.StepTRES(s).JSON(), "requested": usageJSON(s.Usage),
+			"allocated": slurmfmt.StepTRES(s).JSON(), "requested": usageJSON(s.Usage),
 			"consumed": usageJSON(core.StepUsage{}),
 		},
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -31,7 +32,7 @@ type association struct {
 	user       *user        // nil: the account's own
 	parent     *association // nil: the root
 	partition  string
-	shares     uint32 // or acctedit.ParentShares
+	shares     uint32 // or slurmattr.ParentShares
 	limits     core.Limits
 	qos        []string
 	defaultQOS string
@@ -151,7 +152,7 @@ func (t *tree) addCoordinators(account *core.Account, parent *association) {
 
 func shares(own uint32, ofParent bool) uint32 {
 	if ofParent {
-		return acctedit.ParentShares
+		return slurmattr.ParentShares
 	}
 	return max(own, 1)
 }

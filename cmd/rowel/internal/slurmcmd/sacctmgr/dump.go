@@ -12,7 +12,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -127,7 +126,7 @@ func dumpedValue(field, shown string) string {
 	case "Admin=None", "GraceTime=00:00:00", "PreemptMode=cluster", "Priority=0", "UsageFactor=1.000000":
 		return ""
 	case "Share=parent":
-		return strconv.Itoa(acctedit.ParentShares)
+		return strconv.Itoa(slurmattr.ParentShares)
 	}
 	if field == "GraceTime" {
 		d, _ := notation.ParseTimeLimit(shown) // the field has formatted it

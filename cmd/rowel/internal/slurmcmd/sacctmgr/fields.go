@@ -6,14 +6,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
-	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -51,7 +48,7 @@ func fields(tree bool) []Field {
 	if name := account.Value; tree {
 		account.Width, account.Value = -20, func(r row) string { return strings.Repeat(" ", r.depth) + name(r) }
 	}
-	return slices.Concat([]Field{account}, identityFields(), limitFields(), qosFields(), clusterFields(), rareFields())
+	return slices.Concat([]Field{account}, identityFields(), keyFields(slurmattr.Association), limitFields(), keyFields(slurmattr.QOS), clusterFields(), rareFields())
 }
 
 func identityFields() []Field {
@@ -71,17 +68,9 @@ func identityFields() []Field {
 			}
 			return a.parent.account.Name
 		})),
-		field("Share Fairshare Shares", 9, of(associationOf, func(a *association) string {
-			if a.shares == acctedit.ParentShares {
-				return "parent"
-			}
-			return view.Decimal(a.shares)
-		})),
-		field("QOS QOSLevel", 20, of(associationOf, func(a *association) string { return sortedList(a.qos) })),
 		field("Descr Description Descriptions", 20, row.description),
 		field("Org Organization Organizations", 20, of(accountOf, acctedit.Organization)),
 		field("DefaultAccount:Def+Acct", 10, of(userOf, func(u *user) string { return u.defaultAccount })),
-		field("DefaultQOS:Def+QOS", 9, of(associationOf, func(a *association) string { return a.defaultQOS })),
 		field("Admin AdminLevel", 9, of(userOf, func(u *user) string { return u.adminLevel })),
 		field("Coordinators:Coord+Accounts", 20, func(r row) string { return sortedList(r.coordination()) }),
 		field("Type", 8, of(tresOf, func(t *tres) string { return t.Type })),
@@ -136,18 +125,24 @@ func limitFields() (list []Field) {
 	return list
 }
 
-func qosFields() []Field {
-	type qos = *core.QOS
-	return []Field{
-		field("Priority", 10, of(qosOf, func(q qos) string { return view.Decimal(q.Priority) })),
-		field("Preempt", 10, of(qosOf, func(q qos) string { return sortedList(q.Preempts) })),
-		field("PreemptMode", 11, of(qosOf, func(q qos) string { return cmp.Or(q.Preempt, "cluster") })),
-		field("UsageFactor", 11, of(qosOf, func(q qos) string { return view.Fraction(usageFactor(q)) })),
-		field("GraceTime", 10, of(qosOf, func(q qos) string { return notation.Duration(time.Duration(q.GraceTime)) })),
+func keyFields(h slurmattr.Holder) (list []Field) {
+	for _, key := range slurmattr.Keys {
+		if key.Holder == h {
+			list = append(list, field(key.Names, key.Width, func(r row) (shown string) {
+				if h == slurmattr.QOS && r.qos != nil || h == slurmattr.Association && r.association != nil {
+					shown, _ = key.Of(r.record())
+				}
+				return shown
+			}))
+		}
 	}
+	return list
 }
 
-func usageFactor(q *core.QOS) float64 { return float64(q.UsagePercent()) / 100 }
+func (r row) record() slurmattr.Record {
+	a := cmp.Or(r.association, &association{})
+	return slurmattr.Record{QOS: r.qos, Shares: a.shares, AllowedQOS: a.qos, DefaultQOS: a.defaultQOS}
+}
 
 func clusterFields() []Field {
 	return []Field{
@@ -164,35 +159,20 @@ func clusterFields() []Field {
 // rareFields returns the other fields, most of which Rowel has no value for. Each item has a width and the arguments of field.
 func rareFields() []Field {
 	const table = `12 MinPrioThres MinPrioThreshold, 11 LimitFactor,
-		19 PreemptExemptTime, 10 UsageThres UsageThreshold, 40 Flags, 10 QOSRAW:QOS_RAW QOSRAWLevel, 8 ParentID,
+		10 UsageThres UsageThreshold, 10 QOSRAW:QOS_RAW QOSRAWLevel, 8 ParentID,
 		6 LFT, 6 RGT, -20 Lineage, 20 Comment, 10 DefaultWCKey:Def+WCKey, 10 WCKey WCKeys, 9 Class Classification,
 		20 Features, 10 Federation, 12 FedState, 12 FedStateRaw, 14 PluginIDSelect`
-	values := map[string]func(row) string{
-		"PreemptExemptTime": of(qosOf, func(q *core.QOS) string { return duration(q.MinRunTime) }),
-		"Flags": of(qosOf, func(q *core.QOS) string {
-			names, _ := slurmattr.FlagsOf(q)
-			return strings.Join(names, ",")
-		}),
-		"Lineage": of(associationOf, (*association).lineage),
-	}
 	var list []Field
 	for item := range strings.SplitSeq(table, ",") {
 		digits, names, _ := strings.Cut(strings.TrimSpace(item), " ")
 		width, _ := strconv.Atoi(digits)
-		value := values[strings.Fields(names)[0]]
-		if value == nil {
-			value = func(row) string { return "" }
+		value := func(row) string { return "" }
+		if names == "Lineage" {
+			value = of(associationOf, (*association).lineage)
 		}
 		list = append(list, field(names, width, value))
 	}
 	return list
-}
-
-func duration(d core.Duration) string {
-	if d == 0 {
-		return ""
-	}
-	return notation.Duration(time.Duration(d))
 }
 
 // lineage returns the association's path in the tree, such as /science/physics/0-ann/.

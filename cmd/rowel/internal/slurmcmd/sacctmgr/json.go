@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
@@ -105,31 +103,20 @@ func associationJSON(rows []row) object {
 		parent = a.parent.account.Name
 	}
 	maps.Copy(o, object{
-		"parent_account": parent, "shares_raw": a.shares, "is_default": rows[0].isDefault(), "comment": "",
-		"qos": slurmfmt.List(sortedList(a.qos)), "default": object{"qos": a.defaultQOS}, "flags": []string{},
+		"parent_account": parent, "is_default": rows[0].isDefault(), "comment": "", "flags": []string{},
 		"priority": slurmfmt.Infinite(), "lineage": a.lineage(), "accounting": []object{},
 		"min": object{"priority_threshold": slurmfmt.Infinite()},
 		"max": object{"tres": object{"minutes": object{"total": []object{}}}},
 	})
-	return slurmattr.Association.AddLimits(o, rows[0].limits())
+	return slurmattr.Association.AddLimits(slurmattr.Association.AddKeys(o, rows[0].record()), rows[0].limits())
 }
 
 func qosJSON(rows []row) object {
-	q, unlimited := rows[0].qos, slurmfmt.Infinite()
-	exempt := unlimited
-	if q.MinRunTime > 0 {
-		exempt = slurmfmt.Number(uint32(time.Duration(q.MinRunTime) / time.Second))
-	}
-	_, flags := slurmattr.FlagsOf(q)
-	return slurmattr.QOS.AddLimits(object{
-		"name": q.Name, "description": rows[0].description(), "id": 0, "usage_threshold": unlimited, "flags": flags,
-		"priority": slurmfmt.Number(q.Priority), "usage_factor": slurmfmt.Number(usageFactor(q)),
-		"preempt": object{
-			"list": slurmfmt.List(sortedList(q.Preempts)), "mode": []string{strings.ToUpper(cmp.Or(q.Preempt, "disabled"))},
-			"exempt_time": exempt,
-		},
-		"limits": object{"grace_time": slurmfmt.Seconds(q.GraceTime), "factor": unlimited, "min": object{"priority_threshold": unlimited}},
-	}, q.Limits)
+	r, unlimited := rows[0], slurmfmt.Infinite()
+	return slurmattr.QOS.AddLimits(slurmattr.QOS.AddKeys(object{
+		"name": r.qos.Name, "description": r.description(), "id": 0, "usage_threshold": unlimited,
+		"limits": object{"factor": unlimited, "min": object{"priority_threshold": unlimited}},
+	}, r.record()), r.qos.Limits)
 }
 
 func clusterJSON(rows []row) object {

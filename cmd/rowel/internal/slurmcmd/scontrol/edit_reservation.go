@@ -23,16 +23,6 @@ const (
 	startTolerance    = 10 * time.Minute   // how far in the past a reservation may start
 )
 
-// flagRemedies says what to do in place of the flags that Rowel lacks.
-var flagRemedies = map[string]string{
-	"PART_NODES":             "PartitionName alone reserves the nodes that the partition has now",
-	"TIME_FLOAT":             "to keep long jobs off nodes, put them in a partition with a short MaxTime",
-	"PURGE_COMP":             "end the reservation with scontrol delete, or give it a shorter Duration",
-	"NO_HOLD_JOBS_AFTER":     "take its pending jobs out with scontrol update JobId=ID ReservationName=",
-	"NO_HOLD_JOBS_AFTER_END": "take its pending jobs out with scontrol update JobId=ID ReservationName=",
-	"USER_DELETE":            "an operator must delete it",
-}
-
 // booking is a reservation while it is created or updated.
 type booking struct {
 	*inventory
@@ -239,7 +229,7 @@ func (b *booking) setters() []setter {
 		{"MaxStartDelay", func(a assignment) error {
 			if strings.Trim(strings.TrimPrefix(a.value, null), "0:-") != "" {
 				return b.lacks("MaxStartDelay: ", errors.New("not supported: no job starts that would run into a reservation; "+
-					"to fill the time before one, submit jobs with --time-min"))
+					slurmattr.ReservationRemedy("MaxStartDelay")))
 			}
 			return nil
 		}},
@@ -349,8 +339,9 @@ func (b *booking) setFlags(a assignment) error {
 			return fmt.Errorf("the flag %.40s cannot be removed: set one of REPLACE, REPLACE_DOWN and STATIC_ALLOC", item)
 		default:
 			name, _, _ := strings.Cut(flag, "=")
-			err := fmt.Errorf("the flag %.40s is not supported: %s", item, cmp.Or(flagRemedies[name], "docs/reservations.md lists the flags"))
-			if flagRemedies[name] == "" || name == "TIME_FLOAT" || b.lacks("", err) != nil { // a floating time is no fixed one
+			remedy := slurmattr.ReservationRemedy(name)
+			err := fmt.Errorf("the flag %.40s is not supported: %s", item, cmp.Or(remedy, "docs/reservations.md lists the flags"))
+			if remedy == "" || name == "TIME_FLOAT" || b.lacks("", err) != nil { // a floating time is no fixed one
 				return err
 			}
 		}

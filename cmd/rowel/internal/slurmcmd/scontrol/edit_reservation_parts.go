@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/core"
 )
@@ -52,31 +53,21 @@ func (b *booking) setTRES(a assignment) error {
 	if a.sign != "" {
 		return errors.New("this key takes no += or -=")
 	}
-	var gres, licenses []string
+	var gres, licenses core.Gres
 	for _, item := range a.items() {
 		name, value, _ := strings.Cut(item, "=")
-		n, err := parseAmount(value)
-		switch kind, rest, _ := strings.Cut(name, "/"); {
-		case err != nil || n == 0:
+		if n, err := parseAmount(value); err != nil || n == 0 {
 			return errors.New("use positive counts, as in TRES=cpu=8,gres/gpu=2")
-		case strings.EqualFold(name, "node"):
-			b.count = n
-		case strings.EqualFold(name, "cpu"):
-			b.cpus = n
-		case strings.EqualFold(kind, "gres"):
-			gres = append(gres, fmt.Sprint(rest, ":", n))
-		case strings.EqualFold(kind, "license"):
-			licenses = append(licenses, fmt.Sprint(rest, ":", n))
-		default:
+		}
+		t := slurmattr.ParseTRES(item) // alone, because here a count without a type adds to those with one
+		if t.Nodes+t.CPUs == 0 && t.Gres+t.Licenses == "" {
 			return fmt.Errorf("%.40s cannot be reserved: use node, cpu, gres/NAME or license/NAME", name)
 		}
+		b.count, b.cpus = cmp.Or(uint32(t.Nodes), b.count), cmp.Or(uint32(t.CPUs), b.cpus)
+		gres, licenses = gres.Plus(t.Gres), licenses.Plus(t.Licenses)
 	}
-	if licenses != nil {
-		if err := b.r.Licenses.UnmarshalText([]byte(strings.Join(licenses, ","))); err != nil {
-			return err
-		}
-	}
-	return b.gres.UnmarshalText([]byte(strings.Join(gres, ",")))
+	b.gres, b.r.Licenses = gres, cmp.Or(licenses, b.r.Licenses)
+	return nil
 }
 
 // setCoreIDs takes the number of cores of the node that NodeName has named, as Slurm's show prints them.
@@ -178,11 +169,7 @@ func (b *booking) chooseParts(pool []*core.Node, obstacles map[string]error) err
 			byPart[part] = append(byPart[part], n.Name)
 		}
 	}
-	b.r.Nodes, b.r.Parts = foldHosts(nodeNames(nodes)), nil
-	for part, names := range byPart {
-		b.r.Parts = append(b.r.Parts, core.ReservedPart{Nodes: foldHosts(names), CPUs: part.CPUs, Gres: part.Gres})
-	}
-	slices.SortFunc(b.r.Parts, func(x, y core.ReservedPart) int { return cmp.Compare(x.Nodes, y.Nodes) })
+	b.r.Nodes, b.r.Parts = foldHosts(nodeNames(nodes)), slurmattr.ReservedParts(byPart)
 	return nil
 }
 

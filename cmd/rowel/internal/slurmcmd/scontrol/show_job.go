@@ -66,14 +66,14 @@ func writeJobs(
 	}
 	records := make([]record, len(jobs))
 	for i, j := range jobs {
-		records[i] = slices.Concat(jobState(j, s.now(), s.Bool("details")), jobResources(j, details, settings.SingleTRESLine), jobFiles(j))
+		layout := slices.Concat(jobState(j, s.now(), s.Bool("details")), jobResources(j, details, settings.SingleTRESLine), jobFiles(j))
+		records[i] = append(withAttributes(layout, j, s.now()), jobExtras(j)...)
 	}
 	return s.writeRecords("jobs", records)
 }
 
 func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 	spec, on := j.Spec, j.Spec.On()
-	at := func(t time.Time) string { return slurmfmt.Time(t, now) }
 	minTime := notAvailable
 	if on.MinTime > 0 {
 		minTime = notation.Duration(on.MinTime)
@@ -84,34 +84,34 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 			"ArrayTaskThrottle", ifSet(j.Throttle()), "HetJobId", ifSet(j.HetLeader()), "HetJobOffset", ifSet(j.HetOffset()),
 			"JobName", spec.Name,
 		},
-		{"HetJobIdSet", ifSet(view.HetIDSet(j.Job))},
+		{"HetJobIdSet", orOmitted},
 		{
 			"UserId", fmt.Sprintf("%s(%d)", spec.User, spec.UID),
 			"GroupId", fmt.Sprintf("%s(%d)", slurmfmt.GroupName(spec.GID), spec.GID), "MCS_label", notAvailable,
 		},
 		{
-			"Priority", j.SlurmPriority(), "Nice", spec.Nice, "Account", orNull(spec.Account), "QOS", orNull(spec.QOS),
-			"WCKey", ifSet(on.WCKey),
+			"Priority", fromTable, "Nice", spec.Nice, "Account", fromTable, "QOS", fromTable,
+			"WCKey", orOmitted,
 		},
-		{"JobState", j.State, "Reason", strings.ReplaceAll(j.ReasonText(), " ", "_"), "Dependency", orNull(j.Dependency())},
+		{"JobState", j.State, "Reason", strings.ReplaceAll(j.ReasonText(), " ", "_"), "Dependency", fromTable},
 		{
 			"Requeue", slurmjob.Bit(j.Requeueable()), "Restarts", j.Restarts(), "BatchFlag", slurmjob.Bit(j.Batch()),
 			"Reboot", 0, "ExitCode", j.Exit(),
 		},
 		{"DerivedExitCode", when(details, j.Derived)},
 		{"RunTime", notation.Duration(j.Accounted(now)), "TimeLimit", notation.TimeLimit(spec.TimeLimit), "TimeMin", minTime},
-		{"SubmitTime", at(j.SubmittedAt), "EligibleTime", at(j.Eligible())},
-		{"AccrueTime", at(j.AccrueTime())},
-		{"StartTime", at(j.Start()), "EndTime", at(j.End()), "Deadline", timeOr(on.End, now, notAvailable)},
-		{"PreemptTime", ifSet(timeOr(j.Preempted(), now, ""))},
+		{"SubmitTime", fromTable, "EligibleTime", fromTable},
+		{"AccrueTime", fromTable},
+		{"StartTime", fromTable, "EndTime", fromTable, "Deadline", orElse(notAvailable)},
+		{"PreemptTime", orOmitted},
 		{
 			"SuspendTime", timeOr(j.Paused().Since, now, "None"), "SecsPreSuspend", int64(j.BeforeSuspension().Seconds()),
-			"LastSchedEval", at(cmp.Or(j.StartedAt, j.SubmittedAt)), "Scheduler", "Main",
+			"LastSchedEval", fromTable, "Scheduler", "Main",
 		},
 		{"Partition", j.Partitions(), "AllocNode:Sid", orNull(spec.From().Host) + ":0"},
-		{"ReqNodeList", orNull(on.NodeList), "ExcNodeList", orNull(on.Exclude)},
-		{"NodeList", j.NodeList(), "SchedNodeList", ifSet(core.FoldHosts(j.Expected.Nodes))},
-		{"BatchHost", ifSet(j.BatchHost())},
+		{"ReqNodeList", fromTable, "ExcNodeList", fromTable},
+		{"NodeList", j.NodeList(), "SchedNodeList", orOmitted},
+		{"BatchHost", orOmitted},
 	}
 }
 
@@ -125,7 +125,7 @@ func jobResources(j *slurmjob.Job, details jobAssignments, singleTRES bool) reco
 	}
 	r := record{
 		{
-			"NumNodes", nodes, "NumCPUs", total.CPUs, "NumTasks", spec.Tasks, "CPUs/Task", spec.CPUsPerTask,
+			"NumNodes", nodes, "NumCPUs", total.CPUs, "NumTasks", fromTable, "CPUs/Task", fromTable,
 			"ReqB:S:C:T", fmt.Sprintf("0:%d:%s:%s", on.Layout.Sockets, star(on.Layout.CoresPerSocket),
 				star(on.Layout.ThreadsPerCore)),
 		},
@@ -145,36 +145,69 @@ func jobResources(j *slurmjob.Job, details jobAssignments, singleTRES bool) reco
 	}
 	return append(r, record{
 		{
-			"MinCPUsNode", j.MinCPUs(), "MinMemoryNode", when(spec.MemPerCPU == 0, units.Memory(spec.MemoryMiB)),
+			"MinCPUsNode", fromTable, "MinMemoryNode", when(spec.MemPerCPU == 0, units.Memory(spec.MemoryMiB)),
 			"MinMemoryCPU", when(spec.MemPerCPU > 0, units.Memory(spec.MemPerCPU)),
 			"MinMemoryTRES", when(on.MemPerGPU > 0, units.Memory(on.MemPerGPU)), "MinTmpDiskNode", units.Memory(on.TmpMiB),
 		},
-		{"Features", orNull(on.Constraint), "Prefer", ifSet(on.Prefer), "DelayBoot", "00:00:00"},
-		{"Reservation", ifSet(on.Reservation)},
+		{"Features", fromTable, "Prefer", orOmitted, "DelayBoot", "00:00:00"},
+		{"Reservation", orOmitted},
 		{
-			"OverSubscribe", j.OverSubscribe(), "Contiguous", slurmjob.Bit(on.Contiguous), "Licenses", orNull(on.Licenses),
+			"OverSubscribe", j.OverSubscribe(), "Contiguous", slurmjob.Bit(on.Contiguous), "Licenses", fromTable,
 			"Network", null,
 		},
 	}...)
 }
 
-// jobFiles has the rest of Slurm's pairs, followed by Rowel's own.
+// orElse stands for the value of its key in package slurmjob, and is the text for none.
+type orElse string
+
+const fromTable, orOmitted orElse = null, ""
+
+// withAttributes fills in those values, and adds a line for each text that the record lacks.
+func withAttributes(r record, j *slurmjob.Job, now time.Time) record {
+	slots := map[any]*any{}
+	for _, line := range r {
+		for i := 0; i < len(line); i += 2 {
+			slots[line[i]] = &line[i+1]
+		}
+	}
+	fill := func(key, value, none string) {
+		if slot := slots[key]; slot == nil {
+			r = append(r, []any{key, ifSet(value)})
+		} else if text, open := (*slot).(orElse); open {
+			*slot = ifSet(cmp.Or(value, strings.Replace(string(text), null, none, 1)))
+		}
+	}
+	for _, a := range &slurmjob.Texts {
+		fill(a.Key, a.Of(j), null)
+	}
+	for _, a := range &slurmjob.Times {
+		fill(a.Key, timeOr(a.Of(j), now, ""), slurmfmt.Time(time.Time{}, now))
+	}
+	for _, a := range &slurmjob.Counts {
+		fill(a.Key, view.Decimal(a.Of(j)), "")
+	}
+	return r
+}
+
 func jobFiles(j *slurmjob.Job) record {
-	spec, on := j.Spec, j.Spec.On()
+	spec := j.Spec
 	file := func(pattern string) any { return when(j.Batch(), orNull(j.File(pattern, true))) }
-	r := record{
-		{"Command", orNull(spec.From().Command)},
+	return record{
+		{"Command", fromTable},
 		{"WorkDir", spec.WorkDir},
-		{"AdminComment", ifSet(spec.On().AdminComment)},
-		{"Comment", ifSet(spec.Comment)},
+		{"AdminComment", orOmitted},
+		{"Comment", orOmitted},
 		{"StdErr", file(view.ErrorFile(spec))},
 		{"StdIn", file(j.Input())},
 		{"StdOut", file(spec.Output)},
 	}
-	for _, text := range slurmjob.Texts {
-		r = append(r, []any{text.Key, ifSet(text.Of(j))})
-	}
-	return slices.Concat(r, record{
+}
+
+// jobExtras has the last of Slurm's pairs, followed by Rowel's own.
+func jobExtras(j *slurmjob.Job) record {
+	spec, on := j.Spec, j.Spec.On()
+	return record{
 		{"MailUser", when(on.MailOn != "", cmp.Or(on.MailTo, spec.User)), "MailType", ifSet(on.MailOn)},
 		{
 			"Attempt", j.Attempt, "Policy", ifSet(j.PlacedBy().Policy), "Cycle", ifSet(j.PlacedBy().Cycle),
@@ -182,7 +215,7 @@ func jobFiles(j *slurmjob.Job) record {
 		},
 		{"PolicyHints", ifSet(join(on.Hints))},
 		{"Message", ifSet(j.Message)},
-	})
+	}
 }
 
 func showSteps(s *session, args []string) error {

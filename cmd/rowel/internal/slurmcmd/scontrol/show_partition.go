@@ -3,16 +3,13 @@ package scontrol
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
-	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -56,78 +53,34 @@ func showReservations(s *session, args []string) error {
 	})
 }
 
-// shownReservation is a reservation with the values that Slurm derives.
-type shownReservation struct {
-	list, tres, users, accounts, partition string
-	flags                                  []string
-	nodes, cores                           uint32
-}
-
-func (v *inventory) describeReservation(r core.Reservation) shownReservation {
+func (v *inventory) describeReservation(r core.Reservation) (record, slurmfmt.Object) {
 	nodes := v.reserved(r)
 	total, cores := v.totalOf(r)
-	shown := shownReservation{
-		list: r.Nodes, flags: slurmattr.FlagsOfReservation(&r), nodes: uint32(len(nodes)), cores: cores,
-		users: join(slurmfmt.AccessList(r.Users, r.DenyUsers)), accounts: join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts)),
+	shown := slurmattr.Reservation{
+		Reservation: r, Flags: slurmattr.FlagsOfReservation(&r), Total: total, NodeCount: len(nodes), Cores: int(cores), State: "INACTIVE",
 	}
-	shown.partition = r.Partition
+	if v.active(r) {
+		shown.State = "ACTIVE"
+	}
 	if r.Replace != "" {
-		shown.partition = cmp.Or(r.Partition, v.rules.Default().Name)
+		shown.Partition = cmp.Or(r.Partition, v.rules.Default().Name)
 	} else if r.Nodes != "" {
-		shown.flags = append(shown.flags, "SPEC_NODES")
+		shown.Flags = append(shown.Flags, "SPEC_NODES")
 	}
 	if r.Nodes == core.AllNodes {
-		shown.list, shown.flags = slurmfmt.NodeList(nodes), append(shown.flags, "ALL_NODES")
+		shown.Nodes, shown.Flags = slurmfmt.NodeList(nodes), append(shown.Flags, "ALL_NODES")
 	}
-	var tres []string
-	if total.CPUs > 0 {
-		tres = append(tres, fmt.Sprint("cpu=", total.CPUs))
-	}
-	for _, kind := range []struct {
-		prefix string
-		list   core.Gres
-	}{{"gres/", total.Gres}, {"license/", r.Licenses}} {
-		for _, item := range kind.list.Items() {
-			tres = append(tres, fmt.Sprint(kind.prefix, strings.TrimSuffix(item.Name+":"+item.Type, ":"), "=", item.Count))
-		}
-	}
-	shown.tres = join(tres)
-	return shown
+	return shown.Render(v.now)
 }
 
 func (v *inventory) reservationRecord(r core.Reservation) record {
-	shown := v.describeReservation(r)
-	state := "INACTIVE"
-	if v.active(r) {
-		state = "ACTIVE"
-	}
-	return record{
-		{
-			"ReservationName", r.Name, "StartTime", slurmfmt.Time(r.Start, v.now), "EndTime", slurmfmt.Time(r.End, v.now),
-			"Duration", notation.Duration(r.End.Sub(r.Start)),
-		},
-		{
-			"Nodes", orNull(shown.list), "NodeCnt", shown.nodes, "CoreCnt", shown.cores, "Features", orNull(r.Select),
-			"PartitionName", orNull(shown.partition), "Flags", join(shown.flags),
-		},
-		{"TRES", orNull(shown.tres)},
-		{
-			"Users", orNull(shown.users), "Groups", orNull(join(r.Groups)), "Accounts", orNull(shown.accounts),
-			"Licenses", orNull(string(r.Licenses)),
-			"State", state, "BurstBuffer", null,
-		},
-		{"MaxStartDelay", null},
-	}
+	lines, _ := v.describeReservation(r)
+	return lines
 }
 
 func (v *inventory) reservationJSON(r core.Reservation) slurmfmt.Object {
-	shown := v.describeReservation(r)
-	return slurmfmt.Object{
-		"name": r.Name, "start_time": slurmfmt.Timestamp(r.Start), "end_time": slurmfmt.Timestamp(r.End), "flags": shown.flags,
-		"node_list": shown.list, "node_count": shown.nodes, "core_count": shown.cores, "tres": shown.tres,
-		"users": shown.users, "accounts": shown.accounts, "groups": join(r.Groups), "partition": shown.partition,
-		"features": r.Select, "licenses": string(r.Licenses),
-	}
+	_, object := v.describeReservation(r)
+	return object
 }
 
 func showLicenses(s *session, args []string) error {

@@ -141,3 +141,8 @@ func (t TRES) JSON() []Object {
 func StepGres(s *core.Step) core.Gres {
 	return core.Gres("gpu:1").Times(s.GPUs).Plus(core.Gres("shard:1").Times(s.Shards))
 }
+
+// StepTRES returns the resources of a step.
+func StepTRES(s *core.Step) TRES {
+	return TRES{CPUs: uint64(s.CPUs), MemoryMiB: s.MemoryMiB, Nodes: uint64(s.NodeCount), Gres: StepGres(s)}
+}

@@ -141,15 +141,14 @@ func (j *Job) appendIdentity(r row) row {
 		errors, errorsPath = j.files(name)
 	}
 	return append(r,
-		"job_id", j.ID, "name", s.Name, "cluster", j.Cluster, "comment", s.Comment, "admin_comment", s.On().AdminComment,
+		"job_id", j.ID, "cluster", j.Cluster,
 		"array_job_id", number(j.ArrayID), "array_task_id", index, "array_task_string", pending,
 		"array_max_tasks", number(j.Throttle()),
 		"het_job_id", number(j.HetLeader()), "het_job_offset", number(on.HetOffset),
-		"het_job_id_set", view.HetIDSet(j.Job),
 		"user_id", s.UID, "user_name", s.User, "group_id", s.GID, "group_name", slurmfmt.GroupName(s.GID),
-		"account", s.Account, "qos", s.QOS, "partition", j.Partitions(), "wckey", on.WCKey, "resv_name", on.Reservation,
-		"batch_flag", j.Batch(), "command", s.From().Command, "allocating_node", s.From().Host, "submit_line", j.SubmitLine(),
-		"current_working_directory", s.WorkDir, "signed_user_id", signed(s.UID), "signed_group_id", signed(s.GID),
+		"partition", j.Partitions(),
+		"batch_flag", j.Batch(), "allocating_node", s.From().Host, "submit_line", j.SubmitLine(),
+		"signed_user_id", signed(s.UID), "signed_group_id", signed(s.GID),
 		"standard_input", input, "standard_output", output, "standard_error", errors,
 		"stdin_expanded", inputPath, "stdout_expanded", outputPath, "stderr_expanded", errorsPath,
 		"step_id", object{"job_id": number(j.ID), "step_id": "entire"},
@@ -160,13 +159,10 @@ func (j *Job) appendIdentity(r row) row {
 func (j *Job) appendState(r row) row {
 	return append(r,
 		"job_state", []string{j.State.String()}, "state_reason", j.Reason.String(), "state_description", j.Message,
-		"hold", j.Held != core.NotHeld, "priority", number(j.SlurmPriority()), "nice", j.Spec.Nice,
-		"dependency", j.Dependency(), "requeue", j.Requeueable(), "restart_cnt", j.Restarts(),
+		"hold", j.Held != core.NotHeld, "nice", j.Spec.Nice,
+		"requeue", j.Requeueable(), "restart_cnt", j.Restarts(),
 		"exit_code", exitCode(j.State, j.Exit()),
 		"derived_exit_code", exitCode(core.JobCompleted, j.Derived),
-		"submit_time", at(j.SubmittedAt), "eligible_time", at(j.Eligible()), "accrue_time", at(j.AccrueTime()),
-		"start_time", at(j.Start()), "end_time", at(j.End()), "deadline", at(j.Spec.On().End),
-		"last_sched_evaluation", at(cmp.Or(j.StartedAt, j.SubmittedAt)), "preempt_time", at(j.Preempted()),
 		"suspend_time", at(j.Paused().Since), "pre_sus_time", number(j.BeforeSuspension()/time.Second),
 	)
 }
@@ -190,17 +186,22 @@ func (j *Job) appendRequest(r row) row {
 	for _, text := range &Texts {
 		r = append(r, text.Member, text.Of(j))
 	}
+	for _, point := range &Times {
+		r = append(r, point.Member, at(point.Of(j)))
+	}
+	for _, count := range &Counts {
+		r = append(r, count.Member, number(count.Of(j)))
+	}
 	return append(r,
 		"time_limit", slurmfmt.Limit(s.TimeLimit), "time_minimum", number(on.MinTime/time.Minute),
-		"tasks", number(s.Tasks), "cpus_per_task", number(s.CPUsPerTask), "tasks_per_node", number(on.TasksPerNode),
-		"max_nodes", number(s.MaxNodes), "minimum_cpus_per_node", number(j.MinCPUs()),
+		"tasks_per_node", number(on.TasksPerNode),
+		"max_nodes", number(s.MaxNodes),
 		"memory_per_node", perNode, "memory_per_cpu", numberOr(s.MemPerCPU, unset),
 		"minimum_tmp_disk_per_node", number(on.TmpMiB),
 		"sockets_per_node", optional(on.Layout.Sockets), "cores_per_socket", optional(on.Layout.CoresPerSocket),
 		"threads_per_core", optional(on.Layout.ThreadsPerCore),
 		"tasks_per_socket", numberOr(on.Layout.TasksPerSocket, infinite),
-		"features", on.Constraint, "prefer", on.Prefer, "required_nodes", on.NodeList, "excluded_nodes", on.Exclude,
-		"contiguous", on.Contiguous, "shared", shared, "licenses", string(on.Licenses),
+		"contiguous", on.Contiguous, "shared", shared,
 		"exclusive", exclusive, "oversubscribe", j.OverSubscribe() == "YES", "segment_size", j.Hint(core.HintSegment),
 		"required_switches", j.Hint(core.HintSwitches), "maximum_switch_wait_time", j.Hint(core.HintSwitchesWait),
 		"tres_req_str", slurmfmt.Requested(j.Job).Format(slurmfmt.Units{}),
@@ -231,7 +232,7 @@ func (j *Job) appendAllocation(r row) row {
 		}
 	}
 	return append(r,
-		"nodes", j.NodeList(), "batch_host", j.BatchHost(), "scheduled_nodes", core.FoldHosts(j.Expected.Nodes),
+		"nodes", j.NodeList(),
 		"cpus", number(total.CPUs), "node_count", number(j.NodeCount()),
 		"billable_tres", number(total.Billing), "job_resources", resources, "gres_detail", gres,
 		"tres_alloc_str", allocated.Format(slurmfmt.Units{}), "licenses_allocated", string(allocated.Licenses),
@@ -256,8 +257,4 @@ func StepsJSON(records []view.Record, cluster string, now time.Time) []object {
 }
 
 // StepTRES formats the resources of a step.
-func StepTRES(s *core.Step) string {
-	t := slurmfmt.TRES{CPUs: uint64(s.CPUs), MemoryMiB: s.MemoryMiB, Nodes: uint64(s.NodeCount)}
-	t.Gres = slurmfmt.StepGres(s)
-	return t.Format(slurmfmt.Units{})
-}
+func StepTRES(s *core.Step) string { return slurmfmt.StepTRES(s).Format(slurmfmt.Units{}) }

@@ -35,7 +35,7 @@ func Command(now command.Clock) *cli.Command {
 		Category: command.CategorySlurm,
 		Usage:    "list jobs as Slurm does",
 		Description: command.Manual(`Lists unfinished jobs with the options, formats and SQUEUE_ variables of Slurm's
-squeue. --states=all includes recently finished jobs. docs/slurm.md lists the fields.`,
+squeue. --states=all includes recently finished jobs. --helpformat lists the fields.`,
 			`rowel squeue -u alice -o "%i %T %R"
 			rowel squeue -h -t PENDING -O jobid:8,name:20`,
 			command.ExitDone, "1 --jobs names a single job, and it is unknown", command.ExitUsage, command.ExitUnavailable),

@@ -104,11 +104,21 @@ func constants[T any](value string, names ...string) (fields []columns.Field[T])
 
 // JobFields returns the fields of --format and --Format.
 func JobFields(style Style) []columns.Field[*slurmjob.Job] {
-	var texts []columns.Field[job]
-	for _, text := range slurmjob.Texts {
-		texts = append(texts, optional(text.Column, notAvailable, text.Of))
+	var shared []jobField
+	for _, a := range slurmjob.Texts {
+		if a.Empty == slurmjob.FreeText {
+			shared = append(shared, text(a.Column, null, a.Of))
+		} else {
+			shared = append(shared, optional(a.Column, a.Empty, a.Of))
+		}
 	}
-	return slices.Concat(identityFields(style), stateFields(), timeFields(style.Now), resourceFields(style.Units), texts,
+	for _, a := range slurmjob.Times {
+		shared = append(shared, timestamp(a.Column, style.Now, a.Of))
+	}
+	for _, a := range slurmjob.Counts {
+		shared = append(shared, number(a.Column, a.Of))
+	}
+	return slices.Concat(identityFields(style), stateFields(), timeFields(style.Now), resourceFields(style.Units), shared,
 		constants[job](null, "BurstBuffer BURST_BUFFER",
 			"BurstBufferState BURST_BUFFER_STATE", "ClusterFeature CLUSTER_FEATURES", "Container CONTAINER",
 			"ContainerID CONTAINER_ID", "MCSLabel MCSLABEL", "Network NETWORK", "system_comment SYSTEM_COMMENT"),

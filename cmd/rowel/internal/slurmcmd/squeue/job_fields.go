@@ -34,23 +34,13 @@ func identityFields(style Style) []jobField {
 		optional("HetJobID,PackJobID HET_JOB_ID", notAvailable, func(j job) string {
 			return strings.TrimPrefix(j.HetLeader().String(), "0")
 		}),
-		optional("HetJobIDSet,PackJobIDSet HET_JOB_ID_SET", notAvailable, func(j job) string { return view.HetIDSet(j.Job) }),
 		optional("HetJobOffset,PackJobOffset HET_JOB_OFFSET", notAvailable, job.HetOffset),
-		text("Name NAME j", null, func(j job) string { return j.Spec.Name }),
 		text("UserName USER u", null, func(j job) string { return j.Spec.User }),
 		number("UserID UID U", func(j job) uint32 { return j.Spec.UID }),
 		text("GroupName GROUP g", null, func(j job) string { return slurmfmt.GroupName(j.Spec.GID) }),
 		number("GroupID GROUP G", func(j job) uint32 { return j.Spec.GID }),
-		text("Account ACCOUNT a", null, func(j job) string { return j.Spec.Account }),
 		ordered("Partition PARTITION P", verbatim, job.Partitions),
-		text("QOS QOS q", null, func(j job) string { return j.Spec.QOS }),
-		text("Reservation RESERVATION v", null, func(j job) string { return j.Spec.On().Reservation }),
-		text("WCKey WCKEY w", null, func(j job) string { return j.Spec.On().WCKey }),
-		text("admin_comment ADMIN_COMMENT", null, func(j job) string { return j.Spec.On().AdminComment }),
-		text("Comment COMMENT k", null, func(j job) string { return j.Spec.Comment }),
-		text("Command COMMAND o", null, func(j job) string { return j.Spec.From().Command }),
 		text("AllocNodes ALLOC_NODES", null, func(j job) string { return j.Spec.From().Host }),
-		text("WorkDir WORK_DIR Z", null, func(j job) string { return j.Spec.WorkDir }),
 		text("STDIN STDIN", null, func(j job) string { return j.File(j.Input(), style.ExpandPatterns) }),
 		text("STDOUT STDOUT", null, func(j job) string { return j.File(j.Spec.Output, style.ExpandPatterns) }),
 		text("STDERR STDERR", null, func(j job) string { return j.File(view.ErrorFile(j.Spec), style.ExpandPatterns) }),
@@ -80,11 +70,7 @@ func stateFields() []jobField {
 			return j.NodeList()
 		}),
 		field("NodeList NODELIST N", job.NodeList),
-		optional("BatchHost EXEC_HOST B", "n/a", job.BatchHost),
-		optional("SchedNodes SCHEDNODES Y", null, func(j job) string { return core.FoldHosts(j.Expected.Nodes) }),
-		optional("Dependency DEPENDENCY E", null, job.Dependency),
 		ordered("Priority PRIORITY p", fraction, job.SlurmPriority),
-		number("PriorityLong PRIORITY Q", job.SlurmPriority),
 		number("Nice NICE y", func(j job) uint32 { return j.Spec.Nice }),
 		field("Requeue REQUEUE", func(j job) string { return slurmjob.Bit(j.Requeueable()) }),
 		number("RestartCnt RESTART_COUNT", job.Restarts),
@@ -107,14 +93,6 @@ func timeFields(now time.Time) []jobField {
 		number("PendingTime PENDING_TIME", func(j job) time.Duration {
 			return max(cmp.Or(j.StartedAt, j.EndedAt, now).Sub(j.SubmittedAt), 0) / time.Second
 		}),
-		timestamp("SubmitTime SUBMIT_TIME V", now, func(j job) time.Time { return j.SubmittedAt }),
-		timestamp("EligibleTime ELIGIBLE_TIME", now, job.Eligible),
-		timestamp("AccrueTime ACCRUE_TIME", now, job.AccrueTime),
-		timestamp("LastSchedEval LAST_SCHED_EVAL", now, func(j job) time.Time { return cmp.Or(j.StartedAt, j.SubmittedAt) }),
-		timestamp("StartTime START_TIME S", now, job.Start),
-		timestamp("EndTime END_TIME e", now, job.End),
-		timestamp("Deadline DEADLINE", now, func(j job) time.Time { return j.Spec.On().End }),
-		timestamp("PreemptTime PREEMPT_TIME", now, job.Preempted),
 	}
 }
 
@@ -128,9 +106,6 @@ func resourceFields(units slurmfmt.Units) []jobField {
 		number("MaxNodes MAX_NODES", func(j job) uint32 { return max(j.Spec.MaxNodes, view.NodeCount(j.Job)) }),
 		number("NumCPUs CPUS C", cpus),
 		number("MaxCPUs MAX_CPUS", cpus),
-		number("MinCpus MIN_CPUS c", job.MinCPUs),
-		number("NumTasks TASKS", func(j job) uint32 { return j.Spec.Tasks }),
-		number("cpus-per-task,CPUsPerTask CPUS_PER_TASK", func(j job) uint32 { return j.Spec.CPUsPerTask }),
 		number("NTPerNode NTASKS_PER_NODE", func(j job) uint32 { return on(j).TasksPerNode }),
 		ordered("NTPerSocket NTASKS_PER_SOCKET", orNA, func(j job) uint64 { return uint64(on(j).Layout.TasksPerSocket) }),
 		ordered("MinMemory MIN_MEMORY m", units.Memory, func(j job) uint64 {
@@ -145,14 +120,9 @@ func resourceFields(units slurmfmt.Units) []jobField {
 			return star(l.Sockets) + ":" + star(l.CoresPerSocket) + ":" + star(l.ThreadsPerCore)
 		}),
 		field("tres-alloc,tres TRES_ALLOC", func(j job) string { return j.TRES().Format(units) }),
-		optional("Licenses LICENSES W", null, func(j job) string { return string(on(j).Licenses) }),
 		optional("LicensesAlloc LICENSES_ALLOC", null, func(j job) string {
 			return string(slurmfmt.Allocated(j.Job).Licenses)
 		}),
-		text("Feature FEATURES f", null, func(j job) string { return on(j).Constraint }),
-		text("Prefer PREFER", null, func(j job) string { return on(j).Prefer }),
-		field("ReqNodes REQ_NODES n", func(j job) string { return on(j).NodeList }),
-		field("ExcNodes EXC_NODES x", func(j job) string { return on(j).Exclude }),
 		field("Contiguous CONTIGUOUS O", func(j job) string { return slurmjob.Bit(on(j).Contiguous) }),
 		field("OverSubscribe OVER_SUBSCRIBE h", job.OverSubscribe),
 		number("ReqSwitch REQ_SWITCH", func(j job) uint64 { return j.Hint(core.HintSwitches) }),

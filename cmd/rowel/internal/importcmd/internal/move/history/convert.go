@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/sacctfile"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -97,43 +99,6 @@ func item(list, name string) string {
 	return ""
 }
 
-// tres is a list of trackable resources.
-type tres struct {
-	cpus, nodes, memory, billing uint64
-	gres, licenses               []core.GresItem // a count without a type leaves out those with one
-}
-
-func parseTRES(list string) (t tres) {
-	for entry := range strings.SplitSeq(list, ",") {
-		key, value, _ := strings.Cut(entry, "=")
-		kind, name, _ := strings.Cut(key, "/")
-		resource := core.GresItem{Count: small(number(value))}
-		resource.Name, resource.Type, _ = strings.Cut(name, ":")
-		switch kind {
-		case "cpu":
-			t.cpus = number(value)
-		case "node":
-			t.nodes = number(value)
-		case "billing":
-			t.billing = number(value)
-		case "mem":
-			t.memory, _ = sacctfile.ParseMemory(value) // the column keeps what is out of range
-		case "gres":
-			t.gres = append(t.gres, resource)
-		case "license":
-			t.licenses = append(t.licenses, resource)
-		}
-	}
-	for _, typed := range t.gres {
-		for i, all := range t.gres {
-			if typed.Type != "" && all.Type == "" && all.Name == typed.Name {
-				t.gres[i].Count -= min(all.Count, typed.Count)
-			}
-		}
-	}
-	return t
-}
-
 // share returns part i of n of a total. The first parts take the remainder.
 func share(total uint64, i, n int) uint64 {
 	if uint64(i) < total%uint64(n) {
@@ -142,9 +107,9 @@ func share(total uint64, i, n int) uint64 {
 	return total / uint64(n)
 }
 
-// gresShare returns part i of n of each item that Rowel can name.
-func gresShare(items []core.GresItem, i, n int) (list core.Gres) {
-	for _, it := range items {
+// gresShare returns part i of n of each item.
+func gresShare(total core.Gres, i, n int) (list core.Gres) {
+	for _, it := range total.Items() {
 		name := strings.TrimSuffix(it.Name+":"+it.Type, ":")
 		if one, err := core.ParseGres(name + ":" + strconv.FormatUint(share(uint64(it.Count), i, n), 10)); err == nil {
 			list = list.Plus(one)
@@ -154,47 +119,44 @@ func gresShare(items []core.GresItem, i, n int) (list core.Gres) {
 }
 
 // placements spreads an allocation evenly over its nodes, because Slurm records only the total.
-func placements(allocated tres, nodeList string) []core.Placement {
+func placements(allocated slurmfmt.TRES, nodeList string) []core.Placement {
 	nodes, err := core.ExpandHosts(nodeList)
 	if err != nil || len(nodes) == 0 {
-		nodes = slices.Repeat([]string{"unknown"}, int(min(max(allocated.nodes, 1), core.MaxNodesPerJob)))
+		nodes = slices.Repeat([]string{"unknown"}, int(min(max(allocated.Nodes, 1), core.MaxNodesPerJob)))
 	}
 	list := make([]core.Placement, len(nodes))
 	for i, node := range nodes {
 		list[i] = core.Placement{Node: node, Resources: core.Resources{
-			CPUs: small(share(allocated.cpus, i, len(nodes))), MemoryMiB: share(allocated.memory, i, len(nodes)),
-			Gres: gresShare(allocated.gres, i, len(nodes)),
+			CPUs: small(share(allocated.CPUs, i, len(nodes))), MemoryMiB: share(allocated.MemoryMiB, i, len(nodes)),
+			Gres: gresShare(allocated.Gres, i, len(nodes)),
 		}}
 	}
 	return list
 }
 
-func toSpec(r row, allocated tres) *core.JobSpec {
-	requested := parseTRES(cmp.Or(r.get("ReqTRES"), r.get("AllocTRES")))
-	nodes := min(max(requested.nodes, 1), core.MaxNodesPerJob)
-	if len(allocated.licenses) == 0 {
-		allocated.licenses = requested.licenses
-	}
+func toSpec(r row, allocated slurmfmt.TRES) *core.JobSpec {
+	requested := slurmattr.ParseTRES(cmp.Or(r.get("ReqTRES"), r.get("AllocTRES")))
+	nodes := min(max(requested.Nodes, 1), core.MaxNodesPerJob)
 	return &core.JobSpec{
 		Name: r.get("JobName"), User: cmp.Or(r.get("User"), r.get("UID")), UID: r.count("UID"), GID: r.count("GID"),
 		Partition: r.get("Partition"), Account: r.get("Account"), QOS: r.get("QOS"), Comment: r.get("Comment"),
-		Nodes: uint32(nodes), Tasks: max(small(requested.cpus), 1), CPUsPerTask: 1, MemoryMiB: share(requested.memory, 0, int(nodes)),
+		Nodes: uint32(nodes), Tasks: max(small(requested.CPUs), 1), CPUsPerTask: 1, MemoryMiB: share(requested.MemoryMiB, 0, int(nodes)),
 		TimeLimit: r.duration("Timelimit"), NoRequeue: true,
 		WorkDir: r.get("WorkDir"), Output: r.get("StdOut"), Error: r.get("StdErr"),
 		Terms: &core.Terms{
 			Constraint: r.get("Constraints"), Reservation: r.get("Reservation"), WCKey: r.get("WCKey"), Input: r.get("StdIn"),
-			AdminComment: r.get("AdminComment"), GresPerJob: gresShare(requested.gres, 0, 1), Licenses: gresShare(allocated.licenses, 0, 1),
+			AdminComment: r.get("AdminComment"), GresPerJob: requested.Gres, Licenses: cmp.Or(allocated.Licenses, requested.Licenses),
 		},
 	}
 }
 
 // toJob converts the row of a finished job, which follows so many earlier attempts.
 func toJob(r row, earlier uint32) (*core.Job, error) {
-	allocated := parseTRES(r.get("AllocTRES"))
+	allocated := slurmattr.ParseTRES(r.get("AllocTRES"))
 	job := &core.Job{
 		ID: core.JobID(number(r.get("JobIDRaw"))), Spec: toSpec(r, allocated), Priority: r.count("Priority"), Attempt: earlier,
 		SubmittedAt: r.time("Submit"), EndedAt: r.time("End"), Usage: core.Usage{CPUTime: r.duration("TotalCPU")},
-		Placed: &core.Placer{Policy: "slurm", Billing: allocated.billing, Weighted: true},
+		Placed: &core.Placer{Policy: "slurm", Billing: allocated.Billing, Weighted: true},
 	}
 	if job.ID == 0 || job.SubmittedAt.IsZero() || job.EndedAt.IsZero() {
 		return nil, errors.New("its record has no ID, submission time or end")
@@ -289,12 +251,12 @@ func toStep(r row, job *core.Job) (core.Step, bool) {
 			return core.Step{}, false
 		}
 	}
-	allocated, peak := parseTRES(r.get("AllocTRES")), r.get("TRESUsageInMax")
-	gres := gresShare(allocated.gres, 0, 1)
+	allocated, peak := slurmattr.ParseTRES(r.get("AllocTRES")), r.get("TRESUsageInMax")
+	gres := allocated.Gres
 	step := core.Step{
 		StepKey: core.StepKey{Job: job.ID, Attempt: job.Attempt, ID: id}, JobSubmittedAt: job.SubmittedAt,
 		Name: r.get("JobName"), Nodes: r.get("NodeList"), NodeCount: r.count("NNodes"), Tasks: r.count("NTasks"),
-		CPUs: r.count("AllocCPUS"), MemoryMiB: allocated.memory, GPUs: gres.Count(core.GresGPU), Shards: gres.Count(core.GresShard),
+		CPUs: r.count("AllocCPUS"), MemoryMiB: allocated.MemoryMiB, GPUs: gres.Count(core.GresGPU), Shards: gres.Count(core.GresShard),
 		TimeLimit: r.duration("Timelimit"), StartedAt: cmp.Or(r.time("Start"), job.EndedAt), EndedAt: cmp.Or(r.time("End"), job.EndedAt),
 		Usage: core.StepUsage{
 			UserTime: r.duration("UserCPU"), SystemTime: r.duration("SystemCPU"),

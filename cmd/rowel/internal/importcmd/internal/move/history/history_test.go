@@ -13,7 +13,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -33,7 +35,7 @@ func recording(t testing.TB) (*layout, string) {
 func convertAll(fields *layout, from io.Reader) ([]*record, error) {
 	run := &move.Run{Report: func(move.Item) {}}
 	f := fetcher{importer: &importer{Run: run}, wanted: map[key]uint32{}, attempts: map[uint64]attempt{}}
-	err := readRows(from, fields, testDelimiter, func(r row) error {
+	err := slurmlive.ReadRows(from, len(fields.names), testDelimiter, fields.rows(func(r row) error {
 		if strings.Contains(r.get("JobIDRaw"), ".") {
 			f.addStep(r)
 			return nil
@@ -41,7 +43,7 @@ func convertAll(fields *layout, from io.Reader) ([]*record, error) {
 		f.wanted[rowKey(r)], f.attempts[rowKey(r).id] = 1, f.attempts[rowKey(r).id]
 		f.addJob(r)
 		return nil
-	})
+	}))
 	complete(f.records)
 	return f.records, err
 }
@@ -86,7 +88,7 @@ func TestRecordsPrintAsInSlurm(t *testing.T) {
 }
 
 func TestTypedGPUsCountOnce(t *testing.T) {
-	list := placements(parseTRES("cpu=5,gres/gpu:a100=2,gres/gpu=3,mem=3M,node=2"), "g[1-2]")
+	list := placements(slurmattr.ParseTRES("cpu=5,gres/gpu:a100=2,gres/gpu=3,mem=3M,node=2"), "g[1-2]")
 	if got := fmt.Sprint(list[0].Resources, list[1].Resources); list[0].Gres.Plus(list[1].Gres) != "gpu:1,gpu:a100:2" || list[0].CPUs != 3 {
 		t.Errorf("placements: %s", got)
 	}

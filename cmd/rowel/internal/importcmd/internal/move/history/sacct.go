@@ -1,23 +1,13 @@
 package history
 
 import (
-	"bufio"
-	"bytes"
-	"cmp"
 	"context"
-	"crypto/rand"
-	"errors"
-	"fmt"
-	"io"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
-	"github.com/rowelhq/rowel/core"
 )
-
-const maxRowBytes = 64 << 20
 
 // finalStates are those in which a record of Slurm's accounting has an end.
 const finalStates = "--state=BF,CA,CD,DL,F,NF,OOM,PR,RQ,RS,RV,TO"
@@ -58,76 +48,21 @@ func (r row) get(name string) string {
 	return ""
 }
 
-// runSacct gives the output of sacct for all users and attempts to read. If that fails, it ends the command.
-func runSacct(ctx context.Context, slurm *slurmlive.Slurm, args []string, read func(io.Reader) error) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var stderr bytes.Buffer
-	cmd := slurm.Command(ctx, "sacct", append([]string{"--allusers", "--duplicates", "--local"}, args...)...)
-	cmd.Env, cmd.Stderr, cmd.WaitDelay = append(cmd.Env, "SLURM_TIME_FORMAT=%s"), &stderr, time.Second
-	stdout, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err == nil {
-		readErr := read(stdout)
-		if readErr != nil && !errors.Is(readErr, io.ErrUnexpectedEOF) {
-			cancel()
-			_ = cmd.Wait() // it was killed
-			return readErr
-		}
-		err = cmp.Or(cmd.Wait(), readErr)
-	}
-	if err != nil {
-		return &command.ExitError{
-			Code: core.ExitUnavailable, Err: fmt.Errorf("run Slurm's sacct: %w: %.500s", err, bytes.TrimSpace(stderr.Bytes())),
-		}
-	}
-	return nil
-}
+// allAttempts are the options of every query.
+var allAttempts = []string{"--duplicates", "--local", "--noconvert"}
 
 // query calls each with the rows of sacct. Their cells are valid only during the call, but may be copied.
 func query(ctx context.Context, slurm *slurmlive.Slurm, fields *layout, args []string, each func(row) error) error {
-	delimiter := "\x1f" + rand.Text()[:8] // sacct escapes nothing, and no user's text has this
-	args = append([]string{
-		"--noheader", "--noconvert", "--parsable", "--delimiter=" + delimiter, "--format=" + strings.Join(fields.names, ","),
-	}, args...)
-	return runSacct(ctx, slurm, args, func(from io.Reader) error { return readRows(from, fields, delimiter, each) })
+	unix := *slurm
+	unix.UnixTimes = true
+	return slurmlive.Runner(unix.Run).Sacct(ctx, fields.names, slices.Concat(allAttempts, args), fields.rows(each))
 }
 
-// readRows reads rows in which every cell ends with the delimiter, and a newline follows the last.
-func readRows(from io.Reader, fields *layout, delimiter string, each func(row) error) error {
-	end := []byte(delimiter)
-	rows := bufio.NewScanner(from)
-	rows.Buffer(make([]byte, 256<<10), maxRowBytes)
-	rows.Split(func(data []byte, atEOF bool) (advance int, token []byte, err error) {
-		found := 0
-		for ; found < len(fields.names); found++ {
-			i := bytes.Index(data[advance:], end)
-			if i < 0 {
-				break
-			}
-			advance += i + len(end)
+func (l *layout) rows(each func(row) error) func([]string) error {
+	return func(cells []string) error {
+		for i, cell := range cells {
+			cells[i] = strings.ToValidUTF8(cell, "\uFFFD")
 		}
-		switch {
-		case found == len(fields.names) && advance < len(data) && data[advance] == '\n':
-			return advance + 1, data[:advance], nil
-		case found == len(fields.names) && advance < len(data):
-			return 0, nil, fmt.Errorf("unexpected output of Slurm's sacct: a row has more than %d fields: %.80q", found, data)
-		case atEOF && len(data) > 0:
-			return 0, nil, io.ErrUnexpectedEOF
-		}
-		return 0, nil, nil
-	})
-	r := row{fields, make([]string, len(fields.names))}
-	for rows.Scan() {
-		rest := strings.ToValidUTF8(rows.Text(), "\uFFFD")
-		for i := range r.cells {
-			r.cells[i], rest, _ = strings.Cut(rest, delimiter)
-		}
-		if err := each(r); err != nil {
-			return err
-		}
+		return each(row{l, cells})
 	}
-	return rows.Err()
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -93,7 +94,8 @@ func (im *importer) readScripts(ctx context.Context, records []*record) error {
 			return err
 		}
 		var output []byte
-		err = runSacct(ctx, im.Slurm, append(args, t.option), func(from io.Reader) (err error) {
+		options := slices.Concat([]string{"--allusers"}, allAttempts, args, []string{t.option})
+		err = slurmlive.Runner(im.Slurm.Run).Stream(ctx, "sacct", options, func(from io.Reader) (err error) {
 			if output, err = io.ReadAll(io.LimitReader(from, maxScriptOutput)); len(output) == maxScriptOutput {
 				return errAmbiguous
 			}

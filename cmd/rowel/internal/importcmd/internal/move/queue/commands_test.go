@@ -33,11 +33,6 @@ func TestUnexpectedOutputIsAnError(t *testing.T) {
 	}
 	_, err = account(t.Context(), halfRow, []core.JobID{1}, "State")
 	says(t, "sacct", err, "unexpected output")
-	row := strings.Repeat("1|", len(columns))
-	for end, valid := range map[string]bool{"|\n": true, "|": true, "x|\n": false, "|x": false} {
-		_, err := (&rowWriter{separator: "|", records: map[string]*record{}}).Write([]byte(row + end))
-		expect(t, "a row that ends with "+end, err == nil, valid)
-	}
 }
 
 func TestNamesByWhichScontrolShowsRecords(t *testing.T) {

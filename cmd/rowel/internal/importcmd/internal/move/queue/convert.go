@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -93,7 +94,7 @@ func (c *converter) convert(records []*record) (a core.Adoption, included []*rec
 		indices = append(indices, r.indices...)
 	}
 	base := parts[0]
-	a.Job = core.ExternalJob{ID: base.whole(), Moved: indexSet(indices, true), SubmittedAt: parseTime(base.get("SubmitTime"))}
+	a.Job = core.ExternalJob{ID: base.whole(), Moved: indexSet(indices, true), SubmittedAt: slurmlive.ParseTime(base.get("SubmitTime"))}
 	c.setArray(&a, base)
 	setHolds(&a, records)
 	for i := range a.Parts {

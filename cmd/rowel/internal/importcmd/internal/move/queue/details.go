@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -17,9 +18,9 @@ func askEach(ctx context.Context, run runner, commands []string) ([]string, erro
 	if len(commands) == 0 {
 		return nil, nil
 	}
-	separator := newSeparator()
+	separator := slurmlive.NewSeparator()
 	end := "\nshow hostnames " + separator + "[1]\n" // its output differs from its echo
-	out, err := run.output(ctx, strings.Join(commands, end)+end, "scontrol")
+	out, err := run.Output(ctx, strings.Join(commands, end)+end, "scontrol")
 	answers := strings.Split(out, separator+"1\n")
 	if len(answers) != len(commands)+1 { // otherwise an error is that of a job that has ended
 		if err == nil {

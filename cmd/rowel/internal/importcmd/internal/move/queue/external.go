@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -113,7 +114,7 @@ func (p *pass) outlines(ctx context.Context) (map[core.JobID]*outline, error) {
 		if name := strings.ToValidUTF8(r.get("Name"), "?"); len(name) <= core.MaxNameBytes { // no job in Rowel has a longer one
 			o.Name = name
 		}
-		o.add(r.indices, jobState(r.get("State")), parseTime(r.get("StartTime")))
+		o.add(r.indices, jobState(r.get("State")), slurmlive.ParseTime(r.get("StartTime")))
 		for _, index := range r.indices {
 			listed[o.ID][index] = true
 		}
@@ -196,7 +197,7 @@ func (p *pass) addPurged(ctx context.Context, all map[core.JobID]*outline, liste
 			switch {
 			case listed[id][index] || o.Moved.Contains(index):
 			case state.Terminal():
-				o.add([]uint32{index}, state, parseTime(row[2]))
+				o.add([]uint32{index}, state, slurmlive.ParseTime(row[2]))
 				delete(lost[id], index)
 			case lost[id][index] && !strings.Contains(row[0], "["): // the list of pending elements may be outdated
 				p.report("job "+row[0], `Slurm has purged it, and its accounting has no end: check "sacctmgr show runawayjobs"`, true)

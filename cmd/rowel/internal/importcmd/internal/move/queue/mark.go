@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -47,7 +48,7 @@ func (r *record) held() core.Hold {
 // mark returns the record's values from before the import held it. Once the hold is gone, the present ones count.
 func (r *record) mark() mark {
 	m := mark{held: r.held(), priority: r.number("PriorityLong"), comment: r.get("admin_comment")}
-	if from := parseTime(r.get("AccrueTime")); !from.IsZero() {
+	if from := slurmlive.ParseTime(r.get("AccrueTime")); !from.IsZero() {
 		m.ageFrom = from.Unix()
 	}
 	if found := markPattern.FindStringSubmatch(m.comment); found != nil {

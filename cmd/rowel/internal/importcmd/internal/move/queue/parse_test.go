@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -75,7 +76,7 @@ func TestAVariableCannotForgeAnotherJobsEnvironment(t *testing.T) {
 	s.submit(0, asIs)
 	s.submit(0, asIs)
 	run := func(ctx context.Context, stdin string, out io.Writer, name string, args ...string) error {
-		text, err := runner(s.run).output(ctx, stdin, name, args...)
+		text, err := runner(s.run).Output(ctx, stdin, name, args...)
 		if strings.HasPrefix(text, "Environment used for 1 ") {
 			text = strings.Replace(text, "A=1", "A=\nEnvironment used for 2 (must be batch to display)\n"+strings.Repeat("-", 80)+"\nEVIL=1", 1)
 		}
@@ -146,7 +147,7 @@ func FuzzParsers(f *testing.F) {
 		r := recordOf(map[string]string{"Name": other, "Dependency": other, "admin_comment": text})
 		_, _ = parseSubmitLine(text, other, map[string]string{"job-name": other})
 		_, _ = presentSettings(r, parseDetails(text, r), &core.Submission{}, time.Time{})
-		_, _ = (&rowWriter{separator: "x", records: map[string]*record{}}).Write([]byte(text))
+		_ = slurmlive.ReadRows(strings.NewReader(text), 3, "x", func([]string) error { return nil })
 		_, _ = rowID([]string{text})
 		r.awaited()
 		parseEnvironment(text)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -48,7 +49,7 @@ func runPart(ctx context.Context, run *move.Run, part string, do func(*pass, con
 		return err
 	}
 	p := &pass{Run: run, rowel: run.Rowel, part: part, cluster: status.GetClusterId()}
-	p.reader = reader{run: runnerOf(run.Slurm), assume: run.Assume, patience: 15 * time.Second}
+	p.reader = reader{run: run.Slurm.Run, assume: run.Assume, patience: 15 * time.Second}
 	if !run.DryRun {
 		if err := p.lock(ctx); err != nil {
 			return err
@@ -129,7 +130,7 @@ func (p *pass) isSkipped(id core.JobID) bool {
 // Slurm has given the same ID has no mark and another submit time.
 func (p *pass) split(r *record) (adopted, own []uint32) {
 	x := p.external[r.id()]
-	if x.Moved.Empty() || r.mark().cluster == "" && !parseTime(r.get("SubmitTime")).Equal(x.SubmittedAt) {
+	if x.Moved.Empty() || r.mark().cluster == "" && !slurmlive.ParseTime(r.get("SubmitTime")).Equal(x.SubmittedAt) {
 		return nil, r.indices
 	}
 	for _, index := range r.indices {

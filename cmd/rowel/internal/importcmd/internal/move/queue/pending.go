@@ -28,7 +28,7 @@ type Job struct {
 // Pending converts Slurm's pending jobs, by ID, except those that have moved. It makes every assumption of
 // --queue-assume, and changes nothing.
 func Pending(ctx context.Context, slurm *slurmlive.Slurm) ([]*Job, error) {
-	r := &reader{run: runnerOf(slurm), assume: Assumptions()}
+	r := &reader{run: slurm.Run, assume: Assumptions()}
 	records, err := readQueue(ctx, r.run)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (r *reader) readConfig(ctx context.Context) error {
 	if r.config != nil {
 		return nil
 	}
-	out, err := r.run.output(ctx, "", "scontrol", "show", "config")
+	out, err := r.run.Output(ctx, "", "scontrol", "show", "config")
 	r.config = slurmlive.ParseSettings(out)
 	return err
 }
@@ -111,7 +111,7 @@ func (r *reader) arriving(job *Job) bool {
 	incomplete := job.source.uid == 0 && job.source.line == "" ||
 		job.source.environment == nil && strings.Contains(r.config["accountingstoreflags"], "job_env")
 	return incomplete && r.config.HasDatabase() && job.records[0].number("BatchFlag") > 0 &&
-		time.Since(parseTime(job.records[0].get("SubmitTime"))) < time.Minute
+		time.Since(slurmlive.ParseTime(job.records[0].get("SubmitTime"))) < time.Minute
 }
 
 var errArriving = errors.New("it is not yet in Slurm's accounting: repeat the import")

@@ -15,20 +15,14 @@ const sacctBatch = 500
 
 // account returns the latest records that slurmdbd has of jobs. Each row has JobID, the fields, and JobIDRaw.
 func account(ctx context.Context, run runner, ids []core.JobID, fields ...string) (rows [][]string, _ error) {
+	fields = slices.Concat([]string{"JobID"}, fields, []string{"JobIDRaw"})
 	for part := range slices.Chunk(ids, sacctBatch) {
-		separator := newSeparator()
-		out, err := run.output(ctx, "", "sacct", "--allusers", "--allocations", "--noheader", "--parsable", "--delimiter="+separator,
-			"--format=JobID,"+strings.Join(fields, ",")+",JobIDRaw", jobsOption(part))
+		err := run.Sacct(ctx, fields, []string{"--allocations", jobsOption(part)}, func(cells []string) error {
+			rows = append(rows, slices.Clone(cells))
+			return nil
+		})
 		if err != nil {
 			return nil, err
-		}
-		values := strings.Split(out, separator)
-		if (len(values)-1)%(len(fields)+2) != 0 {
-			return nil, fmt.Errorf("unexpected output of Slurm's sacct: %.200q", out)
-		}
-		for row := range slices.Chunk(values[:len(values)-1], len(fields)+2) {
-			row[0] = strings.TrimPrefix(row[0], "\n")
-			rows = append(rows, row)
 		}
 	}
 	return rows, nil
@@ -68,7 +62,7 @@ func readStored(ctx context.Context, run runner, ids []core.JobID, all map[core.
 	if err != nil || len(rows) == 0 {
 		return err
 	}
-	out, err := run.output(ctx, "", "sacct", "--allusers", "--allocations", "--env-vars", jobsOption(ids))
+	out, err := run.Output(ctx, "", "sacct", "--allusers", "--allocations", "--env-vars", jobsOption(ids))
 	if err != nil {
 		return err
 	}

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -53,20 +54,13 @@ func presentSettings(r *record, d details, original *core.Submission, now time.T
 	case d["BurstBuffer"] != "" || d["Reboot"] == "1":
 		return nil, errors.New("it needs a burst buffer or a reboot, which Rowel does not provide")
 	}
-	for _, pair := range [][2]string{
-		{"partition", "Partition"},
-		{"account", "Account"},
-		{"qos", "QOS"},
-		{"reservation", "Reservation"},
-		{"licenses", "Licenses"},
-		{"constraint", "Features"},
-		{"prefer", "Prefer"},
-		{"nodelist", "ReqNodeList"},
-		{"exclude", "ExcNodeList"},
-		{"nice", "Nice"},
-	} {
-		s.add(pair[0], d[pair[1]])
+	for _, text := range slurmjob.Texts {
+		if text.Option != "" {
+			s.add(text.Option, d[text.Key])
+		}
 	}
+	s.add("partition", d["Partition"])
+	s.add("nice", d["Nice"])
 	s.add("job-name", r.get("Name"))
 	s.add("comment", r.get("Comment"))
 	s.add("chdir", r.get("WorkDir"))
@@ -74,7 +68,7 @@ func presentSettings(r *record, d details, original *core.Submission, now time.T
 	s.addFiles(r)
 	s.add("time", strings.Replace(d["TimeLimit"], "Partition_Limit", "UNLIMITED", 1))
 	s.addIf(d["TimeMin"] != "", "time-min", d["TimeMin"])
-	s.addIf(parseTime(d["EligibleTime"]).After(now), "begin", d["EligibleTime"])
+	s.addIf(slurmlive.ParseTime(d["EligibleTime"]).After(now), "begin", d["EligibleTime"])
 	s.addIf(d["Deadline"] != "", "deadline", d["Deadline"])
 	s.addIf(d["Requeue"] == "1", "requeue", "")
 	s.addIf(d["Requeue"] == "0", "no-requeue", "")
@@ -113,11 +107,7 @@ func sharing(d details) string {
 }
 
 // mebibytes reads sizes such as 100M and 1.50G.
-func mebibytes(text string) uint64 {
-	digits := strings.TrimRight(text, "MGTP")
-	amount, _ := strconv.ParseFloat(digits, 64) // absent: 0
-	return uint64(amount * math.Pow(1024, float64(strings.Index("MGTP", text[len(digits):]))))
-}
+func mebibytes(text string) uint64 { return slurmattr.ParseTRES("mem=" + text).MemoryMiB }
 
 func (s *settings) addMemory(d details, original *core.JobSpec) {
 	perCPU, perNode := mebibytes(d["MinMemoryCPU"]), mebibytes(d["MinMemoryNode"])
@@ -137,13 +127,9 @@ func lastNumber(text string) uint64 { return number(text[strings.LastIndexAny(te
 // --ntasks changes the job's variables. NumNodes starts with an estimate, so the minimum comes from the TRES.
 func (s *settings) addCounts(d details, original *core.Submission) {
 	spec, given := &original.Spec, func(name string) bool { return slices.Contains(original.Options, name) }
-	tres := map[string]uint64{}
-	for item := range strings.SplitSeq(cmp.Or(d["ReqTRES"], d["TRES"]), ",") {
-		name, amount, _ := strings.Cut(item, "=")
-		tres[name] = number(amount)
-	}
+	tres := slurmattr.ParseTRES(cmp.Or(d["ReqTRES"], d["TRES"]))
 	_, upper, bounded := strings.Cut(d["NumNodes"], "-")
-	nodes := max(1, tres["node"])
+	nodes := max(1, tres.Nodes)
 	most := max(nodes, number(upper))
 	if !bounded && nodes > uint64(spec.Nodes) { // an update has set only the minimum
 		s.add("nodes", fmt.Sprintf("%d-%d", nodes, max(nodes, number(d["NumTasks"]))))
@@ -160,8 +146,8 @@ func (s *settings) addCounts(d details, original *core.Submission) {
 		tasks = max(uint64(spec.Tasks), nodes*max(1, perNode))
 	}
 	cpus, perGPU := number(d["MinCPUsNode"]), lastNumber(d["CpusPerTres"])
-	if tres["cpu"] > tasks*perTask && perGPU == 0 { // as after an update of NumCPUs
-		cpus = max(cpus, (tres["cpu"]+nodes-1)/nodes)
+	if tres.CPUs > tasks*perTask && perGPU == 0 { // as after an update of NumCPUs
+		cpus = max(cpus, (tres.CPUs+nodes-1)/nodes)
 	}
 	s.addIf(cpus > perTask*max(1, perNode) || cpus > 0 && given("mincpus"), "mincpus", cpus)
 	s.addIf(perGPU > 0 && perGPU != uint64(spec.On().CPUsPerGPU), "cpus-per-gpu", perGPU)

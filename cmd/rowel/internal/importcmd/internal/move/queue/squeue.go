@@ -1,47 +1,20 @@
 package queue
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
 
-// runner runs one of Slurm's commands.
-type runner func(ctx context.Context, stdin string, stdout io.Writer, name string, args ...string) error
-
-func runnerOf(slurm *slurmlive.Slurm) runner {
-	return func(ctx context.Context, stdin string, stdout io.Writer, name string, args ...string) error {
-		var stderr bytes.Buffer
-		cmd := slurm.Command(ctx, name, args...)
-		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), stdout, &stderr
-		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // it must not release a job under the next import
-		if err := cmd.Run(); err != nil {
-			return core.Errorf(core.Unavailable, "run Slurm's %s: %w: %.500s", name, err, bytes.TrimSpace(stderr.Bytes()))
-		}
-		return nil
-	}
-}
-
-func (run runner) output(ctx context.Context, stdin, name string, args ...string) (string, error) {
-	var out strings.Builder
-	err := run(ctx, stdin, &out, name, args...)
-	return out.String(), err
-}
-
-// newSeparator returns a word that no user's text contains. It starts with a letter, so squeue does not take it for a width.
-func newSeparator() string { return "x" + strings.ToLower(rand.Text()) + "x" }
+// runner is replaced in tests.
+type runner = slurmlive.Runner
 
 // columns are those of squeue --Format that every version from 20.11 has. They include all of a job's free text.
 var columns = strings.Fields(`ArrayTaskID JobID ArrayJobID HetJobID State UserID UserName GroupID Name Comment admin_comment WCKey
@@ -67,12 +40,6 @@ func (r *record) number(column string) uint64 { return number(r.get(column)) }
 func number(text string) uint64 {
 	n, _ := strconv.ParseUint(text, 10, 64)
 	return n
-}
-
-// parseTime returns the zero time for Unknown and the like.
-func parseTime(text string) time.Time {
-	t, _ := time.Parse("2006-01-02T15:04:05", text)
-	return t
 }
 
 func (r *record) raw() core.JobID    { return core.JobID(r.number("JobID")) }
@@ -136,48 +103,22 @@ func indexSet(indices []uint32, steps bool) core.IndexSet {
 // readQueue returns all jobs that Slurm lists, by their raw IDs. It has squeue print each array element, because squeue
 // otherwise merges records that differ.
 func readQueue(ctx context.Context, run runner) ([]*record, error) {
-	w := &rowWriter{separator: newSeparator(), records: map[string]*record{}}
-	format := strings.Join(columns, ":0"+w.separator+",") + ":0" + w.separator + w.separator
-	if err := run(ctx, "", w, "squeue", "--all", "--array", "--noheader", "--states=all", "--Format="+format); err != nil {
+	byID := map[string]*record{}
+	err := run.Squeue(ctx, columns, []string{"--all", "--array", "--states=all"}, func(cells []string) error {
+		r := byID[cells[1]]
+		if r == nil {
+			r = &record{values: slices.Clone(cells)}
+			byID[cells[1]] = r
+		}
+		r.indices = append(r.indices, uint32(number(cells[0])))
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
-	if len(w.rest) > 0 {
-		return nil, fmt.Errorf("unexpected output of Slurm's squeue: %.200q", w.rest)
-	}
-	records := slices.SortedFunc(maps.Values(w.records), func(a, b *record) int { return cmp.Compare(a.raw(), b.raw()) })
+	records := slices.SortedFunc(maps.Values(byID), func(a, b *record) int { return cmp.Compare(a.raw(), b.raw()) })
 	for _, r := range records {
 		slices.Sort(r.indices)
 	}
 	return records, nil
-}
-
-// rowWriter parses squeue's rows as they arrive, and keeps one for each record.
-type rowWriter struct {
-	separator string
-	rest      []byte
-	records   map[string]*record // by JobID
-}
-
-func (w *rowWriter) Write(data []byte) (int, error) {
-	w.rest = append(w.rest, data...)
-	for {
-		// An empty value followed by one that starts with a line feed looks like the end of a row, so count the columns.
-		parts := bytes.SplitN(w.rest, []byte(w.separator), len(columns)+2)
-		if len(parts) < len(columns)+2 || len(parts[len(columns)+1]) == 0 {
-			return len(data), nil
-		}
-		if len(parts[len(columns)]) > 0 || parts[len(columns)+1][0] != '\n' {
-			return 0, fmt.Errorf("unexpected output of Slurm's squeue: %.200q", w.rest)
-		}
-		r := w.records[string(parts[1])]
-		if r == nil {
-			r = &record{}
-			for _, value := range parts[:len(columns)] {
-				r.values = append(r.values, string(value))
-			}
-			w.records[r.values[1]] = r
-		}
-		r.indices = append(r.indices, uint32(number(string(parts[0]))))
-		w.rest = parts[len(columns)+1][1:]
-	}
 }

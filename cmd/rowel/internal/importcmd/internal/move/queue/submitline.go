@@ -70,8 +70,8 @@ func parseSubmitLine(line, command string, known map[string]string) (c commandLi
 // readOption reads the option at the start of text, and returns how many bytes it takes.
 func readOption(text string, known map[string]string) (s batch.Setting, length int, _ error) {
 	word, _, followed := strings.Cut(text, " ")
-	o, value, hasValue, err := batch.Lookup(word)
-	start := len(word) - len(value)
+	s, takesNext, err := batch.ReadOption(word)
+	o, start := s.Option, len(word)-len(s.Value)
 	switch {
 	case err != nil:
 		return s, 0, err
@@ -79,18 +79,18 @@ func readOption(text string, known map[string]string) (s batch.Setting, length i
 		return s, 0, o.Refusal()
 	case o.Value == "" && word[1] != '-':
 		return batch.Setting{Option: o}, start, nil
-	case o.Value == "" || !hasValue && o.Bare != "":
-		return batch.Setting{Option: o, Value: o.Bare}, len(word), nil
-	case !hasValue && !followed:
+	case o.Value == "" || o.Bare != "": // neither has a value with spaces
+		return s, len(word), nil
+	case takesNext && !followed:
 		return s, 0, fmt.Errorf("--%s needs a value", o.Name)
-	case !hasValue:
+	case takesNext:
 		start++
-		value, _, _ = strings.Cut(text[start:], " ")
+		s.Value, _, _ = strings.Cut(text[start:], " ")
 	}
-	if whole := known[o.Name]; len(whole) > len(value) && strings.HasPrefix(text[start:]+" ", whole+" ") {
-		value = whole
+	if whole := known[o.Name]; len(whole) > len(s.Value) && strings.HasPrefix(text[start:]+" ", whole+" ") {
+		s.Value = whole
 	}
-	return batch.Setting{Option: o, Value: value}, start + len(value), nil
+	return s, start + len(s.Value), nil
 }
 
 // findScript reports whether text is the script and its arguments, and takes them.

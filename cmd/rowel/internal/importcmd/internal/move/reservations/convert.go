@@ -23,20 +23,6 @@ type Converted struct {
 	Lost    []string // the settings that it is imported without, with their remedies
 }
 
-// lostSettings says what to do about the flags and keys that Rowel lacks.
-var lostSettings = map[string]string{
-	"PART_NODES":             "it keeps the nodes that the partition has now; update it when the partition changes",
-	"PURGE_COMP":             "end it with scontrol delete, or give it a shorter Duration",
-	"NO_HOLD_JOBS_AFTER_END": "take its pending jobs out with scontrol update JobId=ID ReservationName=",
-	"USER_DELETE":            "an operator must delete it",
-	"ANY_NODES":              "its jobs run only on its nodes; set Flags=FLEX to let them use others",
-	"MaxStartDelay":          "to fill the time before it, submit jobs with --time-min",
-	"AllowedPartitions":      "give access by Users, Groups or Accounts",
-	"QOS":                    "give access by Users, Groups or Accounts",
-	"BurstBuffer":            "Rowel has no burst buffers",
-	"Watts":                  "Rowel has no power capping",
-}
-
 // Convert converts the records of "scontrol show reservation" for a specification. It needs no node to be registered.
 func Convert(spec *core.ClusterSpec, records, nodes []slurmlive.Record) (all []Converted) {
 	named := map[string]slurmlive.Record{}
@@ -83,7 +69,7 @@ func AddValid(spec *core.ClusterSpec, records, nodes []slurmlive.Record) {
 }
 
 func (c *Converted) lose(setting string) {
-	c.Lost = append(c.Lost, setting+": "+cmp.Or(lostSettings[setting], "Rowel has no such flag; docs/reservations.md lists them"))
+	c.Lost = append(c.Lost, setting+": "+cmp.Or(slurmattr.ReservationRemedy(setting), "Rowel has no such flag; docs/reservations.md lists them"))
 }
 
 func (c *Converted) readAccess(spec *core.ClusterSpec, record slurmlive.Record) {
@@ -143,7 +129,7 @@ func (c *Converted) readFlags(record slurmlive.Record) {
 			c.Replace = core.ReplaceDown
 		case "FORCE_START": // it concerns only the creation
 		case "TIME_FLOAT":
-			c.Problem = "TIME_FLOAT: to keep long jobs off its nodes, put them in a partition with a short MaxTime"
+			c.Problem = flag + ": " + slurmattr.ReservationRemedy(flag)
 		default:
 			if flag != "ANY_NODES" || c.Nodes != "" {
 				c.lose(flag)
@@ -179,33 +165,25 @@ func (c *Converted) readResources(record slurmlive.Record, nodes map[string]slur
 	if len(parts) == 0 {
 		return
 	}
-	c.spreadGres(record.List("TRES"), parts, nodes)
+	c.spreadGres(slurmattr.ParseTRES(record.Get("TRES")).Gres, parts, nodes)
 	byPart := map[core.Resources][]string{}
 	for name, part := range parts {
 		if part.Gres != "" || part.CPUs < number(nodes[name], "CPUTot") {
 			byPart[part] = append(byPart[part], name)
 		}
 	}
-	for part, names := range byPart {
-		c.Parts = append(c.Parts, core.ReservedPart{Nodes: core.FoldHosts(slices.SortedFunc(slices.Values(names), core.CompareHosts)), CPUs: part.CPUs, Gres: part.Gres})
-	}
-	slices.SortFunc(c.Parts, func(a, b core.ReservedPart) int { return cmp.Compare(a.Nodes, b.Nodes) })
+	c.Parts = slurmattr.ReservedParts(byPart)
 }
 
 // spreadGres divides generic resources evenly among the nodes that have them, because Slurm shows only their totals.
-func (c *Converted) spreadGres(tres []string, parts map[string]core.Resources, nodes map[string]slurmlive.Record) {
+func (c *Converted) spreadGres(total core.Gres, parts map[string]core.Resources, nodes map[string]slurmlive.Record) {
 	free := map[string]core.Gres{}
 	for name := range parts {
 		free[name], _ = core.ParseGres(nodes[name].Gres()) // then it has none that Rowel knows
 	}
-	for _, item := range tres {
-		resource, digits, _ := strings.Cut(item, "=")
-		kind, isGres := strings.CutPrefix(resource, "gres/")
-		one, err := core.ParseGres(kind + ":1")
-		left, _ := strconv.Atoi(digits)
-		if !isGres || err != nil || slices.ContainsFunc(tres, func(other string) bool { return strings.HasPrefix(other, resource+":") }) {
-			continue
-		}
+	for _, item := range slices.Backward(total.Items()) { // those with a type first
+		kind, left := strings.TrimSuffix(item.Name+":"+item.Type, ":"), int(item.Count)
+		one := core.Gres(kind + ":1")
 		for before := 0; left > 0 && left != before; {
 			before = left
 			for _, name := range slices.Sorted(maps.Keys(parts)) {
@@ -216,7 +194,7 @@ func (c *Converted) spreadGres(tres []string, parts map[string]core.Resources, n
 			}
 		}
 		if left > 0 {
-			c.Lost = append(c.Lost, item+": its nodes have fewer; update its TRES")
+			c.Lost = append(c.Lost, fmt.Sprintf("gres/%s=%d: its nodes have fewer; update its TRES", kind, item.Count))
 		}
 	}
 }

@@ -1,0 +1,166 @@
+package slurmattr
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+)
+
+// Kind is the form of a member in a REST request.
+type Kind uint8
+
+// The kinds. An Irregular member is not the plain value of one key.
+const (
+	Irregular Kind = iota
+	Text
+	List
+	Names
+	FlagSet
+	Number
+	Bound
+	Decimal
+	Amounts
+)
+
+// ParentShares is how a dump writes Fairshare=parent.
+const ParentShares = math.MaxInt32
+
+// Record is a QOS, or the values of an association.
+type Record struct {
+	*core.QOS
+	Shares     uint32
+	AllowedQOS []string
+	DefaultQOS string
+}
+
+// Key describes a setting of an association or a QOS, other than a limit.
+type Key struct {
+	Holder
+	Names  string // in sacctmgr: "NAME[:TITLE] ALIAS..."
+	Width  int
+	Member string // its path in JSON
+	Kind   Kind
+	Of     func(Record) (shown string, json any)
+	Set    func(*core.QOS, string) error // nil if the value depends on other records, or has its own parser
+}
+
+// Keys has these settings, in the order in which sacctmgr matches abbreviations.
+var Keys = [...]Key{
+	{Association, "Share Fairshare Shares", 9, "shares_raw", Bound, func(r Record) (string, any) {
+		return strings.Replace(fmt.Sprint(r.Shares), fmt.Sprint(ParentShares), "parent", 1), r.Shares
+	}, nil},
+	{Association, "QOS QOSLevel", 20, "qos", Names, func(r Record) (string, any) { return sortedNames(r.AllowedQOS) }, nil},
+	{Association, "DefaultQOS:Def+QOS", 9, "default/qos", Text, func(r Record) (string, any) { return r.DefaultQOS, r.DefaultQOS }, nil},
+	{QOS, "Priority", 10, "priority", Bound, func(r Record) (string, any) {
+		return fmt.Sprint(r.Priority), slurmfmt.Number(r.Priority)
+	}, func(q *core.QOS, value string) error { return parseCount(&q.Priority, value) }},
+	{QOS, "Preempt", 10, "preempt/list", Names, func(r Record) (string, any) { return sortedNames(r.Preempts) }, nil},
+	{QOS, "PreemptMode", 11, "preempt/mode", FlagSet, func(r Record) (string, any) {
+		return cmp.Or(r.Preempt, "cluster"), []string{strings.ToUpper(cmp.Or(r.Preempt, "disabled"))}
+	}, setPreemptMode},
+	{QOS, "UsageFactor", 11, "usage_factor", Decimal, func(r Record) (string, any) {
+		factor := float64(r.UsagePercent()) / 100
+		return fmt.Sprintf("%f", factor), slurmfmt.Number(factor)
+	}, setUsageFactor},
+	{QOS, "GraceTime", 10, "limits/grace_time", Bound, func(r Record) (string, any) {
+		return notation.Duration(time.Duration(r.GraceTime)), slurmfmt.Seconds(r.GraceTime)
+	}, func(q *core.QOS, value string) error { return parseDuration(&q.GraceTime, value, time.Second) }},
+	{QOS, "PreemptExemptTime", 19, "preempt/exempt_time", Bound, func(r Record) (string, any) {
+		if r.MinRunTime == 0 {
+			return "", slurmfmt.Infinite()
+		}
+		return notation.Duration(time.Duration(r.MinRunTime)), slurmfmt.Number(slurmfmt.Seconds(r.MinRunTime))
+	}, func(q *core.QOS, value string) error { return parseDuration(&q.MinRunTime, value, time.Minute) }},
+	{QOS, "Flags", 40, "flags", Irregular, func(r Record) (string, any) {
+		names, members := FlagsOf(r.QOS)
+		return strings.Join(names, ","), members
+	}, nil},
+}
+
+// Name returns the key's name in sacctmgr.
+func (k Key) Name() string { return k.Names[:strings.IndexAny(k.Names+" ", ": ")] }
+
+// AddKeys adds the members of a holder's keys to its object.
+func (h Holder) AddKeys(object slurmfmt.Object, r Record) slurmfmt.Object {
+	for _, key := range Keys {
+		if key.Holder == h {
+			_, value := key.Of(r)
+			setMember(object, key.Member, value)
+		}
+	}
+	return object
+}
+
+// Rounded is the error for a value that was stored, but only as it says.
+type Rounded string
+
+func (r Rounded) Error() string { return string(r) }
+
+func sortedNames(names []string) (string, any) {
+	list := strings.Join(slices.Sorted(slices.Values(names)), ",")
+	return list, slurmfmt.List(list)
+}
+
+// ParseShares reads a Fairshare. It returns 0 for a value that clears.
+func ParseShares(value string) (shares uint32, parent bool, err error) {
+	err = parseCount(&shares, value)
+	if shares == ParentShares || strings.EqualFold(value, "parent") {
+		return 0, true, nil
+	}
+	return shares, false, err
+}
+
+func parseCount(to *uint32, value string) error {
+	n, err := strconv.ParseUint(value, 10, 32)
+	if err != nil && !Clears(value) {
+		return Syntax("a whole number, or -1 to clear it")
+	}
+	*to = uint32(n)
+	return nil
+}
+
+// parseDuration reads a number of a unit, or a time limit's other forms.
+func parseDuration(to *core.Duration, value string, unit time.Duration) error {
+	var n uint32
+	d, err := notation.ParseTimeLimit(value)
+	if parseCount(&n, value) == nil || strings.EqualFold(value, "none") {
+		d, err = min(time.Duration(n), core.MaxTimeLimit/unit)*unit, nil
+	}
+	*to = core.Duration(d)
+	return err
+}
+
+func setUsageFactor(q *core.QOS, value string) error {
+	factor, err := strconv.ParseFloat(value, 64)
+	if Clears(value) {
+		factor = 1
+	} else if err != nil || !(factor >= 0 && factor <= 1e6) {
+		return Syntax("a number such as 1.5")
+	}
+	if !q.SetUsageFactor(factor) {
+		return Rounded(fmt.Sprint(q.UsagePercent(), " percent"))
+	}
+	return nil
+}
+
+func setPreemptMode(q *core.QOS, mode string) error {
+	switch mode = strings.ToLower(mode); mode {
+	case "cluster", "off", "-1": // Slurm stores both words as the same value
+		q.Preempt = ""
+	case core.PreemptCancel, core.PreemptRequeue, core.PreemptSuspend:
+		q.Preempt = mode
+	case "gang,suspend", "suspend,gang": // Slurm needs gang to resume a job
+		q.Preempt = core.PreemptSuspend
+	default:
+		return Syntax("cluster, cancel, requeue or suspend")
+	}
+	return nil
+}
