@@ -104,6 +104,10 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return selected(&c.JobSelection), true
 	case core.RequeueJobs:
 		return selected(&c.JobSelection), true
+	case core.SuspendJobs:
+		return selected(&c.JobSelection), true
+	case core.ResumeJobs:
+		return selected(&c.JobSelection), true
 	case core.UpdateJobs:
 		return selected(&c.JobSelection), true
 	case core.InstallPlugin:

@@ -78,6 +78,8 @@ func TestAuditTargetNamesWhatACommandIsAbout(t *testing.T) {
 		"jobs 7 8_2": core.CancelJobs{
 			JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: 7}, {ID: 8, Index: new(uint32(2))}}},
 		},
+		"jobs 3": core.SuspendJobs{JobSelection: selecting(3)},
+		"jobs 4": core.ResumeJobs{JobSelection: selecting(4)},
 		"jobs user=ann": core.HoldJobs{
 			JobSelection: core.JobSelection{Filter: core.JobFilter{Users: []string{"ann"}}},
 		},
