@@ -74,7 +74,7 @@ func (d drafter) admitSubmitAction(ctx context.Context, job *core.Submission) er
 }
 
 func (s *Server) admitUpdateAction(ctx context.Context, id identity, view *state.View, update *core.UpdateJobs) error {
-	view.Rules().FoldNames(update.Changes.Account, update.Changes.QOS)
+	resolveNames(view.Rules(), &update.Changes)
 	previews, err := view.PreviewUpdate(*update)
 	if err != nil {
 		return err

@@ -87,3 +87,14 @@ func TestUpdatesAndAutomationsWaitForEachOther(t *testing.T) {
 	coded(t, "another automation", errOf(f.server.BeginAdmission(cancelled(t.Context()))), "updates_busy")
 	coded(t, "an update", errOf(f.server.update(cancelled(t.Context()), asAlice, core.UpdateJobs{})), "updates_busy")
 }
+
+func TestUpdateOfAnAutomationFollowsAlternates(t *testing.T) {
+	f := newFixture(t)
+	f.respecify(func(s *core.ClusterSpec) {
+		s.Partitions = append(s.Partitions, core.Partition{Name: "old", State: core.PartitionDrain, Alternate: "new"}, core.Partition{Name: "new"})
+	})
+	update := &core.UpdateJobs{JobSelection: selecting(f.pending()), Changes: core.JobChanges{Partition: new("old")}, By: "root"}
+	refusal, _ := f.admitAction(core.Action{Update: update})
+	must(t, refusal)
+	same(t, "the partition", *update.Changes.Partition, "new")
+}

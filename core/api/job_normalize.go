@@ -68,6 +68,14 @@ func (d drafter) normalizeJob(job *core.Submission) {
 	}
 }
 
+// resolveNames gives an update the specification's spelling of its account and QOS, and the alternates of closed partitions.
+func resolveNames(rules *cluster.Rules, changes *core.JobChanges) {
+	rules.FoldNames(changes.Account, changes.QOS)
+	if list := changes.Partition; list != nil {
+		changes.Partition = new(rules.Alternates(*list))
+	}
+}
+
 // roundTimes rounds time limits up to whole minutes where a partition follows Slurm's rules for them. It skips nil.
 func roundTimes(rules *cluster.Rules, partition string, limits ...*time.Duration) {
 	for _, limit := range limits {

@@ -37,10 +37,7 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 	if asked.Changes.AdminComment != nil && id.Role < core.RoleOperator {
 		return nil, errAdminComment
 	}
-	view.Rules().FoldNames(asked.Changes.Account, asked.Changes.QOS)
-	if list := asked.Changes.Partition; list != nil {
-		asked.Changes.Partition = new(view.Rules().Alternates(*list))
-	}
+	resolveNames(view.Rules(), &asked.Changes)
 	roundTimes(view.Rules(), "", asked.Changes.TimeLimit)
 	asked.Running = asked.Changes.TimeLimit != nil
 	previews, err := view.PreviewUpdate(asked)
