@@ -21,7 +21,7 @@ func PMIxHelper() *cli.Command {
 		Usage:     "build and install the PMIx helper for Open MPI",
 		ArgsUsage: "[DIR]",
 		Description: command.Manual(`Compiles rowel-pmix into DIR (default: the directory of rowel) and prints its path. srun needs this
-helper on every node to start Open MPI programs. Requires cc and the development files of libpmix 4.1 or later;
+helper on every node to start Open MPI programs. Requires cc and the development files of libpmix 2.2 or later;
 PKG_CONFIG_PATH selects a libpmix. See docs/mpi.md.`,
 			"rowel pmix-helper .", command.ExitDone, "1 the compiler failed", command.ExitUsage,
 			"69 cc or libpmix is missing", command.ExitCannotCreate),
