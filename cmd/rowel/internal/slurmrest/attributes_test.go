@@ -97,35 +97,49 @@ func everyLimit(s site) {
 }
 
 func everyPartitionKey(s site) {
-	// A key that stands for one field needs no entry. The others cannot be set, are missing from Slurm's JSON or
-	// slurm.conf, or are imported only beside other settings; changePartitions and the import's tests have those.
+	// A key that stands for one field needs no entry.
 	values := map[string]string{
 		"AllowGroups": "root", "AllowAccounts": "physics", "DenyAccounts": "physics", "AllowQos": "l0", "DenyQos": "l0", "QoS": "l0",
 		"ExclusiveUser": "YES", "Nodes": "n1", "OverSubscribe": "FORCE:2", "OverTimeLimit": "3", "State": "DRAIN",
 		"DefMemPerCPU": "5", "DefMemPerNode": "5", "MaxMemPerCPU": "5", "MaxMemPerNode": "5",
+		"AllocNodes": "ALL", "LLN": "NO", "DenyGroups": "daemon", "AllowUsers": "root", "DenyUsers": "root", "DisableRootJobs": "YES",
+		"JobDefaults": "DefCpuPerGPU=2", "TRESBillingWeights": "CPU=2", "Default": "YES", "RootOnly": "YES", "GraceTime": "7", "PreemptMode": "CANCEL",
 	}
-	const others = `PartitionName AllocNodes LLN TotalCPUs TotalNodes SelectTypeParameters TRES DenyGroups AllowUsers DenyUsers
-		DisableRootJobs JobDefaults TRESBillingWeights Default RootOnly GraceTime PreemptMode`
+	const (
+		derived    = "PartitionName TotalCPUs TotalNodes SelectTypeParameters TRES"
+		notInSlurm = "DenyGroups AllowUsers DenyUsers"
+		notInJSON  = notInSlurm + " DisableRootJobs"
+	)
 	plain := map[string]string{"*bool": "YES", "*uint32": "7", "*core.Duration": "00:07:00", "*string": "main"}
 	blank := slurmattr.PartitionOf(&core.ClusterSpec{}, &core.Partition{}, nil)
 	for i, key := range slurmattr.PartitionKeys {
-		if slices.Contains(strings.Fields(others), key.Name) {
+		in := func(list string) bool { return slices.Contains(strings.Fields(list), key.Name) }
+		if in(derived) {
 			continue
 		}
 		name, want := fmt.Sprint("p", i), cmp.Or(values[key.Name], plain[fmt.Sprintf("%T", key.Of(blank))])
 		pair := key.Name + "=" + want
 		s.run("scontrol", "create", "PartitionName="+name, pair)
-		record := s.get(newest+"partition/"+name).edited("partitions.0", `name="copy`+name+`"`)
-		s.post(newest+"partitions", `{"partitions": [%s]}`, record).want(200)
-		if shown := s.run("scontrol", "show", "partition", "copy"+name); !slices.Contains(strings.Fields(shown), pair) {
+		if !in(notInJSON) {
+			record := s.get(newest+"partition/"+name).edited("partitions.0", `name="copy`+name+`"`)
+			s.post(newest+"partitions", `{"partitions": [%s]}`, record).want(200)
+			name = "copy" + name
+		}
+		if in("TRESBillingWeights") { // scontrol does not show it
+			s.get(newest+"partition/"+name).want(200, "partitions.0.tres.billing_weights="+want)
+		} else if shown := s.run("scontrol", "show", "partition", name); !slices.Contains(strings.Fields(shown), pair) {
 			s.Errorf("%s is missing from\n%s", pair, shown)
 		}
-		spec := s.imported("PartitionName=p " + pair + "\n")
+		if in(notInSlurm) {
+			continue
+		}
+		spec := s.imported("PreemptType=preempt/partition_prio\nPreemptMode=requeue\nPartitionName=p " + strings.TrimPrefix(pair, "JobDefaults=") + "\n")
 		p := &spec.Blocks(core.BlockKey{Kind: core.BlockPartition, Name: "p"}).Partitions[0]
 		if got := slurmattr.PartitionOf(spec, p, []*core.Node{{Name: p.Nodes}}).Shown(key); got != want {
 			s.Errorf("%s is imported as %q", pair, got)
 		}
 	}
+	s.run("scontrol", "update", "PartitionName=main", "Default=YES")
 }
 
 func (s site) held(options string) (id string) {

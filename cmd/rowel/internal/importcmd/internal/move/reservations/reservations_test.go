@@ -3,10 +3,12 @@ package reservations
 import (
 	"fmt"
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
@@ -62,5 +64,16 @@ func TestOnlyChangesInSlurmAreFollowed(t *testing.T) {
 	}
 	if want := "delete gone;update longer;create new;"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestEveryFlagOfTheTableIsImported(t *testing.T) {
+	for _, flag := range slurmattr.ReservationFlags {
+		got := Convert(&core.ClusterSpec{}, slurmlive.ParseRecords("ReservationName=r Nodes=n1 Flags=SPEC_NODES,"+flag.Name, "ReservationName"), nil)[0]
+		want := core.Reservation{Name: "r", Nodes: "n1", ShortenJobs: true, TimeZone: got.TimeZone}
+		flag.Set(&want, true)
+		if !reflect.DeepEqual(got, Converted{Reservation: want}) {
+			t.Errorf("%s is imported as %+v, want %+v", flag.Name, got, want)
+		}
 	}
 }
