@@ -390,3 +390,19 @@ func (j *Job) Transition(next JobState) error {
 	j.State = next
 	return nil
 }
+
+// NodeNames returns the names of the job's nodes in rank order. It is never nil.
+func (j *Job) NodeNames() []string {
+	names := make([]string, len(j.Placements))
+	for i, p := range j.Placements {
+		names[i] = p.Node
+	}
+	return names
+}
+
+// InPartition returns a shallow copy of the job that requests only one partition, for lists with a row for each.
+func (j *Job) InPartition(partition string) *Job {
+	record, spec, terms := *j, *j.Spec, *j.Spec.On()
+	record.Spec, spec.Terms, spec.Partition, terms.Partitions = &spec, &terms, partition, ""
+	return &record
+}

@@ -111,7 +111,7 @@ func jobEvents(before, job *core.Job, now time.Time) []*wire.Event {
 	}
 	started := !job.StartedAt.IsZero() && !job.StartedAt.Equal(before.StartedAt)
 	if started {
-		events = append(events, jobEvent(job, job.StartedAt, core.JobRunning, "on "+core.FoldHosts(nodesOf(job))))
+		events = append(events, jobEvent(job, job.StartedAt, core.JobRunning, "on "+core.FoldHosts(job.NodeNames())))
 	}
 	switch {
 	case job.State.Terminal() && !before.State.Terminal():
@@ -127,7 +127,7 @@ func jobEvents(before, job *core.Job, now time.Time) []*wire.Event {
 func attemptEvents(before, attempt *core.Job) []*wire.Event {
 	var events []*wire.Event
 	if before == nil || !attempt.StartedAt.Equal(before.StartedAt) {
-		events = append(events, jobEvent(attempt, attempt.StartedAt, core.JobRunning, "on "+core.FoldHosts(nodesOf(attempt))))
+		events = append(events, jobEvent(attempt, attempt.StartedAt, core.JobRunning, "on "+core.FoldHosts(attempt.NodeNames())))
 	}
 	return append(events, jobEvent(attempt, attempt.EndedAt, attempt.State, endOf(attempt)), jobEvent(attempt, attempt.EndedAt, core.JobPending, "requeued by "+attempt.RequeuedBy))
 }
@@ -144,14 +144,6 @@ func endOf(job *core.Job) string {
 		return "by " + job.CancelledBy
 	}
 	return ""
-}
-
-func nodesOf(job *core.Job) []string {
-	var nodes []string
-	for _, placement := range job.Placements {
-		nodes = append(nodes, placement.Node)
-	}
-	return nodes
 }
 
 // nodeEvents tells whether a node takes jobs, and not how full it is.

@@ -75,9 +75,7 @@ func perPartition(jobs []*core.Job) (rows []*core.Job) {
 			continue
 		}
 		for _, partition := range job.Spec.Partitions() {
-			row, spec, terms := *job, *job.Spec, *job.Spec.Terms
-			row.Spec, spec.Terms, spec.Partition, terms.Partitions = &spec, &terms, partition, ""
-			rows = append(rows, &row)
+			rows = append(rows, job.InPartition(partition))
 		}
 	}
 	return rows

@@ -43,9 +43,7 @@ func (o *Office) setComponentNodes(variables *jobenv.Variables, job *core.Job) {
 	var names []string
 	for id := range job.Components() {
 		if component := o.view().Job(id); component != nil {
-			for _, on := range component.Placements {
-				names = append(names, on.Node)
-			}
+			names = append(names, component.NodeNames()...)
 		}
 	}
 	variables.Set("HET_JOB_NODELIST", core.FoldHosts(names))

@@ -42,7 +42,7 @@ func write(n news, cluster string, strict bool, now time.Time) (letter, error) {
 		{"State", job.State.String()},
 		{"Reason", string(job.Reason)},
 		{"Message", job.Message},
-		{"Nodes", nodesOf(job)},
+		{"Nodes", core.FoldHosts(job.NodeNames())},
 		{"Submitted", stamp(job.SubmittedAt)},
 		{"Started", stamp(job.StartedAt)},
 		{"Ended", stamp(job.EndedAt)},
@@ -69,14 +69,6 @@ func line(format string, args ...any) string {
 		}
 		return r
 	}, fmt.Sprintf(format, args...))
-}
-
-func nodesOf(job *core.Job) string {
-	var names []string
-	for _, p := range job.Placements {
-		names = append(names, p.Node)
-	}
-	return core.FoldHosts(names)
 }
 
 func stamp(t time.Time) string {

@@ -41,9 +41,7 @@ func inheritPreemptions(view *state.View) (ps preemptions) {
 			p.Job, p.Spec, p.Rank = id, view.Job(id).Spec, eligible.Rank{ID: math.MaxUint64}
 			byJob[id], ps = p, append(ps, p)
 		}
-		for _, placement := range victim.Placements {
-			p.Nodes = append(p.Nodes, placement.Node)
-		}
+		p.Nodes = append(p.Nodes, victim.NodeNames()...)
 		p.awaited = append(p.awaited, attempt{victim.ID, victim.Attempt})
 	}
 	for _, p := range ps {

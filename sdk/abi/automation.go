@@ -223,3 +223,20 @@ type Allowance struct {
 // PowerWeight is added to the weight that a policy sees of a node that is not on: once if it is powering up, and up to
 // four times the further it is from that.
 const PowerWeight = 1 << 29
+
+// EventInput returns the input that delivers a kind of event, or "" if the kind needs none or is unknown.
+func EventInput(kind string) string {
+	switch kind {
+	case EventSubmitted, EventStarted:
+		return InputJobStarts
+	case EventEnded, EventRequeued:
+		return InputJobEnds
+	case EventNodeUp, EventNodeDown, EventDrained, EventResumed, EventPower, EventWanted:
+		return InputNodeEvents
+	case EventUnhealthy, EventHealthy:
+		return InputHealth
+	case EventUsageReset:
+		return InputBudgets
+	}
+	return ""
+}

@@ -59,18 +59,4 @@ func declaredOf(jobs []abi.JobInfo, inputs []string) []abi.JobInfo {
 }
 
 // EventInput returns the input that selects a kind of event, or "" if none is required.
-func EventInput(kind string) string {
-	switch kind {
-	case abi.EventSubmitted, abi.EventStarted:
-		return abi.InputJobStarts
-	case abi.EventEnded, abi.EventRequeued:
-		return abi.InputJobEnds
-	case abi.EventNodeUp, abi.EventNodeDown, abi.EventDrained, abi.EventResumed, abi.EventPower, abi.EventWanted:
-		return abi.InputNodeEvents
-	case abi.EventUnhealthy, abi.EventHealthy:
-		return abi.InputHealth
-	case abi.EventUsageReset:
-		return abi.InputBudgets
-	}
-	return ""
-}
+func EventInput(kind string) string { return abi.EventInput(kind) }

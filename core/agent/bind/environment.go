@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -59,7 +60,7 @@ func WithoutOtherGPUs(submitted []string, share *wire.Share) []string {
 	unset := recorded(vendorVariables(share, nil))
 	return slices.DeleteFunc(slices.Clone(submitted), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
-		_, found := lookup(unset, name)
+		_, found := environ.Lookup(unset, name)
 		return found
 	})
 }
@@ -67,7 +68,7 @@ func WithoutOtherGPUs(submitted []string, share *wire.Share) []string {
 // WithMode returns a job's environment on a node with a step's mode in its share. Only the job's first node is told the
 // mode at the launch.
 func WithMode(environment []string, strict bool) []string {
-	encoded, _ := lookup(environment, shareVariable)
+	encoded, _ := environ.Lookup(environment, shareVariable)
 	share, err := decodeShare(encoded)
 	if err != nil || encoded == "" || !strict || share.GetStrict() {
 		return environment
@@ -155,9 +156,9 @@ func VendorIDs(environment map[string]string, variable string, numbers []string)
 // recorded completes a list of vendor variables.
 func recorded(variables []string) []string {
 	all := append(slices.Clone(variables), visibleVariable+"="+strings.Join(variables, " "))
-	if _, cuda := lookup(variables, "CUDA_VISIBLE_DEVICES"); cuda {
+	if _, cuda := environ.Lookup(variables, "CUDA_VISIBLE_DEVICES"); cuda {
 		all = append(all, "CUDA_DEVICE_ORDER=PCI_BUS_ID")
-	} else if _, intel := lookup(variables, "ZE_AFFINITY_MASK"); intel { // by default, each stack of a card has a number
+	} else if _, intel := environ.Lookup(variables, "ZE_AFFINITY_MASK"); intel { // by default, each stack of a card has a number
 		all = append(all, "ZE_FLAT_DEVICE_HIERARCHY=COMPOSITE", "ZE_ENABLE_PCI_ID_DEVICE_ORDER=1")
 	}
 	return all
@@ -165,10 +166,10 @@ func recorded(variables []string) []string {
 
 // ChangedGPUVariables returns the vendor variables that a script or task has set to other values than it was given.
 func ChangedGPUVariables(environment []string) (changed []string) {
-	given, _ := lookup(environment, visibleVariable)
+	given, _ := environ.Lookup(environment, visibleVariable)
 	for variable := range strings.FieldsSeq(given) {
 		name, was, _ := strings.Cut(variable, "=")
-		if now, set := lookup(environment, name); set && now != was {
+		if now, set := environ.Lookup(environment, name); set && now != was {
 			changed = append(changed, name+"="+now)
 		}
 	}
@@ -178,10 +179,10 @@ func ChangedGPUVariables(environment []string) (changed []string) {
 // InheritedCPUBinding returns the SLURM_CPU_BIND of a task's environment if it lists the CPUs of that task's own
 // step. Such a list does not fit a nested step.
 func InheritedCPUBinding(environment []string) string {
-	if list, _ := lookup(environment, "ROWEL_CPU_BIND_LIST"); list == "" {
+	if list, _ := environ.Lookup(environment, "ROWEL_CPU_BIND_LIST"); list == "" {
 		return ""
 	}
-	binding, _ := lookup(environment, "ROWEL_CPU_BIND")
+	binding, _ := environ.Lookup(environment, "ROWEL_CPU_BIND")
 	return binding
 }
 
@@ -200,13 +201,4 @@ func indices(gpus []*wire.Device) string {
 // twins returns a variable under both prefixes, which keeps it from being passed on to other jobs.
 func twins(name, value string) []string {
 	return []string{"SLURM_" + name + "=" + value, "ROWEL_" + name + "=" + value}
-}
-
-func lookup(environment []string, name string) (value string, set bool) {
-	for _, variable := range slices.Backward(environment) {
-		if value, set = strings.CutPrefix(variable, name+"="); set {
-			return value, true
-		}
-	}
-	return "", false
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -108,7 +109,7 @@ func (p *planner) chooseGPUs(o *option, task int, gpus []*wire.Device, load []in
 func keepNarrowed(visible, callers []string) {
 	for i, variable := range visible {
 		name, list, _ := strings.Cut(variable, "=")
-		wanted, changed := lookup(callers, name)
+		wanted, changed := environ.Lookup(callers, name)
 		foreign := func(id string) bool { return id != "" && !slices.Contains(strings.Split(list, ","), id) }
 		if changed && !slices.ContainsFunc(strings.Split(wanted, ","), foreign) {
 			visible[i] = name + "=" + wanted

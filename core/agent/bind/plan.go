@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -43,14 +44,14 @@ func Plan(nodeEnvironment []string, share *wire.StepShare, options *wire.TaskBin
 }
 
 func plan(h host, environment []string, share *wire.StepShare, options *wire.TaskBinding, ranks []uint32) ([]Task, error) {
-	encoded, _ := lookup(environment, shareVariable)
+	encoded, _ := environ.Lookup(environment, shareVariable)
 	job, err := decodeShare(encoded)
 	if err != nil || len(ranks) == 0 {
 		return nil, err
 	}
 	p := &planner{host: h, job: job, options: options, ranks: ranks}
-	p.node, _ = lookup(environment, "SLURMD_NODENAME")
-	perTask, _ := lookup(environment, "ROWEL_CPUS_PER_TASK")
+	p.node, _ = environ.Lookup(environment, "SLURMD_NODENAME")
+	perTask, _ := environ.Lookup(environment, "ROWEL_CPUS_PER_TASK")
 	p.jobCPUsPerTask, _ = strconv.Atoi(perTask)
 	p.bound, p.tasks = make([][]cpu, len(ranks)), make([]Task, len(ranks))
 	p.cpus = p.jobCPUs()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -44,7 +45,7 @@ func show(h host, job *wire.Share, step *wire.StepShare, o *wire.TaskBinding, ta
 func affinity(task Task) any { return task.CPUs }
 
 func variable(name string) func(Task) any {
-	return func(task Task) any { value, _ := lookup(task.Set, name); return value }
+	return func(task Task) any { value, _ := environ.Lookup(task.Set, name); return value }
 }
 
 type binding = wire.TaskBinding
@@ -231,7 +232,7 @@ func TestOnlyTheVendorsVariablesAreSet(t *testing.T) {
 }
 
 func TestVendorIDsCountEachVendorFromZero(t *testing.T) {
-	encoded, _ := lookup(JobVariables(&wire.Share{Isolated: true, Devices: []*wire.Device{
+	encoded, _ := environ.Lookup(JobVariables(&wire.Share{Isolated: true, Devices: []*wire.Device{
 		{Name: "gpu", Index: 0, Vendor: "amd", VisibleId: "0"}, {Name: "gpu", Index: 2, Vendor: "nvidia", VisibleId: "1"},
 	}}), shareVariable)
 	got := VendorIDs(map[string]string{shareVariable: encoded}, "CUDA_VISIBLE_DEVICES", []string{"0", "2"})

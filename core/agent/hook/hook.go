@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 )
 
 // Slurm's names of the moments at which a hook runs, as SLURM_SCRIPT_CONTEXT has them.
@@ -46,22 +48,14 @@ func Verdict(status unix.WaitStatus, output string) error {
 // and "unset NAME". Lines of "print ..." go to the output of what comes after it.
 func Amend(environment []string, said string) (amended []string, printed string) {
 	amended = environment
-	without := func(name string) (left []string) {
-		for _, variable := range amended {
-			if !strings.HasPrefix(variable, name+"=") {
-				left = append(left, variable)
-			}
-		}
-		return left
-	}
 	for line := range strings.Lines(said) {
 		word, rest, _ := strings.Cut(strings.TrimRight(line, "\n"), " ")
 		name, _, assigned := strings.Cut(rest, "=")
 		switch {
 		case word == "export" && assigned && name != "":
-			amended = append(without(name), rest)
+			amended = append(environ.Without(amended, name), rest)
 		case word == "unset" && rest != "":
-			amended = without(rest)
+			amended = environ.Without(amended, rest)
 		case word == "print":
 			printed += rest + "\n"
 		}

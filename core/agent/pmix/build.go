@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 )
 
 //go:embed src/rowel-pmix.c
@@ -105,8 +107,8 @@ func cached(ctx context.Context, environment []string, scratch string) (string, 
 	// Nodes with different systems can share a home directory.
 	system, _ := os.ReadFile("/etc/os-release")
 	sum := sha256.Sum256(fmt.Append(system, runtime.GOARCH, tools.compiler, tools.options, source))
-	cache := getenv(environment, "XDG_CACHE_HOME")
-	if home := getenv(environment, "HOME"); cache == "" && home != "" {
+	cache := environ.Get(environment, "XDG_CACHE_HOME")
+	if home := environ.Get(environment, "HOME"); cache == "" && home != "" {
 		cache = filepath.Join(home, ".cache")
 	}
 	err = errors.New("no writable cache directory: set XDG_CACHE_HOME")

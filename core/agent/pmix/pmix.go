@@ -9,8 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
+
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 )
 
 const (
@@ -47,7 +47,7 @@ func Available(environment []string) bool {
 	if systemOptions() != nil {
 		return true
 	}
-	if getenv(environment, "PKG_CONFIG_PATH") == "" {
+	if environ.Get(environment, "PKG_CONFIG_PATH") == "" {
 		return false
 	}
 	_, err := findToolchain(context.Background(), environment)
@@ -61,7 +61,7 @@ func OnPath(environment []string, program string) bool {
 
 // installed returns "" if there is no helper and none was asked for.
 func installed(environment []string) (string, error) {
-	if path := getenv(environment, Variable); path != "" {
+	if path := environ.Get(environment, Variable); path != "" {
 		if _, err := exec.LookPath(path); err != nil {
 			return "", fmt.Errorf("PMIx helper not found: %s is %q: %w; correct or unset the variable",
 				Variable, path, errors.Unwrap(err))
@@ -76,7 +76,7 @@ func installed(environment []string) (string, error) {
 }
 
 func searchPath(environment []string) []string {
-	return append(filepath.SplitList(getenv(environment, "PATH")), "/usr/local/bin", "/usr/bin", "/bin")
+	return append(filepath.SplitList(environ.Get(environment, "PATH")), "/usr/local/bin", "/usr/bin", "/bin")
 }
 
 // search returns the first executable of that name in the absolute ones of dirs, or "".
@@ -84,15 +84,6 @@ func search(name string, dirs []string) string {
 	for _, dir := range dirs {
 		if path, err := exec.LookPath(filepath.Join(dir, name)); err == nil && filepath.IsAbs(dir) {
 			return path
-		}
-	}
-	return ""
-}
-
-func getenv(environment []string, name string) string {
-	for _, variable := range slices.Backward(environment) {
-		if value, found := strings.CutPrefix(variable, name+"="); found {
-			return value
 		}
 	}
 	return ""

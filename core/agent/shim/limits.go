@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
 )
 
@@ -62,11 +62,6 @@ func withMemoryLimits(c command) command {
 
 // umaskOf returns the submitter's umask, if the environment has a valid one.
 func umaskOf(environment []string) (mask int, submitted bool) {
-	for _, variable := range slices.Backward(environment) {
-		if value, ok := strings.CutPrefix(variable, umaskVariable+"="); ok {
-			parsed, err := strconv.ParseUint(value, 8, 9)
-			return int(parsed), err == nil
-		}
-	}
-	return 0, false
+	parsed, err := strconv.ParseUint(environ.Get(environment, umaskVariable), 8, 9)
+	return int(parsed), err == nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 )
 
 // loginVariable is set by sbatch --get-user-env. Its value is the timeout in seconds, or 0 for the default.
@@ -41,9 +42,7 @@ func (j *job) submittedEnvironment(acc account, group *cgroup.Group) ([]string, 
 	if !wanted {
 		return j.payload.Environment, nil
 	}
-	submitted := slices.DeleteFunc(slices.Clone(j.payload.Environment), func(variable string) bool {
-		return strings.HasPrefix(variable, loginVariable+"=")
-	})
+	submitted := environ.Without(j.payload.Environment, loginVariable)
 	marker := rand.Text()
 	output, err := j.capture(command{
 		path: "/bin/sh", argv: []string{"sh", "-c", loginScript, "sh", number(uint64(j.info.Spec.UID)), marker},

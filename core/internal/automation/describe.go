@@ -52,9 +52,7 @@ func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.Jo
 	if path := slices.Collect(rules.AccountPath(spec.Account)); len(path) > 1 {
 		info.Parents = path[1:]
 	}
-	for i := range job.Placements {
-		info.Nodes = append(info.Nodes, job.Placements[i].Node)
-	}
+	info.Nodes = append(info.Nodes, job.NodeNames()...)
 	if job.State.Terminal() && job.Usage != (core.Usage{}) {
 		info.Measured, info.CPUMilliseconds = info.End, uint64(job.Usage.CPUTime.Milliseconds())
 		info.MemoryBytes = job.Usage.MaxRSS

@@ -16,19 +16,7 @@ import (
 const maxJobBytes = 96 << 10
 
 // inputOf returns the input that selects a kind of event.
-func inputOf(kind string) string {
-	switch kind {
-	case abi.EventSubmitted, abi.EventStarted:
-		return abi.InputJobStarts
-	case abi.EventEnded, abi.EventRequeued:
-		return abi.InputJobEnds
-	case abi.EventUnhealthy, abi.EventHealthy:
-		return abi.InputHealth
-	case abi.EventUsageReset:
-		return abi.InputBudgets
-	}
-	return abi.InputNodeEvents
-}
+func inputOf(kind string) string { return cmp.Or(abi.EventInput(kind), abi.InputNodeEvents) }
 
 func (r *Runner) reads(input string) bool { return slices.Contains(r.Inputs, input) }
 

@@ -191,7 +191,7 @@ func (s overview) largest(now time.Time, rows int) *view.Table {
 	)
 	for _, j := range running[:min(len(running), rows)] {
 		t.Add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.Code(), notation.Elapsed(j.Ran(now)),
-			view.Decimal(view.CPUCount(j)), core.FoldHosts(view.PlacementNodes(j)))
+			view.Decimal(view.CPUCount(j)), core.FoldHosts(j.NodeNames()))
 	}
 	return t
 }

@@ -162,7 +162,7 @@ func writeHistory(w io.Writer, records []view.Record, now time.Time, header bool
 				notation.Time(s.StartedAt), notation.Time(s.EndedAt), s.Nodes)
 			continue
 		}
-		where := core.FoldHosts(view.PlacementNodes(j))
+		where := core.FoldHosts(j.NodeNames())
 		if where == "" {
 			where = "None assigned"
 		}

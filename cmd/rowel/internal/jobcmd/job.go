@@ -130,7 +130,7 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 		fmt.Sprintf("SubmitTime=%s StartTime=%s EndTime=%s", notation.Time(j.SubmittedAt), notation.Time(j.StartedAt),
 			notation.Time(view.EndTime(j))),
 		fmt.Sprintf("NumNodes=%d NumTasks=%d CPUs/Task=%d %s", s.Nodes, s.Tasks, s.CPUsPerTask, requestedMemory(s)),
-		fmt.Sprintf("NodeList=%s", core.FoldHosts(view.PlacementNodes(j))),
+		fmt.Sprintf("NodeList=%s", core.FoldHosts(j.NodeNames())),
 		fmt.Sprintf("Policy=%s Cycle=%d", j.PlacedBy().Policy, j.PlacedBy().Cycle),
 	)
 	if s.Comment != "" {

@@ -5,7 +5,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/shim"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -42,9 +41,9 @@ func jobVariables(ctx context.Context, client *api.Client, job *core.Job, submit
 
 // describeNodes fills in the addresses and threads of the nodes of a job and its components.
 func describeNodes(ctx context.Context, client *api.Client, d *shim.Description) error {
-	all, names := []*shim.Description{d}, view.PlacementNodes(d.Job)
+	all, names := []*shim.Description{d}, d.Job.NodeNames()
 	for i := range d.Components {
-		all, names = append(all, &d.Components[i]), append(names, view.PlacementNodes(d.Components[i].Job)...)
+		all, names = append(all, &d.Components[i]), append(names, d.Components[i].Job.NodeNames()...)
 	}
 	byName, err := client.NodesByName(ctx, names)
 	for _, d := range all {

@@ -43,16 +43,7 @@ func NodesOrReason(j *core.Job) string {
 	if j.State == core.JobPending || len(j.Placements) == 0 {
 		return "(" + j.Reason.String() + ")"
 	}
-	return core.FoldHosts(PlacementNodes(j))
-}
-
-// PlacementNodes returns the names of a job's nodes in rank order.
-func PlacementNodes(j *core.Job) []string {
-	names := make([]string, len(j.Placements))
-	for i, p := range j.Placements {
-		names[i] = p.Node
-	}
-	return names
+	return core.FoldHosts(j.NodeNames())
 }
 
 // NodeCount returns a job's allocated node count, or else the requested minimum.

@@ -72,9 +72,7 @@ type Job struct {
 // JobOf describes a job that has started.
 func JobOf(job *core.Job, closed bool) Job {
 	j := Job{Attempt: spool.Attempt{Job: job.ID, Number: job.Attempt}, Started: job.StartedAt, Closed: closed}
-	for _, placement := range job.Placements {
-		j.Nodes = append(j.Nodes, placement.Node)
-	}
+	j.Nodes = append(j.Nodes, job.NodeNames()...)
 	return j
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 )
 
@@ -68,7 +69,7 @@ func StartQuickly(c spawn.Command) (pid int, l *Lease) {
 	if err != nil {
 		return 0, nil
 	}
-	conn, err := Dial(value(c.Env, "SLURM_TMPDIR"), NameKey(name))
+	conn, err := Dial(environ.Get(c.Env, "SLURM_TMPDIR"), NameKey(name))
 	if err != nil {
 		return 0, nil
 	}
@@ -104,7 +105,7 @@ func (l *Lease) Start(c spawn.Command) (pid int, err error) {
 // Locate makes a command look for its program in its PATH and then, as Slurm does, in its working directory.
 func Locate(c *spawn.Command) {
 	if c.Path = c.Args[0]; !strings.Contains(c.Path, "/") {
-		for _, dir := range filepath.SplitList(value(c.Env, "PATH")) {
+		for _, dir := range filepath.SplitList(environ.Get(c.Env, "PATH")) {
 			c.Try = append(c.Try, filepath.Join(dir, c.Path))
 		}
 	}
@@ -134,13 +135,4 @@ func (l *Lease) Finish(ctx context.Context, notes io.Writer) error {
 		return errors.New(l.Error)
 	}
 	return nil
-}
-
-func value(environment []string, name string) string {
-	for _, variable := range slices.Backward(environment) {
-		if value, found := strings.CutPrefix(variable, name+"="); found {
-			return value
-		}
-	}
-	return ""
 }

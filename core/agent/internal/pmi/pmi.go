@@ -119,13 +119,3 @@ func (s Step) nodesByRank() ([]uint32, error) {
 	}
 	return nodes, nil
 }
-
-// lookupEnv returns the last value of a variable, as exec does.
-func lookupEnv(environment []string, name string) (string, bool) {
-	for _, variable := range slices.Backward(environment) {
-		if value, found := strings.CutPrefix(variable, name+"="); found {
-			return value, true
-		}
-	}
-	return "", false
-}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/agent/pmix"
 )
 
@@ -65,7 +66,7 @@ func listenPMIx(s *Server) (*pmixServer, error) {
 		p.variables = append(p.variables, "PMI_PORT="+listener.Addr().String(), "PMI_ID=0")
 	}
 	// MPICH 5 would refuse to choose between two protocols, also under its own mpiexec.
-	if _, set := lookupEnv(s.step.Environment, "MPIR_CVAR_PMI_VERSION"); !set && s.step.Type == Auto {
+	if _, set := environ.Lookup(s.step.Environment, "MPIR_CVAR_PMI_VERSION"); !set && s.step.Type == Auto {
 		p.variables = append(p.variables, "MPIR_CVAR_PMI_VERSION=1")
 	}
 	return p, nil

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"strings"
+
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 )
 
 const (
@@ -25,8 +27,8 @@ func newSharedMemory(step Step) sharedMemory {
 	host, _ := os.Hostname()
 	host, _, _ = strings.Cut(host, ".")
 	node, _, _ := strings.Cut(step.Nodes[step.Node], ".")
-	_, set := lookupEnv(step.Environment, shmVariable)
-	_, setByNewName := lookupEnv(step.Environment, "OMPI_MCA_btl_sm_backing_directory")
+	_, set := environ.Lookup(step.Environment, shmVariable)
+	_, setByNewName := environ.Lookup(step.Environment, "OMPI_MCA_btl_sm_backing_directory")
 	if set || setByNewName || host == node || len(step.Nodes) == 1 || len(step.Ranks[step.Node]) == 1 {
 		return sharedMemory{}
 	}

@@ -139,7 +139,7 @@ func (o *Options) unlessStrict(value func(job) string) func(job) string {
 
 // NodeList returns a job's nodes as a host list, or Slurm's text for none.
 func NodeList(j *core.Job) string {
-	return cmp.Or(core.FoldHosts(view.PlacementNodes(j)), "None assigned")
+	return cmp.Or(core.FoldHosts(j.NodeNames()), "None assigned")
 }
 
 // input returns the standard input of a job's script. An imported job has what Slurm has stored.

@@ -189,7 +189,7 @@ func (r *request) passes(j *core.Job) bool {
 	elsewhere := func(partition string) bool { return !in(f.Partitions, partition) } // a job that can still run there stays
 	return r.owners.Own(j) && in(f.Names, s.Name) && !slices.ContainsFunc(strings.Split(slurmjob.Of(j).Partitions(), ","), elsewhere) &&
 		in(f.Accounts, s.Account) &&
-		in(f.QOS, s.QOS) && in(f.Reservations, s.On().Reservation) && in(f.Nodes, view.PlacementNodes(j)...) &&
+		in(f.QOS, s.QOS) && in(f.Reservations, s.On().Reservation) && in(f.Nodes, j.NodeNames()...) &&
 		in(r.wckeys, s.On().WCKey) && (len(f.States) == 0 || slices.Contains(f.States, j.State))
 }
 

@@ -71,7 +71,7 @@ func (j *Job) Partitions() string {
 }
 
 // NodeList returns the allocated nodes as a host list.
-func (j *Job) NodeList() string { return core.FoldHosts(view.PlacementNodes(j.Job)) }
+func (j *Job) NodeList() string { return core.FoldHosts(j.Job.NodeNames()) }
 
 // BatchHost returns the node that runs the batch script, or "" before the job starts.
 func (j *Job) BatchHost() string {

@@ -16,7 +16,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -145,7 +144,7 @@ func overlap(a, b []string) bool {
 func (f *filter) parseNodes(c *cli.Context) error {
 	nodes, err := listedNodes(c)
 	if nodes != nil {
-		f.tests = append(f.tests, func(j *core.Job) bool { return overlap(view.PlacementNodes(j), nodes) })
+		f.tests = append(f.tests, func(j *core.Job) bool { return overlap(j.NodeNames(), nodes) })
 	}
 	return err
 }

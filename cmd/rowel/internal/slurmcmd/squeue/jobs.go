@@ -131,10 +131,8 @@ func (f *filter) rows(c *cli.Context, records []*core.Job) []*core.Job {
 // byPartition returns a copy of a pending job for each of its partitions that passes the filter.
 func (f *filter) byPartition(j *core.Job) (copies []*core.Job) {
 	for _, partition := range j.Spec.Partitions() {
-		record, spec, terms := *j, *j.Spec, *j.Spec.On()
-		record.Spec, spec.Terms, spec.Partition, terms.Partitions = &spec, &terms, partition, ""
-		if f.passes(&record) {
-			copies = append(copies, &record)
+		if record := j.InPartition(partition); f.passes(record) {
+			copies = append(copies, record)
 		}
 	}
 	return copies

@@ -25,7 +25,7 @@ func functions() template.FuncMap {
 		"word":       func(state any) string { return strings.ToLower(strings.ReplaceAll(fmt.Sprint(state), "_", " ")) },
 		"list":       func(items ...any) []any { return items },
 		"trimPrefix": strings.TrimPrefix, "count": count, "result": result, "failed": failed,
-		"hosts": core.FoldHosts, "join": strings.Join, "nodesOf": view.PlacementNodes, "cpusOf": view.CPUCount, "gpusOf": gpusOf,
+		"hosts": core.FoldHosts, "join": strings.Join, "nodesOf": (*core.Job).NodeNames, "cpusOf": view.CPUCount, "gpusOf": gpusOf,
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -158,7 +157,7 @@ func (r *request) spans() ([]span, error) {
 		if since := job.Paused().Since; limited && !since.IsZero() { // as if it resumed now
 			end = end.Add(r.Now.Sub(since))
 		}
-		all = append(all, span{Job: job, Start: job.StartedAt, End: end, Nodes: view.PlacementNodes(job)})
+		all = append(all, span{Job: job, Start: job.StartedAt, End: end, Nodes: job.NodeNames()})
 		started[job.ID] = true
 	}
 	for _, s := range planned {

@@ -10,10 +10,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
+	"github.com/rowelhq/rowel/core/agent/internal/environ"
 )
 
 // Request names an image.
@@ -29,14 +29,7 @@ type Request struct {
 	Digest       string // if set, it replaces the tag of a name that is pulled
 }
 
-func (r Request) variable(name string) string {
-	for _, variable := range slices.Backward(r.Environment) {
-		if value, found := strings.CutPrefix(variable, name+"="); found {
-			return value
-		}
-	}
-	return ""
-}
+func (r Request) variable(name string) string { return environ.Get(r.Environment, name) }
 
 // Image is a squashfs, if File is set, or a root directory.
 type Image struct {
