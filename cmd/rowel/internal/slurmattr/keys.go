@@ -72,13 +72,17 @@ var Keys = [...]Key{
 	}, setUsageFactor},
 	{QOS, "GraceTime", 10, "limits/grace_time", Bound, func(r Record) (string, any) {
 		return notation.Duration(time.Duration(r.GraceTime)), slurmfmt.Seconds(r.GraceTime)
-	}, func(q *core.QOS, value string) error { return parseDuration(&q.GraceTime, value, time.Second) }},
+	}, func(q *core.QOS, value string) error {
+		return parseDuration(&q.GraceTime, value, time.Second, "seconds")
+	}},
 	{QOS, "PreemptExemptTime", 19, "preempt/exempt_time", Bound, func(r Record) (string, any) {
 		if r.MinRunTime == 0 {
 			return "", slurmfmt.Infinite()
 		}
 		return notation.Duration(time.Duration(r.MinRunTime)), slurmfmt.Number(slurmfmt.Seconds(r.MinRunTime))
-	}, func(q *core.QOS, value string) error { return parseDuration(&q.MinRunTime, value, time.Minute) }},
+	}, func(q *core.QOS, value string) error {
+		return parseDuration(&q.MinRunTime, value, time.Minute, "minutes")
+	}},
 	{QOS, "Flags", 40, "flags", Irregular, func(r Record) (string, any) {
 		names, members := FlagsOf(r.QOS)
 		return strings.Join(names, ","), members
@@ -128,14 +132,19 @@ func parseCount(to *uint32, value string) error {
 }
 
 // parseDuration reads a number of a unit, or a time limit's other forms.
-func parseDuration(to *core.Duration, value string, unit time.Duration) error {
+func parseDuration(to *core.Duration, value string, unit time.Duration, unitName string) error {
 	var n uint32
 	d, err := notation.ParseTimeLimit(value)
 	if parseCount(&n, value) == nil || strings.EqualFold(value, "none") {
-		d, err = min(time.Duration(n), core.MaxTimeLimit/unit)*unit, nil
+		d = min(time.Duration(n), core.MaxTimeLimit/unit) * unit
+	} else if err != nil {
+		return Syntax(unitName + ", a time such as 00:05:00, or -1 to clear it")
 	}
 	*to = core.Duration(d)
-	return err
+	if d/unit < time.Duration(n) {
+		return Rounded(notation.Duration(d))
+	}
+	return nil
 }
 
 func setUsageFactor(q *core.QOS, value string) error {

@@ -83,7 +83,7 @@ func (r Reservation) Render(now time.Time) (lines [][]any, record slurmfmt.Objec
 // ReservationRemedy says what to do in place of a flag or key that Rowel lacks, or returns "".
 func ReservationRemedy(name string) string {
 	return map[string]string{
-		"PART_NODES":         "PartitionName alone reserves the nodes that the partition has now",
+		"PART_NODES":         "PartitionName alone reserves the nodes that the partition has now; update the reservation when they change",
 		"TIME_FLOAT":         "to keep long jobs off nodes, put them in a partition with a short MaxTime",
 		"PURGE_COMP":         "end the reservation with scontrol delete, or give it a shorter Duration",
 		"NO_HOLD_JOBS_AFTER": "take its pending jobs out with scontrol update JobId=ID ReservationName=",

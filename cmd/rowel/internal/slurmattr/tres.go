@@ -4,6 +4,7 @@ package slurmattr
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -59,13 +60,12 @@ func ParseAmount(resource, text string) (uint64, error) {
 }
 
 // ParseTRES reads a list that Slurm has printed, such as cpu=4,mem=8G,gres/gpu=3,gres/gpu:a100=2. It skips the items that
-// Rowel cannot hold. A count without a type includes those with one, and loses them here.
+// Rowel cannot hold.
 func ParseTRES(list string) (t slurmfmt.TRES) {
-	var typed core.Gres
 	for item := range strings.SplitSeq(list, ",") {
 		name, amount, _ := cutTRES(item)
 		n, _ := ParseAmount(name, amount)
-		switch kind, _, _ := strings.Cut(name, "/"); kind {
+		switch name {
 		case "cpu":
 			t.CPUs = n
 		case "mem":
@@ -74,22 +74,38 @@ func ParseTRES(list string) (t slurmfmt.TRES) {
 			t.Nodes = n
 		case "billing":
 			t.Billing = n
-		case "license":
-			t.Licenses = t.Licenses.Plus(gresOf(item, n))
-		case "gres":
-			t.Gres = t.Gres.Plus(gresOf(item, n))
-			if plain, _, hasType := strings.Cut(item, ":"); hasType {
-				typed = typed.Plus(gresOf(plain, n))
-			}
 		}
 	}
-	t.Gres = t.Gres.Minus(typed)
+	t.Gres, t.Licenses = JoinGres(Totals(list, "gres")), JoinGres(Totals(list, "license"))
 	return t
 }
 
-// gresOf returns n of the resource that an item such as gres/gpu:a100=2 names.
-func gresOf(item string, n uint64) core.Gres {
-	name, _, _ := strings.Cut(item[strings.Index(item, "/")+1:], "=")
-	gres, _ := core.ParseGres(name + ":" + strconv.FormatUint(n, 10))
-	return gres
+// Totals returns the items of such a list that are of the kind "gres" or "license", also those above the largest count of a
+// core.Gres. A count without a type includes those with one, and loses them here.
+func Totals(list, kind string) (items []core.GresItem) {
+	for item := range strings.SplitSeq(list, ",") {
+		key, amount, _ := strings.Cut(strings.TrimSpace(item), "=")
+		if own, name, _ := strings.Cut(key, "/"); strings.EqualFold(own, kind) {
+			n, _ := ParseAmount(key, amount)
+			name, model, _ := strings.Cut(name, ":")
+			items = append(items, core.GresItem{Name: name, Type: model, Count: uint32(min(n, math.MaxUint32))})
+		}
+	}
+	for _, typed := range items {
+		for i, all := range items {
+			if typed.Type != "" && all.Type == "" && all.Name == typed.Name {
+				items[i].Count -= min(all.Count, typed.Count)
+			}
+		}
+	}
+	return items
+}
+
+// JoinGres returns the items that Rowel can hold.
+func JoinGres(items []core.GresItem) (list core.Gres) {
+	for _, item := range items {
+		one, _ := core.ParseGres(fmt.Sprint(strings.TrimSuffix(item.Name+":"+item.Type, ":"), ":", item.Count))
+		list = list.Plus(one)
+	}
+	return list
 }

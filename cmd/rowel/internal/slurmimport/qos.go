@@ -82,14 +82,14 @@ func (im *importer) setKey(q *qos, key slurmattr.Key, s *setting) {
 		return
 	}
 	value := s.Value
-	if n, ok := scaled(value); ok {
+	if n, ok := scaled(value); ok && key.Kind == slurmattr.Bound {
 		value = fmt.Sprint(n)
 	}
 	if err := key.Set(&q.QOS, value); errors.As(err, new(slurmattr.Rounded)) {
 		im.note(Changed, s, "imported as %v", err)
 	} else if err != nil {
 		valid, _ := errors.AsType[slurmattr.Syntax](err)
-		im.invalid(s, cmp.Or(string(valid), "seconds, or a time such as 00:05:00"))
+		im.invalid(s, string(valid))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -67,6 +68,10 @@ func (s *Slurm) Run(ctx context.Context, stdin string, stdout io.Writer, name st
 	var stderr bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), stdout, &stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // it must not release a job under the next import
+	cmd.Cancel = func() error {
+		cmd.WaitDelay = time.Second // for a wrapper's children; if set earlier, it would cut the output of a slow reader short
+		return cmd.Process.Kill()
+	}
 	err := cmd.Run()
 	if err == nil {
 		return nil

@@ -5,11 +5,10 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"fmt"
 	"io"
 	"strings"
 	"sync"
-
-	"github.com/rowelhq/rowel/core"
 )
 
 const maxRowBytes = 64 << 20
@@ -64,7 +63,7 @@ func ReadRows(from io.Reader, width int, separator string, each func(cells []str
 		case complete && data[advance] == '\n':
 			return advance + 1, data[:advance], nil
 		case complete, atEOF && len(data) > 0:
-			return 0, nil, core.Errorf(core.Unavailable, "unexpected output of Slurm: a row does not have %d fields: %.80q", width, data)
+			return 0, nil, fmt.Errorf("unexpected output of Slurm: a row does not have %d fields: %.80q", width, data)
 		}
 		return 0, nil, nil
 	})

@@ -280,6 +280,9 @@ func everyAccountingKey(s site) {
 
 // everyReservationKey creates a reservation again from what scontrol shows, and copies that one through REST.
 func everyReservationKey(s site) {
+	s.post(newest+"reservation", `{"name": "r", "start_time": %d, "duration": 5, "node_list": "n1", "accounts": "physics",
+		"licenses": "matlab:2", "tres": "license/matlab=1"}`, time.Now().Unix()+3600).want(200, "reservations.0.licenses=matlab:1")
+	s.run("scontrol", "delete", "ReservationName=r")
 	s.run(strings.Fields("scontrol create ReservationName=r StartTime=now+10days Duration=5 Nodes=n1 Accounts=physics Licenses=matlab:1 " +
 		"PartitionName=main Flags=FLEX")...)
 	want, line := s.shownValues("reservation", "r"), s.run("scontrol", "-o", "show", "reservation", "r")

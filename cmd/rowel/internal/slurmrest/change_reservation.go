@@ -14,7 +14,11 @@ import (
 func reservationForm() form {
 	all := slices.Concat(attributes(text, "name"), attributes(point, "start_time end_time"), attributes(bound, "duration"), attributes(flagSet, "flags"))
 	for _, key := range slurmattr.ReservationKeys {
-		all = append(all, tableAttribute(key.Kind, key.Member, key.Name)...)
+		at := len(all)
+		if key.Name == "Licenses" { // those of TRES replace them
+			at = 0
+		}
+		all = slices.Insert(all, at, tableAttribute(key.Kind, key.Member, key.Name)...)
 	}
 	return form{
 		attributes: all,

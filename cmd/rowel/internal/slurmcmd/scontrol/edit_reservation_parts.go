@@ -61,7 +61,7 @@ func (b *booking) setTRES(a assignment) error {
 		}
 		t := slurmattr.ParseTRES(item) // alone, because here a count without a type adds to those with one
 		if t.Nodes+t.CPUs == 0 && t.Gres+t.Licenses == "" {
-			return fmt.Errorf("%.40s cannot be reserved: use node, cpu, gres/NAME or license/NAME", name)
+			return fmt.Errorf("%.40s cannot be reserved: use node, cpu, gres/NAME or license/NAME, the last two up to 1048576", name)
 		}
 		b.count, b.cpus = cmp.Or(uint32(t.Nodes), b.count), cmp.Or(uint32(t.CPUs), b.cpus)
 		gres, licenses = gres.Plus(t.Gres), licenses.Plus(t.Licenses)

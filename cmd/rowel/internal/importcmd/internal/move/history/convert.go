@@ -108,18 +108,17 @@ func share(total uint64, i, n int) uint64 {
 }
 
 // gresShare returns part i of n of each item.
-func gresShare(total core.Gres, i, n int) (list core.Gres) {
-	for _, it := range total.Items() {
-		name := strings.TrimSuffix(it.Name+":"+it.Type, ":")
-		if one, err := core.ParseGres(name + ":" + strconv.FormatUint(share(uint64(it.Count), i, n), 10)); err == nil {
-			list = list.Plus(one)
-		}
+func gresShare(totals []core.GresItem, i, n int) core.Gres {
+	items := slices.Clone(totals)
+	for k := range items {
+		items[k].Count = small(share(uint64(items[k].Count), i, n))
 	}
-	return list
+	return slurmattr.JoinGres(items)
 }
 
 // placements spreads an allocation evenly over its nodes, because Slurm records only the total.
-func placements(allocated slurmfmt.TRES, nodeList string) []core.Placement {
+func placements(tres, nodeList string) []core.Placement {
+	allocated, gres := slurmattr.ParseTRES(tres), slurmattr.Totals(tres, "gres")
 	nodes, err := core.ExpandHosts(nodeList)
 	if err != nil || len(nodes) == 0 {
 		nodes = slices.Repeat([]string{"unknown"}, int(min(max(allocated.Nodes, 1), core.MaxNodesPerJob)))
@@ -128,7 +127,7 @@ func placements(allocated slurmfmt.TRES, nodeList string) []core.Placement {
 	for i, node := range nodes {
 		list[i] = core.Placement{Node: node, Resources: core.Resources{
 			CPUs: small(share(allocated.CPUs, i, len(nodes))), MemoryMiB: share(allocated.MemoryMiB, i, len(nodes)),
-			Gres: gresShare(allocated.Gres, i, len(nodes)),
+			Gres: gresShare(gres, i, len(nodes)),
 		}}
 	}
 	return list
@@ -167,7 +166,7 @@ func toJob(r row, earlier uint32) (*core.Job, error) {
 	}
 	// Before Slurm 22.05, a job that was cancelled in the queue has a start.
 	if started := r.time("Start"); !started.IsZero() && r.get("NodeList") != "None assigned" {
-		job.StartedAt, job.Attempt, job.Placements = started, earlier+1, placements(allocated, r.get("NodeList"))
+		job.StartedAt, job.Attempt, job.Placements = started, earlier+1, placements(r.get("AllocTRES"), r.get("NodeList"))
 		job.Placements[0].SystemTime = r.duration("SystemCPU")
 		job.SetPause(core.Pause{Earlier: min(r.duration("Suspended"), max(job.EndedAt.Sub(started), 0))})
 	}

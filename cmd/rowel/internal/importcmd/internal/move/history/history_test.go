@@ -13,7 +13,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -88,7 +87,7 @@ func TestRecordsPrintAsInSlurm(t *testing.T) {
 }
 
 func TestTypedGPUsCountOnce(t *testing.T) {
-	list := placements(slurmattr.ParseTRES("cpu=5,gres/gpu:a100=2,gres/gpu=3,mem=3M,node=2"), "g[1-2]")
+	list := placements("cpu=5,gres/gpu:a100=2,gres/gpu=3,mem=3M,node=2", "g[1-2]")
 	if got := fmt.Sprint(list[0].Resources, list[1].Resources); list[0].Gres.Plus(list[1].Gres) != "gpu:1,gpu:a100:2" || list[0].CPUs != 3 {
 		t.Errorf("placements: %s", got)
 	}
@@ -136,4 +135,10 @@ func FuzzRows(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestTotalAboveTheLimitOfOneNodeIsDivided(t *testing.T) {
+	if got := placements("node=4,gres/scratch=2000000", "n[1-4]")[3].Resources.Gres; got != "scratch:500000" {
+		t.Errorf("a node has %q", got)
+	}
 }
