@@ -115,7 +115,7 @@ func jobChanges(c *cli.Context, now time.Time) (core.JobChanges, error) {
 			continue
 		}
 		if err := o.set(c.String(o.name())); err != nil {
-			return core.JobChanges{}, command.UsageErrorf("%s: invalid --%s %.80q: %w", command.Name(c), o.name(), c.String(o.name()), err)
+			return core.JobChanges{}, command.UsageErrorf("%s: --%s: %w", command.Name(c), o.name(), err)
 		}
 	}
 	if changes.Empty() && !c.Bool("first") {

@@ -2,6 +2,7 @@ package jobcmd
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -101,7 +102,7 @@ func asText(text string) (string, error) { return text, nil }
 func parseNumber(text string) (uint32, error) {
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {
-		return 0, errors.New("use a non-negative whole number")
+		return 0, fmt.Errorf("invalid value %.80q: use a non-negative whole number", text)
 	}
 	return uint32(n), nil
 }

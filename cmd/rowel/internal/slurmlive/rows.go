@@ -62,7 +62,9 @@ func ReadRows(from io.Reader, width int, separator string, each func(cells []str
 		switch complete := found == width && advance < len(data); {
 		case complete && data[advance] == '\n':
 			return advance + 1, data[:advance], nil
-		case complete, atEOF && len(data) > 0:
+		case !complete && atEOF && len(data) > 0:
+			return 0, nil, fmt.Errorf("unexpected output of Slurm: %w: %.80q", io.ErrUnexpectedEOF, data)
+		case complete:
 			return 0, nil, fmt.Errorf("unexpected output of Slurm: a row does not have %d fields: %.80q", width, data)
 		}
 		return 0, nil, nil

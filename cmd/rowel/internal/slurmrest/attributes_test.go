@@ -103,7 +103,7 @@ func everyPartitionKey(s site) {
 		"ExclusiveUser": "YES", "Nodes": "n1", "OverSubscribe": "FORCE:2", "OverTimeLimit": "3", "State": "DRAIN",
 		"DefMemPerCPU": "5", "DefMemPerNode": "5", "MaxMemPerCPU": "5", "MaxMemPerNode": "5",
 		"AllocNodes": "ALL", "LLN": "NO", "DenyGroups": "daemon", "AllowUsers": "root", "DenyUsers": "root", "DisableRootJobs": "YES",
-		"JobDefaults": "DefCpuPerGPU=2", "TRESBillingWeights": "CPU=2", "Default": "YES", "RootOnly": "YES", "GraceTime": "7", "PreemptMode": "CANCEL",
+		"JobDefaults": "DefCpuPerGPU=2", "TRESBillingWeights": "CPU=2,Mem=1G,GRES/gpu=3", "Default": "YES", "RootOnly": "YES", "GraceTime": "7", "PreemptMode": "CANCEL",
 	}
 	const (
 		derived    = "PartitionName TotalCPUs TotalNodes SelectTypeParameters TRES"
@@ -265,6 +265,7 @@ func everyAccountingKey(s site) {
 	s.run("sacctmgr", "-i", "modify", "account", "physics", "set", "qos+=keys")
 	s.post(newestDB+"qos", "%s", s.get(newestDB+"qos/keys").edited("", `qos.0.name="copy"`)).want(200)
 	s.post(newestDB+"associations", "%s", s.get(newestDB+"associations?account=keys").edited("", `associations.0.account="copy"`)).want(200)
+	s.run("sacctmgr", "-i", "modify", "qos", "l2", "set", "preempt=copy") // else the import drops the mode
 	s.run("sacctmgr", "dump", "rowel", "file=dump")
 	spec := s.imported("PreemptType=preempt/qos\nPreemptMode=cancel\n").
 		Blocks(core.BlockKey{Kind: core.BlockQOS, Name: "copy"}, core.BlockKey{Kind: core.BlockAccount, Name: "copy"})
@@ -281,7 +282,7 @@ func everyAccountingKey(s site) {
 // everyReservationKey creates a reservation again from what scontrol shows, and copies that one through REST.
 func everyReservationKey(s site) {
 	s.post(newest+"reservation", `{"name": "r", "start_time": %d, "duration": 5, "node_list": "n1", "accounts": "physics",
-		"licenses": "matlab:2", "tres": "license/matlab=1"}`, time.Now().Unix()+3600).want(200, "reservations.0.licenses=matlab:1")
+		"licenses": "matlab:2", "tres": "license/matlab=1"}`, time.Now().Unix()+3600).want(200, "reservations.0.licenses=[matlab:1]")
 	s.run("scontrol", "delete", "ReservationName=r")
 	s.run(strings.Fields("scontrol create ReservationName=r StartTime=now+10days Duration=5 Nodes=n1 Accounts=physics Licenses=matlab:1 " +
 		"PartitionName=main Flags=FLEX")...)
