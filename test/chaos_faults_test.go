@@ -206,6 +206,9 @@ func (c *chaos) stepClock(f chaosFault) func() {
 			_ = shiftClock(m.daemon(), m.skew) // fails for a daemon that is starting or exiting
 		}
 	}
+	if step < -time.Hour {
+		m.setBack = m.cmd
+	}
 	shift(step)
 	return func() { shift(-step) }
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -98,6 +99,7 @@ type chaosHost struct {
 	damaged bool          // files of its Raft store were deleted in this round
 	unsound bool          // a fault of this round excuses it until the cluster has recovered
 	skew    time.Duration // of its daemon's clock
+	setBack *exec.Cmd     // the last process whose clock was set to before its certificate
 	outages []time.Time   // ends of the faults that may cost an agent's node its jobs
 
 	powerCuts   []period                  // that left the spool intact
@@ -176,7 +178,7 @@ func (m *chaosHost) exited() bool {
 }
 
 // supervise restarts daemons that exit, as a service manager would, and replaces a store that does not open, as
-// the manual says. Only deleted files or a full disk justify an exit.
+// the manual says. Only deleted files, a full disk or a start before its certificate is valid justify an exit.
 func (c *chaos) supervise() {
 	for host, m := range c.hosts {
 		if m.down > 0 || !m.exited() {
@@ -185,6 +187,10 @@ func (c *chaos) supervise() {
 		code := m.cmd.ProcessState.ExitCode()
 		c.logf("%s exited %d: %s", m.name, code, m.log.tail(1))
 		if host >= lanControllers && m.unsound && code == core.ExitCannotOpen { // a new spool on a full disk
+			c.restart(host)
+			continue
+		}
+		if m.setBack == m.cmd && code == core.ExitBadConfig {
 			c.restart(host)
 			continue
 		}
