@@ -115,3 +115,12 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestCopyStaysInsideItsBase(t *testing.T) {
+	for part, valid := range map[[2]byte]bool{{0, 3}: true, {2, 1}: true, {3, 0}: true, {2, 2}: false, {4, 0}: false, {100, 1}: false} {
+		x, offset, length := expander{content: []byte("abc")}, part[0], part[1]
+		if err := x.patch([]byte{length<<1 | 1, offset}); (err == nil) != valid {
+			t.Errorf("%d bytes from offset %d: %v", length, offset, err)
+		}
+	}
+}
