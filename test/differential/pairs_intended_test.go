@@ -82,7 +82,7 @@ var intendedInPairs = []pairException{
 	},
 	{
 		"Listings show the request as the job keeps it: `--ntasks-per-core=1` as one thread per core, several GPU options as the one that " +
-			"decides, and no `--cpus-per-task=1`, `--ntasks-per-gpu` or GPU binding. `--mem=0` requests no memory in `ReqTRES` and `ReqMem`. " +
+			"decides, and no `--cpus-per-task=1` or `--ntasks-per-gpu`. `--mem=0` requests no memory in `ReqTRES` and `ReqMem`. " +
 			"`ReqCPUS` has a task's CPUs for each node, where Slurm shows 1 with `--overcommit` or `--gpus`.",
 		`^(scontrol|squeue|sacct)\.`, func(p *pair, key string) bool {
 			_, field, _ := strings.Cut(strings.ToLower(strings.ReplaceAll(key, "-", "")), ".")
@@ -92,6 +92,8 @@ var intendedInPairs = []pairException{
 				return p.has("--ntasks-per-core") || p.has("--gpus-per-task") && p.has("--gpus-per-node")
 			case "tresperjob", "trespernode":
 				return p.has("--gres") && p.has("--gpus-per-node") || p.has("--gpus") && p.has("--gres", "--gpus-per-node", "--gpus-per-task")
+			case "tresbind":
+				return p.has("--gpus-per-task") && p.has("--gres", "--gpus-per-node")
 			case "trespertask":
 				return strings.HasPrefix(p.slurm[key], "cpu=1") || p.has("--gpus-per-task") && p.has("--gres", "--gpus-per-node")
 			case "reqtres", "reqmem":
@@ -103,7 +105,7 @@ var intendedInPairs = []pairException{
 			case "minmemorynode":
 				return p.has("--mem-per-gpu") && p.rowel[key] == "0"
 			}
-			return field == "tresbind" || field == "ntaskspertres"
+			return field == "ntaskspertres"
 		},
 	},
 	{
