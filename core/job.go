@@ -399,10 +399,3 @@ func (j *Job) NodeNames() []string {
 	}
 	return names
 }
-
-// InPartition returns a shallow copy of the job that requests only one partition, for lists with a row for each.
-func (j *Job) InPartition(partition string) *Job {
-	record, spec, terms := *j, *j.Spec, *j.Spec.On()
-	record.Spec, spec.Terms, spec.Partition, terms.Partitions = &spec, &terms, partition, ""
-	return &record
-}

@@ -27,3 +27,10 @@ func SplitPartitions(text string) (own, several string) {
 	}
 	return own, several
 }
+
+// InPartition returns a shallow copy of the job that requests only one partition, for lists with a row for each.
+func (j *Job) InPartition(partition string) *Job {
+	record, spec, terms := *j, *j.Spec, *j.Spec.On()
+	record.Spec, spec.Terms, spec.Partition, terms.Partitions = &spec, &terms, partition, ""
+	return &record
+}
