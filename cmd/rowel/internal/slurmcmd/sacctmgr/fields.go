@@ -39,7 +39,6 @@ func of[T any](part func(row) *T, value func(*T) string) func(row) string {
 func accountOf(r row) *core.Account    { return r.account }
 func userOf(r row) *user               { return r.user }
 func associationOf(r row) *association { return r.association }
-func qosOf(r row) *core.QOS            { return r.qos }
 func tresOf(r row) *tres               { return r.tres }
 
 // fields returns all fields. An abbreviation selects the first that it matches. In a tree, accounts are indented.
