@@ -39,12 +39,15 @@ type build struct {
 }
 
 func (b *build) tempFile() (*os.File, error) {
-	file, err := os.CreateTemp(b.disk.dir, partialPattern)
+	file, err := createPartial(b.disk.dir, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	b.files = append(b.files, file)
-	return file, os.Remove(file.Name())
+	b.files = append(b.files, file.File)
+	if file.unnamed {
+		return file.File, nil
+	}
+	return file.File, os.Remove(file.temporary)
 }
 
 func (b *build) close() {
