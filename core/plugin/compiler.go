@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"syscall"
@@ -34,6 +35,9 @@ func (h *Host) CompileInChild(args ...string) { h.compiler = &args }
 // RunCompiler is the child process of CompileInChild, and returns its exit code. It reads a module from stdin, and
 // leaves its machine code in the cache that args name.
 func RunCompiler(ctx context.Context, args []string, stdin io.Reader, stdout io.Writer) (exitCode int) {
+	// The kernel frees an exiting process's memory without a pause, and a small CPU quota then stops the host too, for
+	// long enough to cause an election. This frees it in small steps, between which the host can pause this process.
+	defer debug.FreeOSMemory()
 	err := compileIntoCache(ctx, args, stdin)
 	if err == nil {
 		return 0

@@ -1,11 +1,14 @@
 package plugin
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,6 +22,16 @@ func TestCompilerProcess(t *testing.T) {
 	switch args := flag.Args(); flag.Arg(0) {
 	case "compile":
 		syscall.Exit(RunCompiler(t.Context(), args[1:], os.Stdin, os.Stdout))
+	case "large":
+		runtime.KeepAlive(bytes.Repeat([]byte{1}, 128<<20)) // the garbage of a large module
+		code := RunCompiler(t.Context(), args[1:], os.Stdin, os.Stdout)
+		var memory runtime.MemStats
+		runtime.ReadMemStats(&memory)
+		if held := (memory.HeapSys - memory.HeapReleased) >> 20; held > 32 {
+			fmt.Printf("the compiler exits with a heap of %d MiB", held)
+			code = exitInvalidModule
+		}
+		syscall.Exit(code)
 	case "unavailable":
 		syscall.Exit(exitUnavailable)
 	case "killed":
@@ -89,4 +102,9 @@ func TestGuestPausesUnderASmallQuotaAndStillTimesOut(t *testing.T) {
 	if p.tank.grace == p.limits.Deadline && p.tank.used > 1e8 {
 		t.Errorf("the guest used %d units of fuel without a pause", p.tank.used)
 	}
+}
+
+func TestChildReleasesItsMemoryBeforeItExits(t *testing.T) {
+	_, err := loadInChild(t, t.TempDir(), "large", minimal().bytes())
+	must(t, err)
 }
