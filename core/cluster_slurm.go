@@ -16,6 +16,15 @@ type SlurmSettings struct {
 	// These require feature level 6.
 	PropagateLimits string `json:"propagate_limits,omitempty"` // the ulimits of jobs without --propagate, comma-separated
 	SingleTRESLine  bool   `json:"single_tres_line,omitempty"` // "scontrol show job" omits ReqTRES and AllocTRES, as Slurm 22.05
+
+	// These require feature level 7.
+	UseInteractiveStep     bool   `json:"use_interactive_step,omitempty"`     // salloc opens its shell on the job's first node
+	InteractiveStepOptions string `json:"interactive_step_options,omitempty"` // see InteractiveStep
+}
+
+// InteractiveStep returns the arguments of the srun that opens salloc's shell, as text for a shell.
+func (s SlurmSettings) InteractiveStep() string {
+	return cmp.Or(s.InteractiveStepOptions, "--interactive --preserve-env --pty $SHELL")
 }
 
 // The values of SlurmSettings.MPIDefault.

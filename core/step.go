@@ -12,7 +12,7 @@ type StepID uint32
 // BatchStep is the ID under which a job's batch script is listed among its steps.
 const BatchStep StepID = 0xfffffffb
 
-// Only imported jobs have these steps.
+// InteractiveStep is the shell of salloc on a node. Only imported jobs have ExternStep.
 const (
 	InteractiveStep = BatchStep - 1
 	ExternStep      = BatchStep + 1

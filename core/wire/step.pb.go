@@ -827,6 +827,7 @@ type TaskOptions struct {
 	Unbuffered    bool                   `protobuf:"varint,9,opt,name=unbuffered,proto3" json:"unbuffered,omitempty"`
 	Prolog        string                 `protobuf:"bytes,10,opt,name=prolog,proto3" json:"prolog,omitempty"` // the user's task prolog and epilog
 	Epilog        string                 `protobuf:"bytes,11,opt,name=epilog,proto3" json:"epilog,omitempty"`
+	Interactive   bool                   `protobuf:"varint,12,opt,name=interactive,proto3" json:"interactive,omitempty"` // the task has the job's variables, CPUs and GPUs, as a batch script does
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -936,6 +937,13 @@ func (x *TaskOptions) GetEpilog() string {
 		return x.Epilog
 	}
 	return ""
+}
+
+func (x *TaskOptions) GetInteractive() bool {
+	if x != nil {
+		return x.Interactive
+	}
+	return false
 }
 
 type TaskProgram struct {
@@ -1649,7 +1657,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\tvariables\x18\x06 \x03(\tR\tvariables\x12!\n" +
 	"\fwindow_bytes\x18\a \x01(\rR\vwindowBytes\x12\x10\n" +
 	"\x03job\x18\b \x01(\x04R\x03job\x12\x14\n" +
-	"\x05parts\x18\t \x03(\rR\x05parts\"\xc5\x02\n" +
+	"\x05parts\x18\t \x03(\rR\x05parts\"\xe7\x02\n" +
 	"\vTaskOptions\x12/\n" +
 	"\abinding\x18\x01 \x01(\v2\x15.rowel.v1.TaskBindingR\abinding\x12\x10\n" +
 	"\x03mpi\x18\x02 \x01(\tR\x03mpi\x121\n" +
@@ -1664,7 +1672,8 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"unbuffered\x12\x16\n" +
 	"\x06prolog\x18\n" +
 	" \x01(\tR\x06prolog\x12\x16\n" +
-	"\x06epilog\x18\v \x01(\tR\x06epilog\"9\n" +
+	"\x06epilog\x18\v \x01(\tR\x06epilog\x12 \n" +
+	"\vinteractive\x18\f \x01(\bR\vinteractive\"9\n" +
 	"\vTaskProgram\x12\x16\n" +
 	"\x06ranges\x18\x01 \x03(\rR\x06ranges\x12\x12\n" +
 	"\x04argv\x18\x02 \x03(\tR\x04argv\"\xc8\x01\n" +

@@ -101,6 +101,7 @@ type StepRequest struct {
 	Outside          bool                   `protobuf:"varint,16,opt,name=outside,proto3" json:"outside,omitempty"`                                             // the caller is not in the job, so that inherited is not from its environment
 	Component        uint32                 `protobuf:"varint,17,opt,name=component,proto3" json:"component,omitempty"`                                         // of a heterogeneous job: the offset of the component to run in
 	Others           []*StepRequest         `protobuf:"bytes,18,rep,name=others,proto3" json:"others,omitempty"`                                                // the later parts of a heterogeneous step; each gets nodes of its own
+	Interactive      bool                   `protobuf:"varint,19,opt,name=interactive,proto3" json:"interactive,omitempty"`                                     // the first such step of a job gets the ID "interactive"
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -259,6 +260,13 @@ func (x *StepRequest) GetOthers() []*StepRequest {
 		return x.Others
 	}
 	return nil
+}
+
+func (x *StepRequest) GetInteractive() bool {
+	if x != nil {
+		return x.Interactive
+	}
+	return false
 }
 
 // The size of a step. A zero or empty field is not given.
@@ -983,7 +991,7 @@ var File_core_wire_step_manager_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\n" +
-	"\x1ccore/wire/step_manager.proto\x12\browel.v1\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\x83\x05\n" +
+	"\x1ccore/wire/step_manager.proto\x12\browel.v1\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\xa5\x05\n" +
 	"\vStepRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x05asked\x18\x02 \x01(\v2\x13.rowel.v1.StepShapeR\x05asked\x121\n" +
@@ -1006,7 +1014,8 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x12time_limit_seconds\x18\x0f \x01(\rR\x10timeLimitSeconds\x12\x18\n" +
 	"\aoutside\x18\x10 \x01(\bR\aoutside\x12\x1c\n" +
 	"\tcomponent\x18\x11 \x01(\rR\tcomponent\x12-\n" +
-	"\x06others\x18\x12 \x03(\v2\x15.rowel.v1.StepRequestR\x06othersB\v\n" +
+	"\x06others\x18\x12 \x03(\v2\x15.rowel.v1.StepRequestR\x06others\x12 \n" +
+	"\vinteractive\x18\x13 \x01(\bR\vinteractiveB\v\n" +
 	"\t_relative\"\xe2\x03\n" +
 	"\tStepShape\x12\x1b\n" +
 	"\tmin_nodes\x18\x01 \x01(\rR\bminNodes\x12\x1b\n" +

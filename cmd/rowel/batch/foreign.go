@@ -40,7 +40,6 @@ func foreignOptions() []Option {
 		{Name: "x11", Lacks: "Rowel does not forward X11; use ssh -X to a node of your job"},
 		{Name: "async", Where: OnRun, Lacks: synchronous},
 		{Name: "parsable", Where: OnRun, Lacks: synchronous},
-		{Name: "interactive", Where: OnRun, Lacks: "use --overlap --pty"},
 		{Name: "no-allocate", Short: "Z", Where: OnRun, Lacks: "tasks run only in a job; use --nodelist, or --jobid with --overlap"},
 		{Name: "wait-for-children", Where: OnRun, Lacks: "let the task wait for its child processes, as the shell's wait does"},
 		{Name: "uid", Where: OnRun | OnAlloc, Lacks: asCaller},

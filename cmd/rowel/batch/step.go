@@ -145,7 +145,7 @@ func (r *Request) newStep(argv []string, by Submitter) (s *Step, err error) {
 		},
 		Tasks: &wire.TaskOptions{
 			Binding: binding, Mpi: settings.mpi, Append: r.terms.Append, Unbuffered: settings.unbuffered,
-			Prolog: settings.taskProlog, Epilog: settings.taskEpilog,
+			Prolog: settings.taskProlog, Epilog: settings.taskEpilog, Interactive: settings.interactive,
 		},
 		Input: s.Input.File, Output: r.spec.Output, Error: r.spec.Error, Variables: r.stepVariables(by.Environment),
 		Immediate: settings.immediate, KillOnBadExit: settings.killOnBadExit, Wait: settings.wait,

@@ -15,6 +15,7 @@ import (
 // stepSettings holds the options that only srun acts on.
 type stepSettings struct {
 	exact, whole, overlap, launcher bool
+	interactive                     bool
 	relative                        *uint32
 	distribution                    distribution
 	mpi                             string
@@ -66,6 +67,10 @@ func stepOptions() []Option {
 		{
 			Name: "overlap", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.overlap }),
 			Usage: "share the step's resources with other steps, and never wait for them",
+		},
+		{
+			Name: "interactive", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.interactive }),
+			Usage: "run one task on the job's first node, with the job's variables, and leave all resources to other steps",
 		},
 		{
 			Name: "external-launcher", Where: OnRun, set: flag(func(s *stepSettings) *bool { return &s.launcher }),

@@ -89,6 +89,8 @@ func (c *crew) localRanks() []uint32 { return c.ranks[c.order.GetNodeIndex()] }
 
 func (c *crew) strict() bool { return c.order.GetStep().GetContext().GetStrict() }
 
+func (c *crew) interactive() bool { return c.order.GetStep().GetOptions().GetInteractive() }
+
 // launch starts all tasks or, with an error, none. Each task's end is told once.
 func (c *crew) launch() error {
 	c.mu.Lock()
@@ -135,7 +137,7 @@ func (c *crew) startTasks() (err error) {
 		}
 	}
 	bindings, environment := make([]bind.Task, len(ranks)), c.environment()
-	if launch.GetShare() != nil {
+	if launch.GetShare() != nil && !c.interactive() {
 		if bindings, err = bind.Plan(bind.WithMode(os.Environ(), c.strict()), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
 			return failed(ranks[0], err)
 		}
@@ -226,7 +228,7 @@ func (c *crew) await(t *task) {
 	}
 	t.drain()
 	// Its child processes may still write: in the background, or a checkpoint after SIGTERM has ended their shell.
-	if closed(c.terminated) || !c.strict() && end.GetExitCode() == 0 && !end.GetInMpi() {
+	if closed(c.terminated) || !c.strict() && !c.interactive() && end.GetExitCode() == 0 && !end.GetInMpi() {
 		t.awaitStreams(c.killed)
 	}
 	for _, err := range t.runEpilogs() { // the exit code stays

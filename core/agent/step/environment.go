@@ -30,13 +30,13 @@ func twins(pairs ...any) (variables []string) {
 // stepVariables returns what describes a step on all its nodes.
 func stepVariables(order *wire.StartTasks) []string {
 	launch, nodes := order.GetStep(), order.GetNodes()
-	set := twins("NTASKS", order.GetTotal(), "NPROCS", order.GetTotal(), "STEP_NUM_TASKS", order.GetTotal(),
-		"STEP_NUM_NODES", len(nodes), "STEP_NODELIST", strings.Join(nodes, ","))
+	size := twins("NTASKS", order.GetTotal(), "NPROCS", order.GetTotal())
+	set := twins("STEP_NUM_TASKS", order.GetTotal(), "STEP_NUM_NODES", len(nodes), "STEP_NODELIST", strings.Join(nodes, ","))
 	if launch == nil {
-		return set
+		return append(size, set...)
 	}
 	perNode := core.FoldCounts(launch.GetTaskCounts())
-	set = append(set, twins("STEP_TASKS_PER_NODE", perNode, "TASKS_PER_NODE", perNode, "NNODES", len(nodes))...)
+	set = append(set, twins("STEP_TASKS_PER_NODE", perNode)...)
 	if launch.GetContext().GetStrict() {
 		set = append(set, "SLURM_STEP_NODELIST="+core.FoldHosts(nodes))
 	}
@@ -44,6 +44,10 @@ func stepVariables(order *wire.StartTasks) []string {
 		set = append(set, twins("STEP_ID", id, "STEPID", id)...)
 		set = append(set, fmt.Sprint("SLURM_SRUN_COMM_PORT=", stepPort(launch.GetContext().GetJob(), id)))
 	}
+	if launch.GetOptions().GetInteractive() { // the steps that it starts take their size from the job
+		return set
+	}
+	set = slices.Concat(size, set, twins("TASKS_PER_NODE", perNode, "NNODES", len(nodes)))
 	if launch.GetJob() != 0 {
 		set = append(set, heterogeneousVariables(order)...)
 	}
@@ -97,7 +101,10 @@ func (c *crew) environment() []string {
 		set = append(set, twins("CPUS_ON_NODE", len(share.GetCpus()))...)
 		set = append(set, steplink.ManagerVariable+"="+cmp.Or(os.Getenv(steplink.ManagerVariable), steplink.ViaAgent))
 	}
-	unset := append([]string{"ROWEL_IMPLIED"}, pidVariables...)
+	unset := pidVariables
+	if !c.interactive() {
+		unset = append([]string{"ROWEL_IMPLIED"}, unset...)
+	}
 	return amended(pmi.WithoutInherited(c.order.GetEnvironment()), unset, set)
 }
 

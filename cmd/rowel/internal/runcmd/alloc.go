@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -35,7 +36,8 @@ func Alloc(now command.Clock) *cli.Command {
 		Description: command.Manual(`Submits a job that only holds its nodes, then starts a shell or COMMAND on this machine. There,
 "rowel run" starts tasks on the nodes. The job ends when the shell exits, or a minute after this machine becomes
 unreachable. With --no-shell, it lasts until it is cancelled or reaches its time limit. A ":" between options
-begins the next component of a heterogeneous job.`,
+begins the next component of a heterogeneous job. With slurm.use_interactive_step in the specification, the shell
+opens on the job's first node.`,
 			`rowel alloc -N2 -n8 --time=1:00:00
 			rowel alloc -N4 -- rowel run hostname`,
 			"N the exit code of the shell or command",
@@ -68,7 +70,9 @@ func alloc(c *cli.Context, now time.Time) error {
 	case r.Alloc.NoShell:
 		return allocDetached(c, requests)
 	case len(argv) == 0:
-		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
+		if argv, err = shellCommand(c); err != nil {
+			return err
+		}
 	}
 	return withAllocation(c, requests, "interactive", func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, bool, error) {
 		announce(c, r, job)
@@ -81,6 +85,28 @@ func alloc(c *cli.Context, now time.Time) error {
 			cmp.Or(r.Alloc.KillSignal, unix.SIGHUP))
 		return code, false, err
 	})
+}
+
+// shellCommand returns what salloc runs without a command: the user's shell, or an srun that opens it on a node.
+func shellCommand(c *cli.Context) (argv []string, err error) {
+	var settings core.SlurmSettings
+	err = remote.Do(c, func(client *api.Client) (err error) {
+		settings, err = client.SlurmSettings(c.Context)
+		return err
+	})
+	if core.KindOf(err) == core.Unavailable {
+		return nil, slurmcli.SubmissionError{Err: err}
+	}
+	shell := cmp.Or(os.Getenv("SHELL"), "/bin/sh")
+	if !settings.UseInteractiveStep {
+		return []string{shell}, nil
+	}
+	self, err := os.Executable()
+	argv = []string{"/bin/sh", "-c", `SHELL=$0; exec "$@" ` + settings.InteractiveStep(), shell, self, "srun"}
+	if c.IsSet("address") {
+		argv = append(argv, "--address", c.String("address"))
+	}
+	return argv, err
 }
 
 // allocDetached submits a job that only holds nodes, and returns once it runs. No process holds it, so it lasts until it

@@ -62,6 +62,12 @@ func (a *allocation) runStep(ctx context.Context, c *cli.Context, parts []*part)
 		if s.Input.None {
 			calls[i].Stdin = nil
 		}
+		if s.Options.Tasks.GetInteractive() {
+			s.Options.Request = &wire.StepRequest{
+				Name: "interactive", Interactive: true, Overlap: true, Whole: true, Relative: new(uint32(0)),
+				Asked: &wire.StepShape{Tasks: 1}, TimeLimitSeconds: s.Options.Request.GetTimeLimitSeconds(),
+			}
+		}
 		if a.components != nil {
 			s.Options.Request.Component = p.component
 		}

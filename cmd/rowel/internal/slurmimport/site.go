@@ -12,6 +12,7 @@ func (im *importer) convertSite() {
 	im.convertFirstJobID()
 	im.spec.Rights.LoginNodes = im.LoginNodes
 	im.convertPriority()
+	im.convertLaunch()
 	im.convertLicenses(im.take(im.global, "licenses"))
 	im.convertPrivacy(im.take(im.global, "privatedata"))
 	stored := split(lower(im.take(im.global, "accountingstoreflags")))
@@ -87,5 +88,20 @@ func (im *importer) convertPrivacy(s *setting) {
 		if !inList("job* usage cloud none", item) {
 			im.note(Restriction, s, "%s is not enforced: Rowel can hide only other users' jobs and usage", item)
 		}
+	}
+}
+
+// convertLaunch converts where salloc opens its shell.
+func (im *importer) convertLaunch() {
+	s := im.take(im.global, "launchparameters")
+	for _, flag := range split(lower(s)) {
+		if flag == "use_interactive_step" {
+			im.spec.Slurm.UseInteractiveStep = true
+		} else if flag != "none" {
+			im.note(Unsupported, s, "%s: Rowel has no equivalent", flag)
+		}
+	}
+	if s := im.take(im.global, "interactivestepoptions"); s != nil && s.Value != im.spec.Slurm.InteractiveStep() {
+		im.spec.Slurm.InteractiveStepOptions = s.Value
 	}
 }

@@ -61,6 +61,7 @@ func StepRecords(job *core.Job, all []core.Step) []Record {
 			records = append(records, Record{job, &step})
 		}
 	}
+	slices.SortStableFunc(records, namedFirst)
 	if job.Interactive {
 		return records
 	}
@@ -74,9 +75,11 @@ func importedSteps(job *core.Job, all []core.Step) (records []Record) {
 			records = append(records, Record{job, &step})
 		}
 	}
-	slices.SortStableFunc(records, func(a, b Record) int { return cmp.Compare(int32(a.Step.ID), int32(b.Step.ID)) })
+	slices.SortStableFunc(records, namedFirst)
 	return records
 }
+
+func namedFirst(a, b Record) int { return cmp.Compare(int32(a.Step.ID), int32(b.Step.ID)) }
 
 // ImportedSuspension returns how long an imported step was suspended, and 0 for any other.
 func ImportedSuspension(step *core.Step) time.Duration {

@@ -54,6 +54,7 @@ type Manager struct {
 	running   []*step            // in order of ID
 	lost      map[string]string  // why the job has to do without a node, by node
 	failures  []string           // those of the reasons that are node failures
+	hadShell  bool               // the ID "interactive" is taken
 	nextID    uint32
 	timer     *time.Timer // nil: there are no callers
 	tendedAt  time.Time
@@ -204,6 +205,7 @@ func (m *Manager) read(s *step, requests []*wire.StepRequest) (err error) {
 			s.limit = min(limit, cmp.Or(s.limit, limit))
 		}
 	}
+	s.interactive = requests[0].GetInteractive()
 	s.demand, err = layout.Admit(pools, requests)
 	return err
 }
@@ -216,8 +218,7 @@ func (m *Manager) start(s *step) bool {
 		return false
 	}
 	job := m.config.Job
-	s.begin(job.Attempt, m.nextID)
-	m.nextID++
+	s.begin(job.Attempt, m.newID(s))
 	m.running = append(m.running, s)
 	nodes := layout.Nodes(s.parts, m.config.LimitMemory)
 	if len(m.components) > 1 || len(s.asked) > 1 {
@@ -240,6 +241,15 @@ func (m *Manager) start(s *step) bool {
 	})
 	s.demand = nil
 	return true
+}
+
+func (m *Manager) newID(s *step) uint32 {
+	if s.interactive && !m.hadShell {
+		m.hadShell = true
+		return uint32(core.InteractiveStep)
+	}
+	m.nextID++
+	return m.nextID - 1
 }
 
 // finish records a step and gives its resources to waiting ones. It also takes a waiting step out of the queue.

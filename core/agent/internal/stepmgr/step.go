@@ -19,13 +19,14 @@ type step struct {
 	link       *steplink.Link
 	lostAt     time.Time // since when the caller seems absent; zero: it is not
 
-	id       uint32
-	asked    []asked            // for each demand
-	limit    time.Duration      // 0: none
-	demand   layout.Step        // until it starts
-	parts    []layout.Part      // while it runs
-	records  []*wire.StepRecord // likewise; one for each component that it runs in
-	sessions []int32
+	id          uint32
+	interactive bool
+	asked       []asked            // for each demand
+	limit       time.Duration      // 0: none
+	demand      layout.Step        // until it starts
+	parts       []layout.Part      // while it runs
+	records     []*wire.StepRecord // likewise; one for each component that it runs in
+	sessions    []int32
 
 	ran        time.Duration   // without suspensions
 	stopped    *core.JobReport // why it was told to end; nil: it was not

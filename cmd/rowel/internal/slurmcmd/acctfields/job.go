@@ -80,7 +80,7 @@ func exitCode(code, signal int32) string { return fmt.Sprintf("%d:%d", code, sig
 // DerivedExit returns the highest exit code of a job's steps, without its batch script, or else the highest signal.
 func (o *Options) DerivedExit(j *core.Job) (code, signal int32) {
 	for _, r := range view.StepRecords(j, o.Steps) {
-		if r.Step.ID < core.InteractiveStep {
+		if r.Step.ID <= core.InteractiveStep {
 			code, signal = max(code, r.Step.ExitCode), max(signal, r.Step.Signal)
 		}
 	}

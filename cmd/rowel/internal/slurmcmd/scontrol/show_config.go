@@ -43,7 +43,6 @@ JobAcctGatherFrequency = 5
 JobAcctGatherType = jobacct_gather/linux
 JobFileAppend = 0
 KillOnBadExit = 0
-LaunchParameters = (null)
 LaunchType = launch/slurm
 ResumeRate = 0 nodes/min
 SchedulerParameters = (null)
@@ -87,6 +86,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"AccountingStoreFlags":     "job_comment" + either(rules.StoreEnvironments, ",job_env", "") + either(rules.StoreScripts, ",job_script", ""),
 		"AccountingStorageEnforce": either(len(spec.Users) > 0, "associations,limits,qos", "none"),
 		"PrivateData":              either(spec.Rights.OthersJobs != "", "jobs", "none"),
+		"LaunchParameters":         either(spec.Slurm.UseInteractiveStep, "use_interactive_step", null),
 		"MpiDefault":               cmp.Or(spec.Slurm.MPIDefault, core.MPIPMIx),
 		"PropagateResourceLimits":  cmp.Or(spec.Slurm.PropagateLimits, "CORE,CPU,FSIZE,STACK"),
 		"PreemptType":              preemptType, "PreemptMode": preemptMode,
