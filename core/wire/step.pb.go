@@ -314,6 +314,7 @@ type StepBody struct {
 	//	*StepBody_Result
 	//	*StepBody_Exchange
 	//	*StepBody_Attach
+	//	*StepBody_X11
 	//	*StepBody_Notice
 	Kind          isStepBody_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -474,6 +475,15 @@ func (x *StepBody) GetAttach() *StepAttach {
 	return nil
 }
 
+func (x *StepBody) GetX11() []byte {
+	if x != nil {
+		if x, ok := x.Kind.(*StepBody_X11); ok {
+			return x.X11
+		}
+	}
+	return nil
+}
+
 func (x *StepBody) GetNotice() string {
 	if x != nil {
 		if x, ok := x.Kind.(*StepBody_Notice); ok {
@@ -539,6 +549,10 @@ type StepBody_Attach struct {
 	Attach *StepAttach `protobuf:"bytes,13,opt,name=attach,proto3,oneof"` // first from sattach to the manager
 }
 
+type StepBody_X11 struct {
+	X11 []byte `protobuf:"bytes,14,opt,name=x11,proto3,oneof"` // between a host and the caller, both ways: see package x11. A host's first is empty
+}
+
 type StepBody_Notice struct {
 	Notice string `protobuf:"bytes,200,opt,name=notice,proto3,oneof"` // from the leader to the first host, and from that to the caller that holds the job
 }
@@ -568,6 +582,8 @@ func (*StepBody_Result) isStepBody_Kind() {}
 func (*StepBody_Exchange) isStepBody_Kind() {}
 
 func (*StepBody_Attach) isStepBody_Kind() {}
+
+func (*StepBody_X11) isStepBody_Kind() {}
 
 func (*StepBody_Notice) isStepBody_Kind() {}
 
@@ -716,6 +732,7 @@ type StepLaunch struct {
 	WindowBytes   uint32                 `protobuf:"varint,7,opt,name=window_bytes,json=windowBytes,proto3" json:"window_bytes,omitempty"` // of output that the host may have in flight
 	Job           uint64                 `protobuf:"varint,8,opt,name=job,proto3" json:"job,omitempty"`                                    // as in StepNode
 	Parts         []uint32               `protobuf:"varint,9,rep,packed,name=parts,proto3" json:"parts,omitempty"`                         // of each node of the step; none: it has one part
+	X11           bool                   `protobuf:"varint,10,opt,name=x11,proto3" json:"x11,omitempty"`                                   // the tasks get a display that leads to the caller's
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -811,6 +828,13 @@ func (x *StepLaunch) GetParts() []uint32 {
 		return x.Parts
 	}
 	return nil
+}
+
+func (x *StepLaunch) GetX11() bool {
+	if x != nil {
+		return x.X11
+	}
+	return false
 }
 
 // The options of srun that apply where the tasks run.
@@ -1611,7 +1635,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\x05probe\x18\x02 \x01(\bR\x05probe\x12\x16\n" +
 	"\x06broken\x18\x03 \x01(\bR\x06broken\x12\x1d\n" +
 	"\n" +
-	"caller_key\x18\x04 \x01(\fR\tcallerKey\"\x96\x05\n" +
+	"caller_key\x18\x04 \x01(\fR\tcallerKey\"\xaa\x05\n" +
 	"\bStepBody\x12,\n" +
 	"\x05start\x18\x01 \x01(\v2\x14.rowel.v1.StartTasksH\x00R\x05start\x12+\n" +
 	"\x05input\x18\x02 \x01(\v2\x13.rowel.v1.TaskInputH\x00R\x05input\x12.\n" +
@@ -1626,7 +1650,8 @@ const file_core_wire_step_proto_rawDesc = "" +
 	" \x01(\v2\x16.rowel.v1.StepProgressH\x00R\bprogress\x12.\n" +
 	"\x06result\x18\v \x01(\v2\x14.rowel.v1.StepResultH\x00R\x06result\x124\n" +
 	"\bexchange\x18\f \x01(\v2\x16.rowel.v1.StepExchangeH\x00R\bexchange\x12.\n" +
-	"\x06attach\x18\r \x01(\v2\x14.rowel.v1.StepAttachH\x00R\x06attach\x12\x19\n" +
+	"\x06attach\x18\r \x01(\v2\x14.rowel.v1.StepAttachH\x00R\x06attach\x12\x12\n" +
+	"\x03x11\x18\x0e \x01(\fH\x00R\x03x11\x12\x19\n" +
 	"\x06notice\x18\xc8\x01 \x01(\tH\x00R\x06noticeB\x06\n" +
 	"\x04kind\"\xf6\x02\n" +
 	"\n" +
@@ -1645,7 +1670,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	" \x01(\bR\vinputForAll\x12\x1d\n" +
 	"\n" +
 	"input_rank\x18\v \x01(\rR\tinputRank\x12(\n" +
-	"\x04step\x18\f \x01(\v2\x14.rowel.v1.StepLaunchR\x04step\"\xb9\x02\n" +
+	"\x04step\x18\f \x01(\v2\x14.rowel.v1.StepLaunchR\x04step\"\xcb\x02\n" +
 	"\n" +
 	"StepLaunch\x12/\n" +
 	"\acontext\x18\x01 \x01(\v2\x15.rowel.v1.StepContextR\acontext\x12\x1f\n" +
@@ -1657,7 +1682,9 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\tvariables\x18\x06 \x03(\tR\tvariables\x12!\n" +
 	"\fwindow_bytes\x18\a \x01(\rR\vwindowBytes\x12\x10\n" +
 	"\x03job\x18\b \x01(\x04R\x03job\x12\x14\n" +
-	"\x05parts\x18\t \x03(\rR\x05parts\"\xe7\x02\n" +
+	"\x05parts\x18\t \x03(\rR\x05parts\x12\x10\n" +
+	"\x03x11\x18\n" +
+	" \x01(\bR\x03x11\"\xe7\x02\n" +
 	"\vTaskOptions\x12/\n" +
 	"\abinding\x18\x01 \x01(\v2\x15.rowel.v1.TaskBindingR\abinding\x12\x10\n" +
 	"\x03mpi\x18\x02 \x01(\tR\x03mpi\x121\n" +
@@ -1840,6 +1867,7 @@ func file_core_wire_step_proto_init() {
 		(*StepBody_Result)(nil),
 		(*StepBody_Exchange)(nil),
 		(*StepBody_Attach)(nil),
+		(*StepBody_X11)(nil),
 		(*StepBody_Notice)(nil),
 	}
 	file_core_wire_step_proto_msgTypes[9].OneofWrappers = []any{}

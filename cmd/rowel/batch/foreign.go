@@ -37,7 +37,6 @@ func foreignOptions() []Option {
 		{Name: "spread-segments", Lacks: segments},
 		{Name: "mem-update", Lacks: "a running job keeps its memory; seff shows how much to request next time"},
 		{Name: "resources", Lacks: "Rowel has no hierarchical resources; use --licenses or --gres"},
-		{Name: "x11", Lacks: "Rowel does not forward X11; use ssh -X to a node of your job"},
 		{Name: "async", Where: OnRun, Lacks: synchronous},
 		{Name: "parsable", Where: OnRun, Lacks: synchronous},
 		{Name: "no-allocate", Short: "Z", Where: OnRun, Lacks: "tasks run only in a job; use --nodelist, or --jobid with --overlap"},

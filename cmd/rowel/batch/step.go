@@ -149,7 +149,7 @@ func (r *Request) newStep(argv []string, by Submitter) (s *Step, err error) {
 		},
 		Input: s.Input.File, Output: r.spec.Output, Error: r.spec.Error, Variables: r.stepVariables(by.Environment),
 		Immediate: settings.immediate, KillOnBadExit: settings.killOnBadExit, Wait: settings.wait,
-		QuitOnInterrupt: settings.quitOnInterrupt, Quiet: r.Quiet, Verbose: settings.verbose,
+		QuitOnInterrupt: settings.quitOnInterrupt, Quiet: r.Quiet, Verbose: settings.verbose, X11: settings.x11,
 		QuietInterrupt: settings.quietInterrupt, IgnoredSignals: settings.ignoredSignals, KillOnOOM: settings.killOnOOM,
 	}
 	if s.Broadcast = settings.broadcast; s.Broadcast.Destination != "" && settings.multiProg {

@@ -3,6 +3,7 @@ package batch
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,7 +19,7 @@ type stepSettings struct {
 	interactive                     bool
 	relative                        *uint32
 	distribution                    distribution
-	mpi                             string
+	mpi, x11                        string
 	multiProg                       bool
 	broadcast                       Broadcast
 
@@ -158,6 +159,11 @@ func stepOptions() []Option {
 			Usage: "components of a heterogeneous job to run in, such as 1 or 0,2-4 (default: 0, and the next after each colon)",
 			set:   func(_ *Request, v string) error { _, err := ParseHetGroups(v); return err }, // the command looks at it
 		},
+		{Name: "x11", Where: OnSubmit | InScript, Lacks: "a batch job has no display; use srun --x11 or salloc --x11"},
+		{
+			Name: "x11", Value: "NODES", Bare: "all", Where: OnRun | OnAlloc, set: (*Request).setX11,
+			Usage: "forward your X11 display to the tasks on all, the first or the last of the job's nodes (default: none; without a value: all)",
+		},
 		{Name: "resv-ports", Lacks: "ports are not reserved; MPI needs none with --mpi=pmix or pmi2"},
 		{Name: "accel-bind", Where: OnRun, Lacks: "use --gpu-bind=closest"},
 	}
@@ -178,6 +184,15 @@ func (r *Request) setRelative(text string) error {
 		return fmt.Errorf("invalid value %.80q: give the position of a node in the job, from 0", text)
 	}
 	r.steps.relative = new(uint32(n))
+	return nil
+}
+
+func (r *Request) setX11(text string) error {
+	r.steps.x11 = strings.ToLower(text)
+	if !slices.Contains([]string{"all", "first", "batch", "last"}, r.steps.x11) { // Slurm's batch node is the first
+		return fmt.Errorf("invalid value %.80q: use all, first or last", text)
+	}
+	r.contained["SLURM_X11"], r.contained["ROWEL_X11"] = r.steps.x11, r.steps.x11
 	return nil
 }
 

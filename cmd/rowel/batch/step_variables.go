@@ -58,6 +58,7 @@ var stepInputs = variableOptions{
 	{"SLURM_COMPRESS", "compress"},
 	{"SLURM_SEND_LIBS", "send-libs"},
 	{"SLURM_DISABLE_STATUS", "disable-status"},
+	{"ROWEL_X11", "x11"},
 	{"SLURM_OOMKILLSTEP", "oom-kill-step"},
 	{"SLURM_OOM_KILL_STEP", "oom-kill-step"},
 }

@@ -69,7 +69,10 @@ type Options struct {
 	// Input is a filename pattern to read instead of the call's Stdin. Output and Error are such patterns, or "all",
 	// "none" or a rank. A pattern with %t, %n or %N is opened on the tasks' nodes. Error defaults to Output.
 	Input, Output, Error string
-	Variables            []string // NAME=value for all tasks
+	// X11 names the nodes of the allocation whose tasks get this process's display: "all", "first" or "last".
+	X11 string
+
+	Variables []string // NAME=value for all tasks
 
 	Immediate       time.Duration // the longest wait for resources; 0: unlimited
 	KillOnBadExit   bool          // a failed task terminates the others

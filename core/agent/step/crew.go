@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/pmi"
+	"github.com/rowelhq/rowel/core/agent/internal/x11"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -40,6 +41,7 @@ type crew struct {
 	tasks      []*task
 	left       int           // tasks whose end is not told
 	mpi        *pmi.Server   // nil: none
+	display    *x11.Tunnel   // nil: none
 	pty        *os.File      // nil: none
 	terminated chan struct{} // closed at SIGTERM
 	killed     chan struct{} // closed at SIGKILL
@@ -136,7 +138,11 @@ func (c *crew) startTasks() (err error) {
 			c.directory = "/tmp"
 		}
 	}
-	bindings, environment := make([]bind.Task, len(ranks)), c.environment()
+	environment, err := c.openDisplay(c.environment())
+	if err != nil {
+		return failed(ranks[0], err)
+	}
+	bindings := make([]bind.Task, len(ranks))
 	if launch.GetShare() != nil && !c.interactive() {
 		if bindings, err = bind.Plan(bind.WithMode(os.Environ(), c.strict()), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
 			return failed(ranks[0], err)
@@ -197,6 +203,7 @@ func (c *crew) take(body *wire.StepBody) {
 	if exchange := body.GetExchange(); exchange != nil && c.mpi != nil {
 		c.peers.take(exchange, c.mpi.Deliver)
 	}
+	c.display.Take(body.GetX11())
 	in := body.GetInput()
 	if c.left == 0 || in == nil {
 		return
@@ -259,6 +266,7 @@ func (c *crew) release() {
 	if c.mpi != nil {
 		c.mpi.Close()
 	}
+	c.display.Close()
 	c.noteLostOutput(c.files.close())
 	close(c.over)
 }

@@ -147,7 +147,7 @@ func (h *Host) obey(g *guest, body *wire.StepBody) {
 	case *wire.StepBody_Start:
 		g.start(kind.Start)
 		h.passNotices()
-	case *wire.StepBody_Input, *wire.StepBody_Exchange:
+	case *wire.StepBody_Input, *wire.StepBody_Exchange, *wire.StepBody_X11:
 		g.mu.Lock()
 		defer g.mu.Unlock()
 		if g.crew != nil {

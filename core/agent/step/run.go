@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/agent/internal/x11"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -55,6 +56,9 @@ type member struct {
 	over   chan struct{}  // closed when all have exited
 
 	silent bool // and the user has been told; only tend uses it
+
+	display  *x11.Tunnel // nil: none
+	answered sync.Once   // with a display: whether its host knows X11 shows in its first message
 
 	left  uint32        // tasks that run; guarded by the run's mu, like worst and usage
 	worst *wire.TaskEnd // the one with the highest exit code
@@ -195,7 +199,12 @@ func (r *run) giveUp(m *member, why string) {
 
 // hear handles what tasks say. It blocks while their output cannot be written.
 func (r *run) hear(from *member, body *wire.StepBody) {
+	if from.display != nil {
+		from.answered.Do(func() { r.checkX11(from, body) })
+	}
 	switch kind := body.GetKind().(type) {
+	case *wire.StepBody_X11:
+		from.display.Take(kind.X11)
 	case *wire.StepBody_Output:
 		if r.mirror != nil {
 			r.mirror.write(kind.Output)

@@ -283,6 +283,9 @@ func (r *run) finish(ctx context.Context, err error) (result *wire.StepResult, e
 	}
 	r.mu.Unlock()
 	r.inbox.wait()
+	for _, m := range r.members {
+		m.display.Close()
+	}
 	complete := true
 	for _, o := range slices.Backward(r.outputs) {
 		complete = o.close() && complete

@@ -144,7 +144,7 @@ func (r *run) orders() (orders []*wire.StartTasks) {
 			order.Step = &wire.StepLaunch{
 				Context: r.grant.GetContext(), TaskCounts: counts, Ranks: ranks, Share: node.GetShare(), Options: options,
 				Variables: c.Options.Variables, WindowBytes: uint32(min(hostWindowBytes, max(1, stepWindowBytes/len(nodes)))),
-				Job: node.GetJob(), Parts: parts,
+				Job: node.GetJob(), Parts: parts, X11: r.call.forwardsX11(c.Options, node.GetName()),
 			}
 		}
 		orders = append(orders, order)
@@ -187,6 +187,9 @@ func (r *run) launch(orders []*wire.StartTasks) error {
 		}
 		for range steplink.Window {
 			m.room <- struct{}{}
+		}
+		if order.GetStep().GetX11() {
+			r.forwardX11(m)
 		}
 		if m.node == c.Here {
 			local, m.crew = m, newCrew(order, func(body *wire.StepBody) { r.hear(m, body) })

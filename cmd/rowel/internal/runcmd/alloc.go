@@ -60,6 +60,9 @@ func alloc(c *cli.Context, now time.Time) error {
 		if err := cmp.Or(requests.Add(r), r.ApplyAllocVariables(os.Environ()), r.Apply(flags)); err != nil {
 			return command.UsageErrorf("%s: %w", command.Name(c), batch.Blame(err, i, len(lines)))
 		}
+		if err := checkDisplay(line); err != nil {
+			return err
+		}
 		requests[0].Line.Add("salloc", flags, nil)
 	}
 	r, argv := requests.Last(), lines[len(lines)-1].Args().Slice()
@@ -67,6 +70,8 @@ func alloc(c *cli.Context, now time.Time) error {
 	switch {
 	case r.Alloc.NoShell && len(argv) > 0:
 		return command.UsageErrorf("%s: --no-shell runs no command: remove it, or %.80q", command.Name(c), argv[0])
+	case r.Alloc.NoShell && c.IsSet("x11"):
+		return command.UsageErrorf("%s: --no-shell leaves no process to forward X11: give --x11 to srun --jobid", command.Name(c))
 	case r.Alloc.NoShell:
 		return allocDetached(c, requests)
 	case len(argv) == 0:

@@ -80,6 +80,9 @@ func runJob(c *cli.Context, now time.Time) error {
 		if _, err := CommandPayload(c, p.argv); err != nil {
 			return err
 		}
+		if err := checkDisplay(p.line); err != nil {
+			return err
+		}
 	}
 	sender, err := Submitter()
 	if err != nil {

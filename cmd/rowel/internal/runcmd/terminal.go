@@ -7,6 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -51,4 +54,15 @@ func windowSize(terminal int) *wire.WindowSize {
 		columns, rows = 80, 24
 	}
 	return &wire.WindowSize{Rows: uint32(rows), Columns: uint32(columns)}
+}
+
+// checkDisplay fails before a job waits in the queue if a command line has --x11 and no display.
+func checkDisplay(line *cli.Context) error {
+	if !line.IsSet("x11") {
+		return nil
+	}
+	if err := step.CheckDisplay(); err != nil {
+		return core.Errorf(core.Invalid, "--x11: %w", err)
+	}
+	return nil
 }

@@ -69,7 +69,6 @@ func (im *importer) convertPrologFlags() {
 		h.serial = h.serial || flag == "serial"
 		h.atAllocation = h.atAllocation || inList("alloc contain x11 runinjob deferbatch forcerequeueonfail", flag)
 		switch reason := map[string]string{
-			"x11":                "X11: Rowel forwards no displays; use ssh -X to a node of the job",
 			"nohold":             "NoHold: salloc waits for the prolog",
 			"deferbatch":         "DeferBatch: a batch script waits only for the prolog of its own node",
 			"forcerequeueonfail": "ForceRequeueOnFail: a failed prolog does not requeue a job with --no-requeue",
@@ -77,7 +76,7 @@ func (im *importer) convertPrologFlags() {
 		}[flag]; {
 		case reason != "":
 			im.note(Unsupported, s, "%s", reason)
-		case !inList("alloc contain serial", flag):
+		case !inList("alloc contain serial x11", flag):
 			im.note(Unsupported, s, "unknown flag %s", flag)
 		}
 	}

@@ -201,7 +201,7 @@ func TestConversions(t *testing.T) {
 		{conf: "PriorityWeightAge=1" + partition, want: "changed PriorityType: the weights apply"},
 		{conf: "NodeName=m" + partition, want: "changed RealMemory: m offer the memory"},
 		{conf: "PrologFlags=X11" + partition, want: "pam_exec as in docs/ssh.md"},
-		{conf: "PrologFlags=Contain,X11" + partition, want: "unsupported PrologFlags: X11"},
+		{conf: "PrologFlags=X11,NoHold" + partition, want: "unsupported PrologFlags: NoHold"},
 		{conf: "NodeName=m Feature=GPU_MEM:32GB,a&b,c++" + partition, want: `features = ["GPU_MEM:32GB", "c++"]`},
 		{conf: "NodeSet=a Feature=cpu\nNodeSet=b Feature=x:1\nPartitionName=p Nodes=a,b,n1", want: `nodes = "n1" select = "cpu|x:1"`},
 		{conf: "NodeSet=a Feature=cpu\nPartitionName=p Nodes=a", want: `cpus = 0 labels = { cpu = "" }`},

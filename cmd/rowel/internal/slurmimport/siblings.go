@@ -126,7 +126,7 @@ func (im *importer) reportSPANK() {
 func spankRemedy(library string) string {
 	switch {
 	case strings.Contains(library, "x11") || strings.Contains(library, "tunnel"):
-		return "forward displays and ports with ssh to a node of the job; see docs/ssh.md"
+		return "srun and salloc have --x11; forward ports with ssh to a node of the job; see docs/ssh.md"
 	case strings.Contains(library, "tmp"):
 		return "jobs share /tmp; each has its own TMPDIR below agent.tmp_dir"
 	}

@@ -143,7 +143,7 @@ func (l *Link) add(body *wire.StepBody) {
 }
 
 func size(body *wire.StepBody) int {
-	return len(body.GetOutput().GetData()) + len(body.GetInput().GetData()) + len(body.GetExchange().GetData())
+	return len(body.GetOutput().GetData()) + len(body.GetInput().GetData()) + len(body.GetExchange().GetData()) + len(body.GetX11())
 }
 
 // postNew posts the queued messages that the window admits. A caller's window is one message until that is
