@@ -34,6 +34,8 @@ type ClusterSpec struct {
 
 	// FirstJobID raises the ID of the next job. The IDs that it skips are left to another batch system. Feature level 6.
 	FirstJobID uint32 `json:"first_job_id,omitempty"`
+
+	Options []SiteOption `json:"options,omitempty" hcl:"option"` // feature level 7
 }
 
 // Partition is a named set of nodes with its own rules.
@@ -340,6 +342,7 @@ func (s *ClusterSpec) Normalize() {
 	}
 	slices.SortStableFunc(s.Partitions, func(a, b Partition) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.Rights.FeedWriters, func(a, b FeedWriter) int { return cmp.Compare(a.User, b.User) })
+	slices.SortStableFunc(s.Options, func(a, b SiteOption) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.QOS, func(a, b QOS) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.Accounts, func(a, b Account) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.Users, func(a, b User) int { return cmp.Compare(a.Name, b.Name) })

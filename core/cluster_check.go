@@ -73,6 +73,7 @@ func (s *ClusterSpec) checkAt(level uint32) []any {
 	c.between("lost_hardware.memory_percent", s.LostHardware.MemoryPercent, 0, 100)
 	c.between("first_job_id", &s.FirstJobID, 0, MaxFirstJobID)
 	c.checkSlurm(s.Slurm)
+	c.checkOptions()
 	c.checkJobRules("jobs", &s.Jobs)
 	if s.FallbackQOS != "" {
 		c.known("fallback_qos", "qos", c.qos, s.FallbackQOS)

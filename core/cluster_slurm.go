@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // SlurmSettings is the specification's slurm block. It requires feature level 4.
@@ -51,5 +52,29 @@ func (c *specChecker) checkSlurm(s SlurmSettings) {
 	}
 	if s.ClusterName != "" && !isWord(s.ClusterName) {
 		c.add("slurm.cluster_name", "spec_name_invalid", s.ClusterName, maxGresName)
+	}
+}
+
+// SiteOption is a site's own option of sbatch, srun and salloc. It sets the hint of its name.
+type SiteOption struct {
+	Name    string `json:"name" hcl:"name,label"`
+	Help    string `json:"help,omitempty"`
+	Value   string `json:"value,omitempty"`   // its placeholder in the help; empty: it takes none
+	Implied string `json:"implied,omitempty"` // the hint if it is given without a value; empty: 1, or a value is required
+}
+
+// Hint returns the key of the option's hint. It has no underscore, so that hooks get a variable for it.
+func (o SiteOption) Hint() string { return strings.ReplaceAll(o.Name, "_", "-") }
+
+func (c *specChecker) checkOptions() {
+	names(c, "option", c.Options, map[string]bool{}, func(o *SiteOption) string { return o.Name })
+	for _, o := range c.Options {
+		at := "option." + o.Name
+		if len(o.Name) < 2 || o.Name[0] == '-' || strings.Trim(o.Name, "abcdefghijklmnopqrstuvwxyz0123456789-_") != "" {
+			c.add(at, "spec_option_name_invalid", o.Name)
+		}
+		if o.Help == "" || strings.ContainsFunc(o.Help+o.Value+o.Implied, unicode.IsControl) || len(o.Implied) > maxHintValueBytes {
+			c.add(at, "spec_option_text_invalid", maxHintValueBytes)
+		}
 	}
 }

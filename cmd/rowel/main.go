@@ -61,6 +61,7 @@ func run(now command.Clock, words []string, stdin io.Reader, stdout, stderr io.W
 	} else {
 		app = newApp(now)
 	}
+	command.UseSite(app, remote.SiteOptions)
 	app.Reader, app.Writer, app.ErrWriter = stdin, stdout, stderr
 	return command.RunWith(app, words[1:], slurmcmd.StrictFailure)
 }

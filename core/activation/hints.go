@@ -16,6 +16,12 @@ import (
 // hintWarnings returns a warning for each of a job's partitions whose policy cannot see its hints. Every gate can.
 func (r *Room) hintWarnings(spec *core.JobSpec) (warnings []string) {
 	hints := spec.On().Hints
+	if len(hints) == 0 {
+		return nil
+	}
+	for _, option := range r.config.View().Rules().Spec().Options { // the site reads those that it has declared
+		hints = slices.DeleteFunc(slices.Clone(hints), func(hint string) bool { return strings.HasPrefix(hint, option.Hint()+"=") })
+	}
 	if len(hints) == 0 || len(r.config.View().ActiveSlots(core.PluginGate)) > 0 {
 		return nil
 	}

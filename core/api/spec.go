@@ -25,7 +25,7 @@ func (s specService) get(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSp
 		spec.Accounts = view.Rules().AccountsFor(spec.Users, q.GetAccounts()...)
 	}
 	if q.GetOnlySlurm() {
-		spec = core.ClusterSpec{Slurm: spec.Slurm}
+		spec = core.ClusterSpec{Slurm: spec.Slurm, Options: spec.Options}
 	}
 	if q.GetWithEdited() {
 		for block := range view.EditedBlocks() {

@@ -39,7 +39,7 @@ func TestLayoutOptionsShapeTheJob(t *testing.T) {
 }
 
 func applyBinding(r *Request, words ...string) error {
-	settings, err := match(words)
+	settings, err := Site(nil).match(words)
 	if err != nil {
 		return err
 	}

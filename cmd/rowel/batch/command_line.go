@@ -103,7 +103,10 @@ func ParseCommandLine(text string) (l CommandLine, _ error) {
 
 // ParseOptions reads options as a user types them, with ":" between those of components. It accepts those that
 // #SBATCH lines accept.
-func ParseOptions(text string) (l CommandLine, _ error) {
+func ParseOptions(text string) (CommandLine, error) { return Site(nil).ParseOptions(text) }
+
+// ParseOptions is the function of that name with the site's options.
+func (site Site) ParseOptions(text string) (l CommandLine, _ error) {
 	words, err := shellwords.Split(text, true)
 	for err == nil {
 		end := slices.Index(words, ":")
@@ -111,7 +114,7 @@ func ParseOptions(text string) (l CommandLine, _ error) {
 			end = len(words)
 		}
 		var settings []Setting
-		settings, err = match(words[:end])
+		settings, err = site.match(words[:end])
 		l.Add("sbatch", settings, nil)
 		if end == len(words) {
 			break

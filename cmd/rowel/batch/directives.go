@@ -18,7 +18,7 @@ const sbatchMagic = "#SBATCH"
 // # is a comment. It never passes over what it does not understand: the Invalid error
 // names the line. It refuses the script of a heterogeneous job: see ComponentDirectives.
 func Directives(script []byte) ([]Setting, error) {
-	components, err := readDirectives(script, 1)
+	components, err := readDirectives(script, 1, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -27,14 +27,19 @@ func Directives(script []byte) ([]Setting, error) {
 
 // ComponentDirectives is Directives for each component of a job. A line "#SBATCH hetjob" begins the next.
 func ComponentDirectives(script []byte) ([][]Setting, error) {
-	return readDirectives(script, core.MaxComponents)
+	return Site(nil).ComponentDirectives(script)
+}
+
+// ComponentDirectives is the function of that name with the site's options.
+func (site Site) ComponentDirectives(script []byte) ([][]Setting, error) {
+	return readDirectives(script, core.MaxComponents, site)
 }
 
 func beginsComponent(word string) bool {
 	return strings.EqualFold(word, "hetjob") || strings.EqualFold(word, "packjob")
 }
 
-func readDirectives(script []byte, most int) ([][]Setting, error) {
+func readDirectives(script []byte, most int, site Site) ([][]Setting, error) {
 	components := [][]Setting{nil}
 	number := 0
 	for line := range bytes.Lines(script) {
@@ -64,7 +69,7 @@ func readDirectives(script []byte, most int) ([][]Setting, error) {
 			}
 			components, words = append(components, nil), words[1:]
 		}
-		found, err := match(words)
+		found, err := site.match(words)
 		if err != nil {
 			return nil, core.Errorf(core.Invalid, "line %d: %w", number, err)
 		}

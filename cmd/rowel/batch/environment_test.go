@@ -131,7 +131,7 @@ func (r *Request) try(words ...string) error {
 			options[i].Lacks = ""
 		}
 	}
-	settings, err := match(words)
+	settings, err := Site(nil).match(words)
 	if err != nil {
 		return err
 	}

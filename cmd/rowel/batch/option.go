@@ -59,7 +59,7 @@ type Setting struct {
 
 // match reads words as options with their values, as getopt_long does: "--name=value",
 // "--name value", "--na=value" if no other name begins so, "-Nvalue", "-N value".
-func match(words []string) ([]Setting, error) {
+func (site Site) match(words []string) ([]Setting, error) {
 	var settings []Setting
 	for len(words) > 0 {
 		word := words[0]
@@ -72,7 +72,10 @@ func match(words []string) ([]Setting, error) {
 		}
 		s, takesNext, err := ReadOption(word)
 		if err != nil {
-			return nil, err
+			if words, err = site.Expand(append([]string{word}, words...), err); err != nil {
+				return nil, err
+			}
+			continue
 		}
 		o, given := s.Option, strings.Contains(word, "=")
 		if len(words) > 0 && (takesNext || !given && o.AcceptsEmpty() && s.Value == o.Bare && words[0] == "") {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -39,6 +40,7 @@ var forSteps = []string{
 	"mem", "mem-per-cpu", "mem-per-gpu", "gres", "gpus", "gpus-per-node", "gpus-per-task", "tres-per-task", "ntasks-per-gpu",
 	"cpus-per-gpu", "ntasks-per-core", "ntasks-per-socket", "extra-node-info", "nodelist", "nodefile", "exclude", "time",
 	"job-name", "chdir", "input", "output", "error", "open-mode", "export", "export-file", "propagate", "jobid", "verbose", "quiet",
+	"policy-hint",
 }
 
 func isStepOption(name string) bool {
@@ -216,6 +218,9 @@ func (r *Request) stepVariables(environment []string) (variables []string) {
 		set("OVERCOMMIT", "1")
 	}
 	values := variableMap(environment)
+	if hints := hook.Hints(r.terms.Hints); r.step && hints != nil { // a new job has them, as admission rules have left them
+		variables = append(variables, hints[:len(hints)-1]...) // the last lists the job's
+	}
 	for _, name := range []string{"NTASKS", "NPROCS", "NNODES", "TASKS_PER_NODE"} {
 		if value, found := values["SLURM_"+name]; found && r.steps.preserveEnv {
 			set(name, wire.ValidText(value))

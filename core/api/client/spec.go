@@ -22,6 +22,15 @@ func (c *Client) SlurmSettings(ctx context.Context) (core.SlurmSettings, error) 
 	return spec.Slurm, nil
 }
 
+// SiteOptions returns the specification's option blocks, like SlurmSettings.
+func (c *Client) SiteOptions(ctx context.Context) ([]core.SiteOption, error) {
+	spec, _, err := c.spec(ctx, &wire.GetSpecRequest{FeatureLevel: wire.FeatureLevel, OnlySlurm: true, Stale: true})
+	if err != nil {
+		return nil, err
+	}
+	return spec.Options, nil
+}
+
 func (c *Client) spec(ctx context.Context, q *wire.GetSpecRequest) (spec *core.ClusterSpec, index uint64, err error) {
 	response, err := callSpecGet(ctx, c, q)
 	if err != nil {

@@ -144,6 +144,13 @@ func (c *call) jobField(d *descriptor, name string) lua.LValue {
 		return c.argv(d.arguments())
 	case "environment":
 		return c.environment(d)
+	case "hints":
+		return c.record("job_desc.hints", func(key string) lua.LValue {
+			if value := d.Hint(key); value != "" {
+				return lua.LString(value)
+			}
+			return lua.LNil
+		}, nil)
 	}
 	return d.read(name)
 }

@@ -41,7 +41,7 @@ func Execute(app *cli.App, words []string) error {
 		return err
 	}
 	if line.Help {
-		return writeHelp(app.Writer, app, line.Path)
+		return writeHelp(app.Writer, line)
 	}
 	return line.run(app)
 }

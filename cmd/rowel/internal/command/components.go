@@ -29,7 +29,7 @@ func Components(c *cli.Context) ([]*cli.Context, error) {
 // first word that is no option. Options of the whole command, such as --address and --wrap, are also set in c.
 func ParseComponent(c *cli.Context, words []string) (*cli.Context, error) {
 	leaf := findCommand(c.App.Commands, c.Command.Name)
-	line := &Line{Path: []*cli.Command{leaf}}
+	line := &Line{Path: []*cli.Command{leaf}, app: c.App, first: c}
 	if err := line.parseLeaf(leaf, words); err != nil {
 		return nil, err
 	}

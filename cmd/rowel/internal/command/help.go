@@ -50,18 +50,19 @@ all commands.`,
 			if len(line.Args) > 0 {
 				return UsageErrorf("%sunknown command %.80q", line.errorPrefix(), line.Args[0])
 			}
-			return writeHelp(c.App.Writer, c.App, line.Path)
+			return writeHelp(c.App.Writer, line)
 		},
 	}
 }
 
-// writeHelp prints the help of the command at path, or of the program if path is empty.
-func writeHelp(w io.Writer, app *cli.App, path []*cli.Command) error {
+// writeHelp prints the help of a line's command, or of the program if it has none.
+func writeHelp(w io.Writer, line *Line) error {
 	var b strings.Builder
-	if len(path) == 0 {
-		writeProgramHelp(&b, app)
+	if len(line.Path) == 0 {
+		writeProgramHelp(&b, line.app)
 	} else {
-		writeCommandHelp(&b, path)
+		writeCommandHelp(&b, line.Path)
+		line.writeSiteHelp(&b)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

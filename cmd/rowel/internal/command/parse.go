@@ -19,6 +19,9 @@ type Line struct {
 	flags []string       // "--name=value", canonical names
 	Args  []string
 	Help  bool
+
+	app   *cli.App
+	first *cli.Context // of the first component, if this is a later one
 }
 
 // Words returns the normalized command line: the command, each option as "--name=value", "--" and the arguments.
@@ -33,7 +36,7 @@ func (l *Line) Words(program string) []string {
 // Parse parses the words after the program name. Its errors are usage errors, with a suggestion for a misspelled
 // name.
 func Parse(app *cli.App, words []string) (*Line, error) {
-	line := &Line{}
+	line := &Line{app: app}
 	commands, flags := app.Commands, app.Flags
 	for len(words) > 0 && commands != nil {
 		word := words[0]
@@ -129,7 +132,7 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 		l.Help = true
 		return rest, nil
 	case flag == nil:
-		return nil, unknownOption(l, flags, word)
+		return l.takeSiteOption(flags, words)
 	}
 	if name = namesOf(flag)[0]; name == "exclusive" { // the later one wins, but job options are applied in a fixed order
 		l.flags = slices.DeleteFunc(l.flags, func(given string) bool { return given == "--oversubscribe=true" })

@@ -109,3 +109,13 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 	}
 	return client, err
 }
+
+// SiteOptions is a command.SiteReader. A machine without any cluster has no options.
+func SiteOptions(c *cli.Context) ([]core.SiteOption, error) {
+	client, err := NewClient(c)
+	if err != nil {
+		return nil, nil
+	}
+	defer client.Close()
+	return client.SiteOptions(c.Context)
+}

@@ -135,7 +135,7 @@ func batchSubmission(c *cli.Context, now time.Time) ([]core.Submission, batch.Co
 		return nil, nil, err
 	}
 	label := scriptLabel(c, args)
-	directives, err := scriptDirectives(&payload)
+	directives, err := scriptDirectives(c, &payload)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", label, err)
 	}
@@ -174,14 +174,14 @@ func batchSubmission(c *cli.Context, now time.Time) ([]core.Submission, batch.Co
 }
 
 // scriptDirectives returns the script's #SBATCH directives, if any, by component.
-func scriptDirectives(payload *core.Payload) ([][]batch.Setting, error) {
+func scriptDirectives(c *cli.Context, payload *core.Payload) ([][]batch.Setting, error) {
 	if len(payload.Script) == 0 {
 		return nil, nil
 	}
 	if err := payload.Validate(); err != nil {
 		return nil, err
 	}
-	return batch.ComponentDirectives(payload.Script)
+	return command.Site(c).ComponentDirectives(payload.Script)
 }
 
 // batchRequests applies to each component its directives, the SBATCH_ variables and its part of the command line.

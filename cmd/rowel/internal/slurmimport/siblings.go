@@ -130,5 +130,5 @@ func spankRemedy(library string) string {
 	case strings.Contains(library, "tmp"):
 		return "jobs share /tmp; each has its own TMPDIR below agent.tmp_dir"
 	}
-	return "its options are refused; move its work to a prolog, a task prolog or an admission rule"
+	return "declare its options in option blocks, and move its work to a prolog, a task prolog or an admission rule"
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -153,7 +154,7 @@ func readSpec(c *cli.Context) (src []byte, complete func(current *core.ClusterSp
 		if err != nil {
 			return nil, &command.ExitError{Code: core.ExitBadInput, Err: err}
 		}
-		return spec, nil
+		return spec, batch.CheckSiteOptions(spec.Options)
 	}
 	if len(sections) < len(config.SpecSections()) {
 		return src, complete, nil
