@@ -78,6 +78,7 @@ type JobReport struct {
 
 	SystemTime time.Duration // the part of Usage.CPUTime spent in the kernel
 	GPU        GPUUsage
+	Counters   Counters
 
 	// Unstarted means that no part of the job ran. The job is requeued, and held after several such attempts,
 	// unless it was submitted with --no-requeue.
@@ -130,6 +131,7 @@ type NodeUsage struct {
 
 	SystemTime time.Duration // the part of Usage.CPUTime spent in the kernel
 	GPU        GPUUsage
+	Counters   Counters
 }
 
 // RegisterNode registers an agent for a node. If it replaces an earlier registration, the node's attributes

@@ -39,6 +39,16 @@ type TaskUsage struct {
 	Total   uint64 // the latest samples of running tasks, and the peaks of finished ones
 }
 
+// Count returns the measurement times a unit.
+func (t TaskUsage) Count(unit uint64) TaskCount {
+	return TaskCount{uint64(t.Max) * unit, t.MaxTask, t.MaxNode, t.Total * unit}
+}
+
+func (t TaskUsage) plus(other TaskUsage) TaskUsage {
+	sum := t.Count(1).Plus(other.Count(1))
+	return TaskUsage{uint32(sum.Max), sum.MaxTask, sum.MaxNode, sum.Total}
+}
+
 // OfTask returns memory and utilization as the usage of one task, given its latest sample and, in u, its peaks.
 func (u GPUUsage) OfTask(latest GPUUsage, rank uint32, node string) (memory, utilization TaskUsage) {
 	if u.HasMemory {

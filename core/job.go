@@ -136,23 +136,6 @@ func (p *Payload) Size() int {
 	return size
 }
 
-// Placement is a job's allocation on one node.
-type Placement struct {
-	Node string `json:"node"`
-	Resources
-	Tasks uint32 `json:"-"` // 0: the job's tasks are spread evenly. It is set from feature level 5
-
-	// Released means that nothing of the COMPLETING job is left on this node, which is free for others. It is set from
-	// feature level 7.
-	Released bool  `json:"-"`
-	Usage    Usage `json:"-"` // of its tasks on this node, unless it is the first; included in Job.Usage
-
-	// SystemTime is the job's CPU time in the kernel on this node, also on the first. It is recorded from feature
-	// level 4. As a field of Usage it would enlarge every pending job.
-	SystemTime time.Duration `json:"-"`
-	GPU        GPUUsage      `json:"-"` // likewise
-}
-
 // Job is one record of the queue: a job, one started or finished array element, or all unstarted elements of
 // an array. A *Job from a View is shared and must not be changed.
 type Job struct {
@@ -353,14 +336,6 @@ func (j *Job) Ran(at time.Time) time.Duration {
 		}
 	}
 	return max(at.Sub(j.StartedAt)-j.Paused().Earlier, 0)
-}
-
-// SystemTime returns the part of Usage.CPUTime spent in the kernel.
-func (j *Job) SystemTime() (sum time.Duration) {
-	for _, p := range j.Placements {
-		sum += p.SystemTime
-	}
-	return sum
 }
 
 // ExpectedEnd returns when a running job reaches its time limit, and false if it has none. For a suspended

@@ -82,10 +82,36 @@ type StepUsage struct {
 
 	GPUMemory      TaskUsage // MiB
 	GPUUtilization TaskUsage // percent of one GPU
+
+	DiskRead    TaskCount // bytes
+	DiskWritten TaskCount
+	Energy      TaskCount // joules; each node's count for its first task
 }
 
 // CPUTime returns the user and system time together.
 func (u StepUsage) CPUTime() time.Duration { return u.UserTime + u.SystemTime }
+
+// Plus returns the usage of the tasks of both.
+func (u StepUsage) Plus(other StepUsage) StepUsage {
+	u.UserTime += other.UserTime
+	u.SystemTime += other.SystemTime
+	u.TotalRSS += other.TotalRSS
+	u.Tasks += other.Tasks
+	if other.MaxRSS > u.MaxRSS || u.MaxRSSNode == "" {
+		u.MaxRSS, u.MaxRSSTask, u.MaxRSSNode = other.MaxRSS, other.MaxRSSTask, other.MaxRSSNode
+	}
+	u.GPUMemory, u.GPUUtilization = u.GPUMemory.plus(other.GPUMemory), u.GPUUtilization.plus(other.GPUUtilization)
+	u.DiskRead, u.DiskWritten = u.DiskRead.Plus(other.DiskRead), u.DiskWritten.Plus(other.DiskWritten)
+	u.Energy = u.Energy.Plus(other.Energy)
+	return u
+}
+
+// MaxNodes returns the fields that name the nodes of its maximums.
+func (u *StepUsage) MaxNodes() []*string {
+	return []*string{
+		&u.MaxRSSNode, &u.GPUMemory.MaxNode, &u.GPUUtilization.MaxNode, &u.DiskRead.MaxNode, &u.DiskWritten.MaxNode, &u.Energy.MaxNode,
+	}
+}
 
 // Elapsed returns the step's run time at now, or at its end if it has finished.
 func (s *Step) Elapsed(now time.Time) time.Duration {
@@ -95,8 +121,11 @@ func (s *Step) Elapsed(now time.Time) time.Duration {
 // Size estimates the bytes of memory that the record takes. It is the same on every machine.
 func (s *Step) Size() int {
 	const fixed = 256
-	return fixed + len(s.Name) + len(s.Message) + len(s.Nodes) + len(s.Usage.MaxRSSNode) +
-		len(s.Usage.GPUMemory.MaxNode) + len(s.Usage.GPUUtilization.MaxNode) + len(s.Imported)
+	size := fixed + len(s.Name) + len(s.Message) + len(s.Nodes) + len(s.Imported)
+	for _, node := range s.Usage.MaxNodes() {
+		size += len(*node)
+	}
+	return size
 }
 
 // RecordSteps passes finished steps to the history of every controller. It is refused as Exhausted while too

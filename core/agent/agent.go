@@ -119,6 +119,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		series:      newUsageSeries(dir, logger),
 		unreadable:  map[spool.Attempt]bool{},
 	}
+	a.gpuMeter.jobs, a.gpuMeter.rapl = map[spool.Attempt]spool.GPUUsage{}, findRAPL(machine.Root)
 	a.cluster.Store(cluster)
 	a.relay = newRelay(cfg.NodeName, a.localJobs(), logger)
 	if a.tmpDir = cfg.TmpDir; a.tmpDir == "" {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -20,12 +21,15 @@ import (
 
 const defaultGPUUsageInterval = 10 * time.Second
 
-// gpuMeter holds the GPU usage of the running jobs.
+// gpuMeter holds the GPU usage and the energy of the running jobs.
 type gpuMeter struct {
 	busy atomic.Bool // a command has not exited; those that hang in the driver must not pile up
 
-	mu   sync.Mutex // guards jobs, and keeps a file from being written after its job's end
+	mu   sync.Mutex // guards jobs and rapl, and keeps a file from being written after its job's end
 	jobs map[spool.Attempt]spool.GPUUsage
+	rapl []raplZone
+
+	sampledAt time.Time // only keepGPUsMeasured uses it
 }
 
 func (m *gpuMeter) of(attempt spool.Attempt) spool.GPUUsage {
@@ -34,9 +38,10 @@ func (m *gpuMeter) of(attempt spool.Attempt) spool.GPUUsage {
 	return m.jobs[attempt]
 }
 
-// keepGPUsMeasured samples the jobs' GPUs until ctx is done.
+// keepGPUsMeasured samples the jobs' GPUs and energy until ctx is done.
 func (a *Agent) keepGPUsMeasured(ctx context.Context) {
-	for failing := false; len(a.cfg.GPUUsage) > 0; {
+	a.gpuMeter.sampledAt = time.Now()
+	for failing := false; a.measuresGPUsOrEnergy(); {
 		select {
 		case <-ctx.Done():
 			return
@@ -50,43 +55,53 @@ func (a *Agent) keepGPUsMeasured(ctx context.Context) {
 	}
 }
 
-func (a *Agent) measureGPUs(ctx context.Context) error {
+func (a *Agent) measuresGPUsOrEnergy() bool { return len(a.cfg.GPUUsage)+len(a.gpuMeter.rapl) > 0 }
+
+func (a *Agent) measureGPUs(ctx context.Context) (err error) {
 	attempts, jobs := a.gpuJobs() // first: a job that starts later must not get its predecessor's usage
-	if len(jobs) == 0 {
-		return nil
+	var sample smi.Sample
+	if len(jobs) > 0 {
+		sample, err = a.sampleGPUs(ctx)
 	}
-	sample, err := a.sampleGPUs(ctx)
-	m := &a.gpuMeter
+	m, gpus, running := &a.gpuMeter, sample.Attribute(jobs), a.registry.jobs()
+	seconds := time.Since(m.sampledAt).Seconds()
+	m.sampledAt = time.Now()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.jobs == nil {
-		m.jobs = map[spool.Attempt]spool.GPUUsage{}
-	}
-	for i, now := range sample.Attribute(jobs) {
-		if attempt := attempts[i]; a.shares.of(attempt) != nil {
-			usage := a.gpuUsageSoFar(attempt)
-			usage.Add(now.Total)
-			usage.Processes, usage.Unlisted = now.Processes, now.Unlisted
-			m.jobs[attempt], err = usage, errors.Join(err, a.spool.WriteGPUUsage(attempt, usage))
+	m.shareEnergy()
+	for _, j := range running {
+		i := slices.Index(attempts, j.attempt)
+		if a.shares.of(j.attempt) == nil || i < 0 && len(m.rapl) == 0 {
+			continue
 		}
+		usage := a.gpuUsageSoFar(j.attempt)
+		if i >= 0 {
+			usage.Add(gpus[i].Total)
+			usage.Processes, usage.Unlisted = gpus[i].Processes, gpus[i].Unlisted
+			usage.Joules += gpus[i].Watts * seconds
+		}
+		m.jobs[j.attempt] = usage
+		err = errors.Join(err, a.spool.WriteGPUUsage(j.attempt, usage))
 	}
 	return err
 }
 
 // gpuUsageSoFar includes what an earlier agent process measured; the caller holds the meter's mu.
 func (a *Agent) gpuUsageSoFar(attempt spool.Attempt) spool.GPUUsage {
-	if usage, known := a.gpuMeter.jobs[attempt]; known || len(a.cfg.GPUUsage) == 0 {
+	if usage, known := a.gpuMeter.jobs[attempt]; known || !a.measuresGPUsOrEnergy() {
 		return usage
 	}
 	return spool.ReadGPUUsage(a.spool.RecordPath(attempt))
 }
 
 // finalGPUUsage returns the record of an attempt that has released its share.
-func (a *Agent) finalGPUUsage(attempt spool.Attempt) core.GPUUsage {
+func (a *Agent) finalGPUUsage(attempt spool.Attempt) (_ core.GPUUsage, joules uint64) {
 	a.gpuMeter.mu.Lock()
 	defer a.gpuMeter.mu.Unlock()
 	defer delete(a.gpuMeter.jobs, attempt)
-	return a.gpuUsageSoFar(attempt).Peak
+	a.gpuMeter.shareEnergy()
+	usage := a.gpuUsageSoFar(attempt)
+	return usage.Peak, uint64(math.Round(usage.Joules))
 }
 
 // gpuJobs lists the attempts that have GPUs and processes.

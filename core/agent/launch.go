@@ -257,7 +257,7 @@ func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	}
 	a.epilogs.end(attempt)
 	a.shares.release(attempt) // before the leader can give it to another
-	report.GPU = a.finalGPUUsage(attempt)
+	report.GPU, report.Counters.Joules = a.finalGPUUsage(attempt)
 	a.outbox.add(report)
 	a.logger.Debug("job ended", "job", attempt.Job, "attempt", attempt.Number, "state", report.State.String())
 }

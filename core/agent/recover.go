@@ -42,7 +42,7 @@ func (a *Agent) recover() error {
 			if file, err := os.Stat(a.spool.RecordPath(attempt)); err == nil && r.End.EndedAt.IsZero() {
 				r.End.EndedAt = file.ModTime() // older shims record no time, but the end is their last write
 			}
-			r.End.GPU = a.finalGPUUsage(attempt)
+			r.End.GPU, r.End.Counters.Joules = a.finalGPUUsage(attempt)
 			a.outbox.add(a.blameShutdown(r, *r.End))
 		default:
 			lost[attempt] = r

@@ -207,6 +207,7 @@ func (s *shares) release(attempt spool.Attempt) {
 func (a *Agent) takeShare(attempt spool.Attempt, d demand) *wire.Share {
 	a.awaitRelease(attempt, d)
 	share, moved := a.shares.take(attempt, d)
+	a.startEnergy(attempt, d.CPUs)
 	for _, other := range moved {
 		j := a.registry.find(other)
 		if j == nil {

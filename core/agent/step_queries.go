@@ -56,11 +56,7 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 	answer.Steps = append(answer.Steps, running...)
 	if query.GetBatch() {
 		if r, err := a.spool.Read(attempt); err == nil && r.Process != nil && r.End == nil {
-			usage, gpus := scriptUsage(r.Process.PID, a.cfg.NodeName), a.gpuMeter.of(attempt)
-			if usage != nil {
-				memory, utilization := gpus.Peak.OfTask(gpus.Latest, 0, a.cfg.NodeName)
-				usage.GpuMemory, usage.GpuUtilization = wire.FromTaskUsage(memory), wire.FromTaskUsage(utilization)
-			}
+			usage := scriptUsage(r.Process.PID, a.cfg.NodeName, a.gpuMeter.of(attempt))
 			answer.Steps = append(answer.Steps, &wire.StepRecord{
 				Step: uint32(core.BatchStep), State: wire.FromState(core.JobRunning),
 				Usage: usage,
@@ -82,7 +78,7 @@ func assignmentOf(share *wire.Share) *wire.NodeAssignment {
 }
 
 // scriptUsage measures a batch script with its descendants, except for srun and the tasks that it runs.
-func scriptUsage(pid int, node string) *wire.StepUsage {
+func scriptUsage(pid int, node string, gpus spool.GPUUsage) *wire.StepUsage {
 	all, _ := procfs.AllProcs() // without /proc nothing is measured
 	var tree []procfs.ProcStat
 	children := map[int][]procfs.ProcStat{}
@@ -98,21 +94,27 @@ func scriptUsage(pid int, node string) *wire.StepUsage {
 	if len(tree) == 0 {
 		return nil
 	}
-	const tickMicroseconds = 10_000 // USER_HZ is 100 on every Linux platform
-	usage, resident := &wire.StepUsage{MaxRssNode: node, Tasks: 1}, uint64(0)
+	const tick = 10 * time.Millisecond // USER_HZ is 100 on every Linux platform
+	usage, resident := core.StepUsage{MaxRSSNode: node, Tasks: 1}, uint64(0)
+	counters := core.Counters{Joules: uint64(gpus.Joules)}
 	for i := 0; i < len(tree); i++ {
 		stat := tree[i]
 		tree = append(tree, children[stat.PID]...)
 		delete(children, stat.PID) // a reused PID could form a cycle
-		usage.UserMicroseconds += (uint64(stat.UTime) + uint64(stat.CUTime)) * tickMicroseconds
-		usage.SystemMicroseconds += (uint64(stat.STime) + uint64(stat.CSTime)) * tickMicroseconds
+		usage.UserTime += time.Duration(int(stat.UTime)+stat.CUTime) * tick
+		usage.SystemTime += time.Duration(int(stat.STime)+stat.CSTime) * tick
 		resident += uint64(stat.ResidentMemory())
 		if process, err := procfs.NewProc(stat.PID); err == nil {
-			status, _ := process.NewStatus() // zero if it has exited
-			usage.MaxRss = max(usage.MaxRss, status.VmHWM)
+			status, _ := process.NewStatus() // zero if it has exited, like the next
+			io, _ := process.IO()
+			usage.MaxRSS = max(usage.MaxRSS, status.VmHWM)
+			counters.ReadBytes += io.RChar
+			counters.WrittenBytes += io.WChar
 		}
 	}
-	usage.MaxRss = max(usage.MaxRss, resident)
-	usage.TotalRss = usage.MaxRss
-	return usage
+	usage.MaxRSS = max(usage.MaxRSS, resident)
+	usage.TotalRSS = usage.MaxRSS
+	usage.GPUMemory, usage.GPUUtilization = gpus.Peak.OfTask(gpus.Latest, 0, node)
+	usage.SetCounters(counters, 0, node)
+	return wire.FromStepUsage(usage)
 }

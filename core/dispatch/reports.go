@@ -181,7 +181,7 @@ func commandOf(batch []filed) core.Command {
 		for _, f := range batch {
 			command.Nodes = append(command.Nodes, core.NodeUsage{
 				Job: f.report.Job, Attempt: f.report.Attempt, Node: f.from.node,
-				Usage: f.report.Usage, SystemTime: f.report.SystemTime, GPU: f.report.GPU,
+				Usage: f.report.Usage, SystemTime: f.report.SystemTime, GPU: f.report.GPU, Counters: f.report.Counters,
 			})
 		}
 		return command

@@ -158,7 +158,10 @@ func (s *session) toSteps(job *core.Job, records []*wire.StepRecord) []core.Step
 		}
 		step.Attempt, step.JobSubmittedAt, step.Imported = job.Attempt, job.SubmittedAt, ""
 		step.Name, step.Message = cut(step.Name, core.MaxNameBytes), cut(step.Message, core.MaxCommentBytes)
-		step.Nodes, step.Usage.MaxRSSNode = cut(step.Nodes, maxStepNodeList), cut(step.Usage.MaxRSSNode, core.MaxNameBytes)
+		step.Nodes = cut(step.Nodes, maxStepNodeList)
+		for _, node := range step.Usage.MaxNodes() {
+			*node = cut(*node, core.MaxNameBytes)
+		}
 
 		elapsed := max(step.EndedAt.Sub(step.StartedAt), 0)
 		step.StartedAt = between(s.clock.convert(step.StartedAt), job.StartedAt, now.Add(-elapsed))

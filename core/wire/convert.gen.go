@@ -378,6 +378,15 @@ func FromStepBatch(v core.StepBatch) (m *StepBatch) {
 	return m
 }
 
+// FromStepUsage returns the protobuf form of v.
+func FromStepUsage(v core.StepUsage) (m *StepUsage) {
+	if v != (core.StepUsage{}) {
+		m = new(StepUsage)
+		encodeStepUsage(m, &v)
+	}
+	return m
+}
+
 // FromSteps returns the protobuf form of v.
 func FromSteps(v []core.Step) (m []*StepRecord) {
 	if len(v) > 0 {
@@ -746,6 +755,14 @@ func ToStepBatch(m *StepBatch) (v core.StepBatch, err error) {
 		return *new(core.StepBatch), err
 	}
 	return v, nil
+}
+
+// ToStepUsage is the inverse of [FromStepUsage].
+func ToStepUsage(m *StepUsage) (v core.StepUsage) {
+	if m != nil {
+		decodeStepUsage(&v, m)
+	}
+	return v
 }
 
 // ToSteps is the inverse of [FromSteps].
@@ -1248,6 +1265,15 @@ func decodeControlRuns(v *core.ControlRuns, m *ControlRuns) {
 	v.Verb = m.Verb
 	v.IDs = m.Ids
 	v.By = m.By
+}
+
+func decodeCounters(v *core.Counters, m *Counters) {
+	if m == nil {
+		m = new(Counters)
+	}
+	v.ReadBytes = m.ReadBytes
+	v.WrittenBytes = m.WrittenBytes
+	v.Joules = m.Joules
 }
 
 func decodeCreateToken(v *core.CreateToken, m *CreateToken) (err error) {
@@ -1805,6 +1831,9 @@ func decodeJobReport(v *core.JobReport, m *JobReport) (err error) {
 	}
 	v.Ran = toNanoseconds(m.RanNanoseconds)
 	v.Completing = m.Completing
+	if m.Counters != nil {
+		decodeCounters(&v.Counters, m.Counters)
+	}
 	afterDecodeJobReport(v, m)
 	return nil
 }
@@ -2075,6 +2104,9 @@ func decodeNodeUsage(v *core.NodeUsage, m *NodeUsage) {
 	v.Job = core.JobID(m.Job)
 	v.Attempt = m.Attempt
 	v.Node = m.Node
+	if m.Counters != nil {
+		decodeCounters(&v.Counters, m.Counters)
+	}
 	afterDecodeNodeUsage(v, m)
 }
 
@@ -2127,6 +2159,9 @@ func decodePlacement(v *core.Placement, m *Placement) {
 	decodeResources(&v.Resources, m.Resources)
 	v.Tasks = m.Tasks
 	v.Released = m.Released
+	if m.Counters != nil {
+		decodeCounters(&v.Counters, m.Counters)
+	}
 	afterDecodePlacement(v, m)
 }
 
@@ -2797,6 +2832,15 @@ func decodeStepUsage(v *core.StepUsage, m *StepUsage) {
 	if m.GpuUtilization != nil {
 		decodeTaskUsage(&v.GPUUtilization, m.GpuUtilization)
 	}
+	if m.DiskRead != nil {
+		decodeTaskCount(&v.DiskRead, m.DiskRead)
+	}
+	if m.DiskWritten != nil {
+		decodeTaskCount(&v.DiskWritten, m.DiskWritten)
+	}
+	if m.Energy != nil {
+		decodeTaskCount(&v.Energy, m.Energy)
+	}
 }
 
 func decodeStoredReceipt(v *core.Receipt, m *StoredReceipt) {
@@ -2855,6 +2899,16 @@ func decodeSuspendJobs(v *core.SuspendJobs, m *SuspendJobs) (err error) {
 	}
 	v.By = m.By
 	return nil
+}
+
+func decodeTaskCount(v *core.TaskCount, m *TaskCount) {
+	if m == nil {
+		m = new(TaskCount)
+	}
+	v.Max = m.Max
+	v.MaxTask = m.MaxTask
+	v.MaxNode = m.MaxNode
+	v.Total = m.Total
 }
 
 func decodeTaskUsage(v *core.TaskUsage, m *TaskUsage) {
@@ -3394,6 +3448,12 @@ func encodeControlRuns(m *ControlRuns, v *core.ControlRuns) {
 	m.By = v.By
 }
 
+func encodeCounters(m *Counters, v *core.Counters) {
+	m.ReadBytes = v.ReadBytes
+	m.WrittenBytes = v.WrittenBytes
+	m.Joules = v.Joules
+}
+
 func encodeCreateToken(m *CreateToken, v *core.CreateToken) {
 	m.Token = new(Token)
 	encodeToken(m.Token, &v.Token)
@@ -3789,6 +3849,10 @@ func encodeJobReport(m *JobReport, v *core.JobReport) {
 	m.EndedAt = FromTime(v.EndedAt)
 	m.RanNanoseconds = fromNanoseconds(v.Ran)
 	m.Completing = v.Completing
+	if v.Counters != (core.Counters{}) {
+		m.Counters = new(Counters)
+		encodeCounters(m.Counters, &v.Counters)
+	}
 	afterEncodeJobReport(m, v)
 }
 
@@ -4000,6 +4064,10 @@ func encodeNodeUsage(m *NodeUsage, v *core.NodeUsage) {
 	m.Job = uint64(v.Job)
 	m.Attempt = v.Attempt
 	m.Node = v.Node
+	if v.Counters != (core.Counters{}) {
+		m.Counters = new(Counters)
+		encodeCounters(m.Counters, &v.Counters)
+	}
 	afterEncodeNodeUsage(m, v)
 }
 
@@ -4034,6 +4102,10 @@ func encodePlacement(m *Placement, v *core.Placement) {
 	encodeResources(m.Resources, &v.Resources)
 	m.Tasks = v.Tasks
 	m.Released = v.Released
+	if v.Counters != (core.Counters{}) {
+		m.Counters = new(Counters)
+		encodeCounters(m.Counters, &v.Counters)
+	}
 	afterEncodePlacement(m, v)
 }
 
@@ -4542,6 +4614,18 @@ func encodeStepUsage(m *StepUsage, v *core.StepUsage) {
 		m.GpuUtilization = new(TaskUsage)
 		encodeTaskUsage(m.GpuUtilization, &v.GPUUtilization)
 	}
+	if v.DiskRead != (core.TaskCount{}) {
+		m.DiskRead = new(TaskCount)
+		encodeTaskCount(m.DiskRead, &v.DiskRead)
+	}
+	if v.DiskWritten != (core.TaskCount{}) {
+		m.DiskWritten = new(TaskCount)
+		encodeTaskCount(m.DiskWritten, &v.DiskWritten)
+	}
+	if v.Energy != (core.TaskCount{}) {
+		m.Energy = new(TaskCount)
+		encodeTaskCount(m.Energy, &v.Energy)
+	}
 }
 
 func encodeStoredReceipt(m *StoredReceipt, v *core.Receipt) {
@@ -4588,6 +4672,13 @@ func encodeSuspendJobs(m *SuspendJobs, v *core.SuspendJobs) (err error) {
 	}
 	m.By = v.By
 	return nil
+}
+
+func encodeTaskCount(m *TaskCount, v *core.TaskCount) {
+	m.Max = v.Max
+	m.MaxTask = v.MaxTask
+	m.MaxNode = v.MaxNode
+	m.Total = v.Total
 }
 
 func encodeTaskUsage(m *TaskUsage, v *core.TaskUsage) {

@@ -92,6 +92,12 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.Action.scope":   true,
 	"rowel.v1.Action.refusal": true,
 
+	"rowel.v1.JobReport.counters":     true, // without these five, disk I/O and energy are not recorded
+	"rowel.v1.NodeUsage.counters":     true,
+	"rowel.v1.StepUsage.disk_read":    true,
+	"rowel.v1.StepUsage.disk_written": true,
+	"rowel.v1.StepUsage.energy":       true,
+
 	"rowel.v1.Token.acts_for": true, // the token has the rights that its user had in 0.4.0
 
 	"rowel.v1.ApplyPlan.promises": true, // each leader makes its own

@@ -3212,6 +3212,7 @@ type JobReport struct {
 	RanNanoseconds int64                  `protobuf:"varint,13,opt,name=ran_nanoseconds,json=ranNanoseconds,proto3" json:"ran_nanoseconds,omitempty"` // from launch to end, by a monotonic clock; 0: not measured
 	Completing     bool                   `protobuf:"varint,14,opt,name=completing,proto3" json:"completing,omitempty"`                               // the job's processes have exited and an epilog runs; a final report follows
 	Usage          *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                          // not set: not measured
+	Counters       *Counters              `protobuf:"bytes,15,opt,name=counters,proto3" json:"counters,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3351,6 +3352,13 @@ func (x *JobReport) GetUsage() *Usage {
 	return nil
 }
 
+func (x *JobReport) GetCounters() *Counters {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
 type RecordSteps struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Steps         []*StepRecord          `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`
@@ -3462,6 +3470,7 @@ type NodeUsage struct {
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
 	Usage         *Usage                 `protobuf:"bytes,4,opt,name=usage,proto3" json:"usage,omitempty"`
+	Counters      *Counters              `protobuf:"bytes,5,opt,name=counters,proto3" json:"counters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3520,6 +3529,13 @@ func (x *NodeUsage) GetNode() string {
 func (x *NodeUsage) GetUsage() *Usage {
 	if x != nil {
 		return x.Usage
+	}
+	return nil
+}
+
+func (x *NodeUsage) GetCounters() *Counters {
+	if x != nil {
+		return x.Counters
 	}
 	return nil
 }
@@ -6176,7 +6192,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xe7\x03\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\x97\x04\n" +
 	"\tJobReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12(\n" +
@@ -6196,18 +6212,20 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"completing\x18\x0e \x01(\bR\n" +
 	"completing\x12%\n" +
-	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"^\n" +
+	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12.\n" +
+	"\bcounters\x18\x0f \x01(\v2\x12.rowel.v1.CountersR\bcounters\"^\n" +
 	"\vRecordSteps\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +
 	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"g\n" +
 	"\vReportUsage\x12)\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x13.rowel.v1.NodeUsageR\x05nodes\x12-\n" +
-	"\acleared\x18\x02 \x03(\v2\x13.rowel.v1.NodeUsageR\acleared\"r\n" +
+	"\acleared\x18\x02 \x03(\v2\x13.rowel.v1.NodeUsageR\acleared\"\xa2\x01\n" +
 	"\tNodeUsage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12%\n" +
-	"\x05usage\x18\x04 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\"\xed\x02\n" +
+	"\x05usage\x18\x04 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12.\n" +
+	"\bcounters\x18\x05 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xed\x02\n" +
 	"\fRegisterNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12:\n" +
@@ -6517,28 +6535,29 @@ var (
 		(*CodedMessage)(nil),          // 101: rowel.v1.CodedMessage
 		JobState(0),                   // 102: rowel.v1.JobState
 		(*Usage)(nil),                 // 103: rowel.v1.Usage
-		(*StepRecord)(nil),            // 104: rowel.v1.StepRecord
-		(*Resources)(nil),             // 105: rowel.v1.Resources
-		(*Member)(nil),                // 106: rowel.v1.Member
-		(*Node)(nil),                  // 107: rowel.v1.Node
-		(*Job)(nil),                   // 108: rowel.v1.Job
-		(*Plugin)(nil),                // 109: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 110: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 111: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 112: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 113: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 114: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 115: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 116: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 117: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 118: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 119: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 120: rowel.v1.Allowance
-		(*Outage)(nil),                // 121: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 122: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 123: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 124: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 125: rowel.v1.EditedBlock
+		(*Counters)(nil),              // 104: rowel.v1.Counters
+		(*StepRecord)(nil),            // 105: rowel.v1.StepRecord
+		(*Resources)(nil),             // 106: rowel.v1.Resources
+		(*Member)(nil),                // 107: rowel.v1.Member
+		(*Node)(nil),                  // 108: rowel.v1.Node
+		(*Job)(nil),                   // 109: rowel.v1.Job
+		(*Plugin)(nil),                // 110: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 111: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 112: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 113: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 114: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 115: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 116: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 117: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 118: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 119: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 120: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 121: rowel.v1.Allowance
+		(*Outage)(nil),                // 122: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 123: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 124: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 125: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 126: rowel.v1.EditedBlock
 	}
 )
 
@@ -6651,65 +6670,67 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	102, // 105: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
 	96,  // 106: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
 	103, // 107: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	104, // 108: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	39,  // 109: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	39,  // 110: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	103, // 111: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	67,  // 112: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	105, // 113: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	41,  // 114: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	44,  // 115: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	96,  // 116: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	46,  // 117: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	96,  // 118: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	106, // 119: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	54,  // 120: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	106, // 121: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	55,  // 122: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	59,  // 123: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	107, // 124: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	108, // 125: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	108, // 126: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	60,  // 127: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	62,  // 128: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	109, // 129: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	110, // 130: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	111, // 131: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	112, // 132: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	113, // 133: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	89,  // 134: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	87,  // 135: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	29,  // 136: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	114, // 137: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	115, // 138: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	116, // 139: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	58,  // 140: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	56,  // 141: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	91,  // 142: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	57,  // 143: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	117, // 144: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	118, // 145: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	119, // 146: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	120, // 147: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	65,  // 148: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	121, // 149: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	122, // 150: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	119, // 151: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	14,  // 152: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	121, // 153: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	63,  // 154: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	13,  // 155: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	90,  // 156: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	123, // 157: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	93,  // 158: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	61,  // 159: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	124, // 160: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	125, // 161: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	162, // [162:162] is the sub-list for method output_type
-	162, // [162:162] is the sub-list for method input_type
-	162, // [162:162] is the sub-list for extension type_name
-	162, // [162:162] is the sub-list for extension extendee
-	0,   // [0:162] is the sub-list for field type_name
+	104, // 108: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	105, // 109: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	39,  // 110: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	39,  // 111: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	103, // 112: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	104, // 113: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	67,  // 114: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	106, // 115: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	41,  // 116: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	44,  // 117: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	96,  // 118: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	46,  // 119: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	96,  // 120: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	107, // 121: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	54,  // 122: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	107, // 123: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	55,  // 124: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	59,  // 125: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	108, // 126: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	109, // 127: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	109, // 128: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	60,  // 129: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	62,  // 130: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	110, // 131: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	111, // 132: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	112, // 133: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	113, // 134: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	114, // 135: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	89,  // 136: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	87,  // 137: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	29,  // 138: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	115, // 139: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	116, // 140: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	117, // 141: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	58,  // 142: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	56,  // 143: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	91,  // 144: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	57,  // 145: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	118, // 146: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	119, // 147: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	120, // 148: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	121, // 149: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	65,  // 150: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	122, // 151: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	123, // 152: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	120, // 153: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	14,  // 154: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	122, // 155: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	63,  // 156: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	13,  // 157: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	90,  // 158: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	124, // 159: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	93,  // 160: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	61,  // 161: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	125, // 162: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	126, // 163: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	164, // [164:164] is the sub-list for method output_type
+	164, // [164:164] is the sub-list for method input_type
+	164, // [164:164] is the sub-list for extension type_name
+	164, // [164:164] is the sub-list for extension extendee
+	0,   // [0:164] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

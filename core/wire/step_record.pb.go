@@ -242,6 +242,9 @@ type StepUsage struct {
 	Tasks              uint32                 `protobuf:"varint,7,opt,name=tasks,proto3" json:"tasks,omitempty"`                                        // that the figures cover
 	GpuMemory          *TaskUsage             `protobuf:"bytes,8,opt,name=gpu_memory,json=gpuMemory,proto3" json:"gpu_memory,omitempty"`                // MiB; not set: not measured
 	GpuUtilization     *TaskUsage             `protobuf:"bytes,9,opt,name=gpu_utilization,json=gpuUtilization,proto3" json:"gpu_utilization,omitempty"` // percent of one GPU; not set: not measured
+	DiskRead           *TaskCount             `protobuf:"bytes,10,opt,name=disk_read,json=diskRead,proto3" json:"disk_read,omitempty"`                  // bytes; not set: not measured, like the next two
+	DiskWritten        *TaskCount             `protobuf:"bytes,11,opt,name=disk_written,json=diskWritten,proto3" json:"disk_written,omitempty"`
+	Energy             *TaskCount             `protobuf:"bytes,12,opt,name=energy,proto3" json:"energy,omitempty"` // joules
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -339,6 +342,96 @@ func (x *StepUsage) GetGpuUtilization() *TaskUsage {
 	return nil
 }
 
+func (x *StepUsage) GetDiskRead() *TaskCount {
+	if x != nil {
+		return x.DiskRead
+	}
+	return nil
+}
+
+func (x *StepUsage) GetDiskWritten() *TaskCount {
+	if x != nil {
+		return x.DiskWritten
+	}
+	return nil
+}
+
+func (x *StepUsage) GetEnergy() *TaskCount {
+	if x != nil {
+		return x.Energy
+	}
+	return nil
+}
+
+// One counter over the tasks of a step.
+type TaskCount struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Max           uint64                 `protobuf:"varint,1,opt,name=max,proto3" json:"max,omitempty"`
+	MaxTask       uint32                 `protobuf:"varint,2,opt,name=max_task,json=maxTask,proto3" json:"max_task,omitempty"`
+	MaxNode       string                 `protobuf:"bytes,3,opt,name=max_node,json=maxNode,proto3" json:"max_node,omitempty"`
+	Total         uint64                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskCount) Reset() {
+	*x = TaskCount{}
+	mi := &file_core_wire_step_record_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskCount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskCount) ProtoMessage() {}
+
+func (x *TaskCount) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskCount.ProtoReflect.Descriptor instead.
+func (*TaskCount) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TaskCount) GetMax() uint64 {
+	if x != nil {
+		return x.Max
+	}
+	return 0
+}
+
+func (x *TaskCount) GetMaxTask() uint32 {
+	if x != nil {
+		return x.MaxTask
+	}
+	return 0
+}
+
+func (x *TaskCount) GetMaxNode() string {
+	if x != nil {
+		return x.MaxNode
+	}
+	return ""
+}
+
+func (x *TaskCount) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
 // One measurement over the tasks of a step.
 type TaskUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -352,7 +445,7 @@ type TaskUsage struct {
 
 func (x *TaskUsage) Reset() {
 	*x = TaskUsage{}
-	mi := &file_core_wire_step_record_proto_msgTypes[2]
+	mi := &file_core_wire_step_record_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +457,7 @@ func (x *TaskUsage) String() string {
 func (*TaskUsage) ProtoMessage() {}
 
 func (x *TaskUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[2]
+	mi := &file_core_wire_step_record_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +470,7 @@ func (x *TaskUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskUsage.ProtoReflect.Descriptor instead.
 func (*TaskUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TaskUsage) GetMax() uint32 {
@@ -428,7 +521,7 @@ type StepQuery struct {
 
 func (x *StepQuery) Reset() {
 	*x = StepQuery{}
-	mi := &file_core_wire_step_record_proto_msgTypes[3]
+	mi := &file_core_wire_step_record_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -440,7 +533,7 @@ func (x *StepQuery) String() string {
 func (*StepQuery) ProtoMessage() {}
 
 func (x *StepQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[3]
+	mi := &file_core_wire_step_record_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -453,7 +546,7 @@ func (x *StepQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepQuery.ProtoReflect.Descriptor instead.
 func (*StepQuery) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StepQuery) GetRequest() uint64 {
@@ -543,7 +636,7 @@ type StepTimeLimit struct {
 
 func (x *StepTimeLimit) Reset() {
 	*x = StepTimeLimit{}
-	mi := &file_core_wire_step_record_proto_msgTypes[4]
+	mi := &file_core_wire_step_record_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -555,7 +648,7 @@ func (x *StepTimeLimit) String() string {
 func (*StepTimeLimit) ProtoMessage() {}
 
 func (x *StepTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[4]
+	mi := &file_core_wire_step_record_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -568,7 +661,7 @@ func (x *StepTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepTimeLimit.ProtoReflect.Descriptor instead.
 func (*StepTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StepTimeLimit) GetStep() uint32 {
@@ -596,7 +689,7 @@ type StepSignal struct {
 
 func (x *StepSignal) Reset() {
 	*x = StepSignal{}
-	mi := &file_core_wire_step_record_proto_msgTypes[5]
+	mi := &file_core_wire_step_record_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -608,7 +701,7 @@ func (x *StepSignal) String() string {
 func (*StepSignal) ProtoMessage() {}
 
 func (x *StepSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[5]
+	mi := &file_core_wire_step_record_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -621,7 +714,7 @@ func (x *StepSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepSignal.ProtoReflect.Descriptor instead.
 func (*StepSignal) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StepSignal) GetStep() uint32 {
@@ -659,7 +752,7 @@ type StepAnswer struct {
 
 func (x *StepAnswer) Reset() {
 	*x = StepAnswer{}
-	mi := &file_core_wire_step_record_proto_msgTypes[6]
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -671,7 +764,7 @@ func (x *StepAnswer) String() string {
 func (*StepAnswer) ProtoMessage() {}
 
 func (x *StepAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[6]
+	mi := &file_core_wire_step_record_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -684,7 +777,7 @@ func (x *StepAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepAnswer.ProtoReflect.Descriptor instead.
 func (*StepAnswer) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StepAnswer) GetRequest() uint64 {
@@ -743,7 +836,7 @@ type UsageSeries struct {
 
 func (x *UsageSeries) Reset() {
 	*x = UsageSeries{}
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +848,7 @@ func (x *UsageSeries) String() string {
 func (*UsageSeries) ProtoMessage() {}
 
 func (x *UsageSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[7]
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +861,7 @@ func (x *UsageSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageSeries.ProtoReflect.Descriptor instead.
 func (*UsageSeries) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *UsageSeries) GetNode() string {
@@ -820,7 +913,7 @@ type UsagePoint struct {
 
 func (x *UsagePoint) Reset() {
 	*x = UsagePoint{}
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +925,7 @@ func (x *UsagePoint) String() string {
 func (*UsagePoint) ProtoMessage() {}
 
 func (x *UsagePoint) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +938,7 @@ func (x *UsagePoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsagePoint.ProtoReflect.Descriptor instead.
 func (*UsagePoint) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UsagePoint) GetMilliseconds() uint64 {
@@ -903,7 +996,7 @@ type NodeAssignment struct {
 
 func (x *NodeAssignment) Reset() {
 	*x = NodeAssignment{}
-	mi := &file_core_wire_step_record_proto_msgTypes[9]
+	mi := &file_core_wire_step_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +1008,7 @@ func (x *NodeAssignment) String() string {
 func (*NodeAssignment) ProtoMessage() {}
 
 func (x *NodeAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[9]
+	mi := &file_core_wire_step_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1021,7 @@ func (x *NodeAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeAssignment.ProtoReflect.Descriptor instead.
 func (*NodeAssignment) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NodeAssignment) GetJob() uint64 {
@@ -970,7 +1063,7 @@ type AssignedDevice struct {
 
 func (x *AssignedDevice) Reset() {
 	*x = AssignedDevice{}
-	mi := &file_core_wire_step_record_proto_msgTypes[10]
+	mi := &file_core_wire_step_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -982,7 +1075,7 @@ func (x *AssignedDevice) String() string {
 func (*AssignedDevice) ProtoMessage() {}
 
 func (x *AssignedDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[10]
+	mi := &file_core_wire_step_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -995,7 +1088,7 @@ func (x *AssignedDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignedDevice.ProtoReflect.Descriptor instead.
 func (*AssignedDevice) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AssignedDevice) GetName() string {
@@ -1030,7 +1123,7 @@ type StepReport struct {
 
 func (x *StepReport) Reset() {
 	*x = StepReport{}
-	mi := &file_core_wire_step_record_proto_msgTypes[11]
+	mi := &file_core_wire_step_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1135,7 @@ func (x *StepReport) String() string {
 func (*StepReport) ProtoMessage() {}
 
 func (x *StepReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[11]
+	mi := &file_core_wire_step_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1148,7 @@ func (x *StepReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepReport.ProtoReflect.Descriptor instead.
 func (*StepReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *StepReport) GetRange() *StepRange {
@@ -1085,7 +1178,7 @@ type StepRange struct {
 
 func (x *StepRange) Reset() {
 	*x = StepRange{}
-	mi := &file_core_wire_step_record_proto_msgTypes[12]
+	mi := &file_core_wire_step_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1190,7 @@ func (x *StepRange) String() string {
 func (*StepRange) ProtoMessage() {}
 
 func (x *StepRange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[12]
+	mi := &file_core_wire_step_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1203,7 @@ func (x *StepRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepRange.ProtoReflect.Descriptor instead.
 func (*StepRange) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StepRange) GetJob() uint64 {
@@ -1152,7 +1245,7 @@ type StepBatch struct {
 
 func (x *StepBatch) Reset() {
 	*x = StepBatch{}
-	mi := &file_core_wire_step_record_proto_msgTypes[13]
+	mi := &file_core_wire_step_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1164,7 +1257,7 @@ func (x *StepBatch) String() string {
 func (*StepBatch) ProtoMessage() {}
 
 func (x *StepBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[13]
+	mi := &file_core_wire_step_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1177,7 +1270,7 @@ func (x *StepBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepBatch.ProtoReflect.Descriptor instead.
 func (*StepBatch) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StepBatch) GetIndex() uint64 {
@@ -1225,7 +1318,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\amessage\x18\x12 \x01(\tR\amessage\x12\x16\n" +
 	"\x06shards\x18\x13 \x01(\rR\x06shards\x12D\n" +
 	"\x10job_submitted_at\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampR\x0ejobSubmittedAt\x12\x1a\n" +
-	"\bimported\x18\x1f \x01(\tR\bimported\"\xeb\x02\n" +
+	"\bimported\x18\x1f \x01(\tR\bimported\"\x82\x04\n" +
 	"\tStepUsage\x12+\n" +
 	"\x11user_microseconds\x18\x01 \x01(\x04R\x10userMicroseconds\x12/\n" +
 	"\x13system_microseconds\x18\x02 \x01(\x04R\x12systemMicroseconds\x12\x17\n" +
@@ -1238,7 +1331,16 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x05tasks\x18\a \x01(\rR\x05tasks\x122\n" +
 	"\n" +
 	"gpu_memory\x18\b \x01(\v2\x13.rowel.v1.TaskUsageR\tgpuMemory\x12<\n" +
-	"\x0fgpu_utilization\x18\t \x01(\v2\x13.rowel.v1.TaskUsageR\x0egpuUtilization\"i\n" +
+	"\x0fgpu_utilization\x18\t \x01(\v2\x13.rowel.v1.TaskUsageR\x0egpuUtilization\x120\n" +
+	"\tdisk_read\x18\n" +
+	" \x01(\v2\x13.rowel.v1.TaskCountR\bdiskRead\x126\n" +
+	"\fdisk_written\x18\v \x01(\v2\x13.rowel.v1.TaskCountR\vdiskWritten\x12+\n" +
+	"\x06energy\x18\f \x01(\v2\x13.rowel.v1.TaskCountR\x06energy\"i\n" +
+	"\tTaskCount\x12\x10\n" +
+	"\x03max\x18\x01 \x01(\x04R\x03max\x12\x19\n" +
+	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +
+	"\bmax_node\x18\x03 \x01(\tR\amaxNode\x12\x14\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\"i\n" +
 	"\tTaskUsage\x12\x10\n" +
 	"\x03max\x18\x01 \x01(\rR\x03max\x12\x19\n" +
 	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +
@@ -1326,50 +1428,54 @@ func file_core_wire_step_record_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 	file_core_wire_step_record_proto_goTypes  = []any{
 		(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
 		(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
-		(*TaskUsage)(nil),             // 2: rowel.v1.TaskUsage
-		(*StepQuery)(nil),             // 3: rowel.v1.StepQuery
-		(*StepTimeLimit)(nil),         // 4: rowel.v1.StepTimeLimit
-		(*StepSignal)(nil),            // 5: rowel.v1.StepSignal
-		(*StepAnswer)(nil),            // 6: rowel.v1.StepAnswer
-		(*UsageSeries)(nil),           // 7: rowel.v1.UsageSeries
-		(*UsagePoint)(nil),            // 8: rowel.v1.UsagePoint
-		(*NodeAssignment)(nil),        // 9: rowel.v1.NodeAssignment
-		(*AssignedDevice)(nil),        // 10: rowel.v1.AssignedDevice
-		(*StepReport)(nil),            // 11: rowel.v1.StepReport
-		(*StepRange)(nil),             // 12: rowel.v1.StepRange
-		(*StepBatch)(nil),             // 13: rowel.v1.StepBatch
-		JobState(0),                   // 14: rowel.v1.JobState
-		(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+		(*TaskCount)(nil),             // 2: rowel.v1.TaskCount
+		(*TaskUsage)(nil),             // 3: rowel.v1.TaskUsage
+		(*StepQuery)(nil),             // 4: rowel.v1.StepQuery
+		(*StepTimeLimit)(nil),         // 5: rowel.v1.StepTimeLimit
+		(*StepSignal)(nil),            // 6: rowel.v1.StepSignal
+		(*StepAnswer)(nil),            // 7: rowel.v1.StepAnswer
+		(*UsageSeries)(nil),           // 8: rowel.v1.UsageSeries
+		(*UsagePoint)(nil),            // 9: rowel.v1.UsagePoint
+		(*NodeAssignment)(nil),        // 10: rowel.v1.NodeAssignment
+		(*AssignedDevice)(nil),        // 11: rowel.v1.AssignedDevice
+		(*StepReport)(nil),            // 12: rowel.v1.StepReport
+		(*StepRange)(nil),             // 13: rowel.v1.StepRange
+		(*StepBatch)(nil),             // 14: rowel.v1.StepBatch
+		JobState(0),                   // 15: rowel.v1.JobState
+		(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_step_record_proto_depIdxs = []int32{
-	14, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
-	15, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
-	15, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
+	15, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
+	16, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
+	16, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
 	1,  // 3: rowel.v1.StepRecord.usage:type_name -> rowel.v1.StepUsage
-	15, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
-	2,  // 5: rowel.v1.StepUsage.gpu_memory:type_name -> rowel.v1.TaskUsage
-	2,  // 6: rowel.v1.StepUsage.gpu_utilization:type_name -> rowel.v1.TaskUsage
-	5,  // 7: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
-	4,  // 8: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
-	0,  // 9: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
-	9,  // 10: rowel.v1.StepAnswer.assignment:type_name -> rowel.v1.NodeAssignment
-	7,  // 11: rowel.v1.StepAnswer.usage_series:type_name -> rowel.v1.UsageSeries
-	8,  // 12: rowel.v1.UsageSeries.points:type_name -> rowel.v1.UsagePoint
-	10, // 13: rowel.v1.NodeAssignment.devices:type_name -> rowel.v1.AssignedDevice
-	12, // 14: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
-	0,  // 15: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
-	0,  // 16: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	16, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
+	3,  // 5: rowel.v1.StepUsage.gpu_memory:type_name -> rowel.v1.TaskUsage
+	3,  // 6: rowel.v1.StepUsage.gpu_utilization:type_name -> rowel.v1.TaskUsage
+	2,  // 7: rowel.v1.StepUsage.disk_read:type_name -> rowel.v1.TaskCount
+	2,  // 8: rowel.v1.StepUsage.disk_written:type_name -> rowel.v1.TaskCount
+	2,  // 9: rowel.v1.StepUsage.energy:type_name -> rowel.v1.TaskCount
+	6,  // 10: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
+	5,  // 11: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
+	0,  // 12: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
+	10, // 13: rowel.v1.StepAnswer.assignment:type_name -> rowel.v1.NodeAssignment
+	8,  // 14: rowel.v1.StepAnswer.usage_series:type_name -> rowel.v1.UsageSeries
+	9,  // 15: rowel.v1.UsageSeries.points:type_name -> rowel.v1.UsagePoint
+	11, // 16: rowel.v1.NodeAssignment.devices:type_name -> rowel.v1.AssignedDevice
+	13, // 17: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
+	0,  // 18: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
+	0,  // 19: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
+	20, // [20:20] is the sub-list for method output_type
+	20, // [20:20] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_record_proto_init() }
@@ -1384,7 +1490,7 @@ func file_core_wire_step_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_record_proto_rawDesc), len(file_core_wire_step_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

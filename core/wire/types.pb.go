@@ -1408,6 +1408,7 @@ type Placement struct {
 	Usage         *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`        // usage of the tasks on this node, if the script runs on another
 	Tasks         uint32                 `protobuf:"varint,4,opt,name=tasks,proto3" json:"tasks,omitempty"`       // 0: the job's tasks are spread evenly
 	Released      bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"` // the job is COMPLETING, and no longer holds this node
+	Counters      *Counters              `protobuf:"bytes,6,opt,name=counters,proto3" json:"counters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1475,6 +1476,13 @@ func (x *Placement) GetReleased() bool {
 		return x.Released
 	}
 	return false
+}
+
+func (x *Placement) GetCounters() *Counters {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
 }
 
 type Job struct {
@@ -2051,6 +2059,67 @@ func (x *Usage) GetGpu() *GpuUsage {
 	return nil
 }
 
+// What a job's processes on one node have consumed.
+type Counters struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ReadBytes     uint64                 `protobuf:"varint,1,opt,name=read_bytes,json=readBytes,proto3" json:"read_bytes,omitempty"`
+	WrittenBytes  uint64                 `protobuf:"varint,2,opt,name=written_bytes,json=writtenBytes,proto3" json:"written_bytes,omitempty"`
+	Joules        uint64                 `protobuf:"varint,3,opt,name=joules,proto3" json:"joules,omitempty"` // 0: not measured
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Counters) Reset() {
+	*x = Counters{}
+	mi := &file_core_wire_types_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Counters) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Counters) ProtoMessage() {}
+
+func (x *Counters) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Counters.ProtoReflect.Descriptor instead.
+func (*Counters) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Counters) GetReadBytes() uint64 {
+	if x != nil {
+		return x.ReadBytes
+	}
+	return 0
+}
+
+func (x *Counters) GetWrittenBytes() uint64 {
+	if x != nil {
+		return x.WrittenBytes
+	}
+	return 0
+}
+
+func (x *Counters) GetJoules() uint64 {
+	if x != nil {
+		return x.Joules
+	}
+	return 0
+}
+
 // A job's use of its GPUs on one node; see core.GPUUsage.
 type GpuUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2065,7 +2134,7 @@ type GpuUsage struct {
 
 func (x *GpuUsage) Reset() {
 	*x = GpuUsage{}
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2077,7 +2146,7 @@ func (x *GpuUsage) String() string {
 func (*GpuUsage) ProtoMessage() {}
 
 func (x *GpuUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2090,7 +2159,7 @@ func (x *GpuUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuUsage.ProtoReflect.Descriptor instead.
 func (*GpuUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GpuUsage) GetPercent() uint32 {
@@ -2159,7 +2228,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2171,7 +2240,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2184,7 +2253,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Node) GetName() string {
@@ -2366,7 +2435,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2447,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2460,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Power) GetState() string {
@@ -2470,7 +2539,7 @@ type Reboot struct {
 
 func (x *Reboot) Reset() {
 	*x = Reboot{}
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2482,7 +2551,7 @@ func (x *Reboot) String() string {
 func (*Reboot) ProtoMessage() {}
 
 func (x *Reboot) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2495,7 +2564,7 @@ func (x *Reboot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reboot.ProtoReflect.Descriptor instead.
 func (*Reboot) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Reboot) GetBy() string {
@@ -2538,7 +2607,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2550,7 +2619,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,7 +2632,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Recovery) GetNodes() string {
@@ -2599,7 +2668,7 @@ type Objection struct {
 
 func (x *Objection) Reset() {
 	*x = Objection{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2680,7 @@ func (x *Objection) String() string {
 func (*Objection) ProtoMessage() {}
 
 func (x *Objection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2693,7 @@ func (x *Objection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Objection.ProtoReflect.Descriptor instead.
 func (*Objection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Objection) GetCheck() string {
@@ -2659,7 +2728,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2671,7 +2740,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2684,7 +2753,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Claim) GetCheck() string {
@@ -2727,7 +2796,7 @@ type CheckReport struct {
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2808,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2821,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -2836,7 +2905,7 @@ type CheckValues struct {
 
 func (x *CheckValues) Reset() {
 	*x = CheckValues{}
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2848,7 +2917,7 @@ func (x *CheckValues) String() string {
 func (*CheckValues) ProtoMessage() {}
 
 func (x *CheckValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2861,7 +2930,7 @@ func (x *CheckValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckValues.ProtoReflect.Descriptor instead.
 func (*CheckValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CheckValues) GetNode() map[string]float64 {
@@ -2889,7 +2958,7 @@ type JobValues struct {
 
 func (x *JobValues) Reset() {
 	*x = JobValues{}
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2901,7 +2970,7 @@ func (x *JobValues) String() string {
 func (*JobValues) ProtoMessage() {}
 
 func (x *JobValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2914,7 +2983,7 @@ func (x *JobValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobValues.ProtoReflect.Descriptor instead.
 func (*JobValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobValues) GetJob() uint64 {
@@ -2950,7 +3019,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2962,7 +3031,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2975,7 +3044,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Member) GetServerId() string {
@@ -3018,7 +3087,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3099,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3112,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -3084,7 +3153,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3165,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3178,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -3180,7 +3249,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3192,7 +3261,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3205,7 +3274,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -3239,7 +3308,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3251,7 +3320,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3264,7 +3333,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -3315,7 +3384,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3327,7 +3396,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3340,7 +3409,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JobChanges) GetName() string {
@@ -3540,7 +3609,7 @@ type SizeChanges struct {
 
 func (x *SizeChanges) Reset() {
 	*x = SizeChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3552,7 +3621,7 @@ func (x *SizeChanges) String() string {
 func (*SizeChanges) ProtoMessage() {}
 
 func (x *SizeChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3565,7 +3634,7 @@ func (x *SizeChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SizeChanges.ProtoReflect.Descriptor instead.
 func (*SizeChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SizeChanges) GetNodes() uint32 {
@@ -3677,7 +3746,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3689,7 +3758,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3702,7 +3771,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Outage) GetNumber() uint64 {
@@ -3780,7 +3849,7 @@ type AgentSettings struct {
 
 func (x *AgentSettings) Reset() {
 	*x = AgentSettings{}
-	mi := &file_core_wire_types_proto_msgTypes[33]
+	mi := &file_core_wire_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3792,7 +3861,7 @@ func (x *AgentSettings) String() string {
 func (*AgentSettings) ProtoMessage() {}
 
 func (x *AgentSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[33]
+	mi := &file_core_wire_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3805,7 +3874,7 @@ func (x *AgentSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentSettings.ProtoReflect.Descriptor instead.
 func (*AgentSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AgentSettings) GetKillWaitSeconds() uint32 {
@@ -3983,13 +4052,14 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\aPayload\x12\x16\n" +
 	"\x06script\x18\x01 \x01(\fR\x06script\x12\x12\n" +
 	"\x04argv\x18\x02 \x03(\tR\x04argv\x12 \n" +
-	"\venvironment\x18\x03 \x03(\tR\venvironment\"\xab\x01\n" +
+	"\venvironment\x18\x03 \x03(\tR\venvironment\"\xdb\x01\n" +
 	"\tPlacement\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
-	"\breleased\x18\x05 \x01(\bR\breleased\"\x80\x10\n" +
+	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\x80\x10\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4062,7 +4132,12 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x10cpu_milliseconds\x18\x01 \x01(\x04R\x0fcpuMilliseconds\x12\x17\n" +
 	"\amax_rss\x18\x02 \x01(\x04R\x06maxRss\x12/\n" +
 	"\x13system_milliseconds\x18\x03 \x01(\x04R\x12systemMilliseconds\x12$\n" +
-	"\x03gpu\x18\x04 \x01(\v2\x12.rowel.v1.GpuUsageR\x03gpu\"\xa6\x01\n" +
+	"\x03gpu\x18\x04 \x01(\v2\x12.rowel.v1.GpuUsageR\x03gpu\"f\n" +
+	"\bCounters\x12\x1d\n" +
+	"\n" +
+	"read_bytes\x18\x01 \x01(\x04R\treadBytes\x12#\n" +
+	"\rwritten_bytes\x18\x02 \x01(\x04R\fwrittenBytes\x12\x16\n" +
+	"\x06joules\x18\x03 \x01(\x04R\x06joules\"\xa6\x01\n" +
 	"\bGpuUsage\x12\x18\n" +
 	"\apercent\x18\x01 \x01(\rR\apercent\x12!\n" +
 	"\fmean_percent\x18\x02 \x01(\rR\vmeanPercent\x12\x1d\n" +
@@ -4327,7 +4402,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 37)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 38)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -4345,31 +4420,32 @@ var (
 		(*Job)(nil),                   // 13: rowel.v1.Job
 		(*HeldEnd)(nil),               // 14: rowel.v1.HeldEnd
 		(*Usage)(nil),                 // 15: rowel.v1.Usage
-		(*GpuUsage)(nil),              // 16: rowel.v1.GpuUsage
-		(*Node)(nil),                  // 17: rowel.v1.Node
-		(*Power)(nil),                 // 18: rowel.v1.Power
-		(*Reboot)(nil),                // 19: rowel.v1.Reboot
-		(*Recovery)(nil),              // 20: rowel.v1.Recovery
-		(*Objection)(nil),             // 21: rowel.v1.Objection
-		(*Claim)(nil),                 // 22: rowel.v1.Claim
-		(*CheckReport)(nil),           // 23: rowel.v1.CheckReport
-		(*CheckValues)(nil),           // 24: rowel.v1.CheckValues
-		(*JobValues)(nil),             // 25: rowel.v1.JobValues
-		(*Member)(nil),                // 26: rowel.v1.Member
-		(*JobRef)(nil),                // 27: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 28: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 29: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 30: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 31: rowel.v1.JobChanges
-		(*SizeChanges)(nil),           // 32: rowel.v1.SizeChanges
-		(*Outage)(nil),                // 33: rowel.v1.Outage
-		(*AgentSettings)(nil),         // 34: rowel.v1.AgentSettings
-		nil,                           // 35: rowel.v1.Node.LabelsEntry
-		nil,                           // 36: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 37: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 38: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 39: rowel.v1.CodedMessage
-		(*durationpb.Duration)(nil),   // 40: google.protobuf.Duration
+		(*Counters)(nil),              // 16: rowel.v1.Counters
+		(*GpuUsage)(nil),              // 17: rowel.v1.GpuUsage
+		(*Node)(nil),                  // 18: rowel.v1.Node
+		(*Power)(nil),                 // 19: rowel.v1.Power
+		(*Reboot)(nil),                // 20: rowel.v1.Reboot
+		(*Recovery)(nil),              // 21: rowel.v1.Recovery
+		(*Objection)(nil),             // 22: rowel.v1.Objection
+		(*Claim)(nil),                 // 23: rowel.v1.Claim
+		(*CheckReport)(nil),           // 24: rowel.v1.CheckReport
+		(*CheckValues)(nil),           // 25: rowel.v1.CheckValues
+		(*JobValues)(nil),             // 26: rowel.v1.JobValues
+		(*Member)(nil),                // 27: rowel.v1.Member
+		(*JobRef)(nil),                // 28: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 29: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 30: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 31: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 32: rowel.v1.JobChanges
+		(*SizeChanges)(nil),           // 33: rowel.v1.SizeChanges
+		(*Outage)(nil),                // 34: rowel.v1.Outage
+		(*AgentSettings)(nil),         // 35: rowel.v1.AgentSettings
+		nil,                           // 36: rowel.v1.Node.LabelsEntry
+		nil,                           // 37: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 38: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 39: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 40: rowel.v1.CodedMessage
+		(*durationpb.Duration)(nil),   // 41: google.protobuf.Duration
 	}
 )
 
@@ -4377,75 +4453,76 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	38, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	38, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	39, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	39, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
-	27, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	28, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	38, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	39, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
 	15, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
-	4,  // 14: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
-	0,  // 15: rowel.v1.Job.state:type_name -> rowel.v1.JobState
-	2,  // 16: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
-	12, // 17: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	38, // 18: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	38, // 19: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	38, // 20: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
-	9,  // 21: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
-	15, // 22: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	38, // 23: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
-	0,  // 24: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	38, // 25: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	20, // 26: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	38, // 27: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
-	38, // 28: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
-	39, // 29: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
-	14, // 30: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
-	38, // 31: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
-	38, // 32: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
-	4,  // 33: rowel.v1.Job.next_spec:type_name -> rowel.v1.JobSpec
-	38, // 34: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
-	38, // 35: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
-	38, // 36: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
-	16, // 37: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	35, // 38: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 39: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 40: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	38, // 41: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	38, // 42: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	21, // 43: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	22, // 44: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	18, // 45: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	38, // 46: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
-	38, // 47: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	19, // 48: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	38, // 49: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	38, // 50: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	38, // 51: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	40, // 52: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	40, // 53: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	24, // 54: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	36, // 55: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	25, // 56: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	37, // 57: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 58: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	27, // 59: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	28, // 60: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 61: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	30, // 62: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	32, // 63: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	38, // 64: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	38, // 65: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 66: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	67, // [67:67] is the sub-list for method output_type
-	67, // [67:67] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	16, // 14: rowel.v1.Placement.counters:type_name -> rowel.v1.Counters
+	4,  // 15: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
+	0,  // 16: rowel.v1.Job.state:type_name -> rowel.v1.JobState
+	2,  // 17: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
+	12, // 18: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
+	39, // 19: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	39, // 20: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	39, // 21: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	9,  // 22: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
+	15, // 23: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
+	39, // 24: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	0,  // 25: rowel.v1.Job.result:type_name -> rowel.v1.JobState
+	39, // 26: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	21, // 27: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
+	39, // 28: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
+	39, // 29: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
+	40, // 30: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
+	14, // 31: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
+	39, // 32: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
+	39, // 33: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
+	4,  // 34: rowel.v1.Job.next_spec:type_name -> rowel.v1.JobSpec
+	39, // 35: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
+	39, // 36: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
+	39, // 37: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
+	17, // 38: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	36, // 39: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 40: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 41: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	39, // 42: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	39, // 43: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	22, // 44: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	23, // 45: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	19, // 46: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	39, // 47: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
+	39, // 48: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	20, // 49: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	39, // 50: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	39, // 51: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	39, // 52: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	41, // 53: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	41, // 54: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	25, // 55: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	37, // 56: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	26, // 57: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	38, // 58: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 59: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	28, // 60: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	29, // 61: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 62: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	31, // 63: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	33, // 64: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	39, // 65: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	39, // 66: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 67: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	68, // [68:68] is the sub-list for method output_type
+	68, // [68:68] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -4454,17 +4531,17 @@ func file_core_wire_types_proto_init() {
 		return
 	}
 	file_core_wire_message_proto_init()
-	file_core_wire_types_proto_msgTypes[26].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[28].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[30].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[27].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[29].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[31].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   37,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2,7 +2,6 @@ package shim
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -12,7 +11,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -24,8 +22,7 @@ type family struct {
 	mu      sync.Mutex                   // guards all below
 	awaited map[int]chan unix.WaitStatus // children whose end somebody wants to know, by pid
 	empty   chan struct{}                // closed while there are no children
-	usage   core.Usage                   // of those that were reaped, since takeUsage
-	system  time.Duration                // the part of usage.CPUTime spent in the kernel
+	usage   procfs.Usage                 // of those that were reaped, since takeUsage
 }
 
 // command is a process about to be.
@@ -100,12 +97,8 @@ func (f *family) reap() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for {
-		var status unix.WaitStatus
-		var used unix.Rusage
-		pid, err := unix.Wait4(-1, &status, unix.WNOHANG|unix.WALL, &used)
+		pid, status, used, err := procfs.Reap(-1)
 		switch {
-		case errors.Is(err, unix.EINTR):
-			continue
 		case err != nil: // it has no children
 			if !closed(f.empty) {
 				close(f.empty)
@@ -114,9 +107,10 @@ func (f *family) reap() {
 		case pid == 0:
 			return
 		}
-		f.usage.CPUTime += time.Duration(used.Utime.Nano() + used.Stime.Nano())
-		f.system += time.Duration(used.Stime.Nano())
-		f.usage.MaxRSS = max(f.usage.MaxRSS, uint64(used.Maxrss)<<10)
+		f.usage = procfs.Usage{
+			User: f.usage.User + used.User, System: f.usage.System + used.System, RSS: max(f.usage.RSS, used.RSS),
+			Read: f.usage.Read + used.Read, Written: f.usage.Written + used.Written,
+		}
 		if death := f.awaited[pid]; death != nil {
 			death <- status
 			delete(f.awaited, pid)
@@ -126,13 +120,11 @@ func (f *family) reap() {
 
 // takeUsage returns what the dead used since the last call. It includes those for whom their
 // own parents waited, and misses those that the kernel reaped because nobody would.
-func (f *family) takeUsage() (usage core.Usage, system time.Duration) {
+func (f *family) takeUsage() (used procfs.Usage) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	usage, system = f.usage, f.system
-	f.usage, f.system = core.Usage{}, 0
-	usage.CPUTime = usage.CPUTime.Round(time.Millisecond)
-	return usage, system.Round(time.Millisecond)
+	used, f.usage = f.usage, procfs.Usage{}
+	return used
 }
 
 // gone returns a channel that is closed once the family has no members, if it has any now.

@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -185,8 +186,10 @@ func (j *job) work(acc account) core.JobReport {
 	if lostOutput != nil && report.State == core.JobCompleted { // the pipe hid the write error from the job
 		report.State, report.Reason, report.ExitCode = core.JobFailed, core.ReasonNonZeroExitCode, 1
 	}
-	report.Usage, report.SystemTime = j.family.takeUsage()
-	report.Usage.MaxRSS = max(report.Usage.MaxRSS, <-held)
+	used := j.family.takeUsage()
+	report.Usage = core.Usage{CPUTime: (used.User + used.System).Round(time.Millisecond), MaxRSS: max(used.RSS, <-held)}
+	report.SystemTime = used.System.Round(time.Millisecond)
+	report.Counters = core.Counters{ReadBytes: used.Read, WrittenBytes: used.Written}
 	if report.State == core.JobFailed && report.Message == "" {
 		report.Message = fullDisk(c.stdout, c.stderr)
 	}
@@ -208,21 +211,26 @@ func (j *job) work(acc account) core.JobReport {
 // memoryCheck is how often it is looked how much memory a job holds.
 const memoryCheck = time.Second
 
-// mostMemory returns the most bytes that the processes of a group, which may be nil, held
-// together whenever it was looked, until they are over.
+// mostMemory returns the highest sample of a job's memory until it is over. Without a cgroup that is its largest process.
+// Those samples get rarer, because the kernel reports the peak of any process that is larger than the shim.
 func mostMemory(group *cgroup.Group, over <-chan struct{}) (most uint64) {
-	if group == nil {
-		return 0
-	}
 	ticker := time.NewTicker(memoryCheck)
 	defer ticker.Stop()
-	for {
+	for interval := memoryCheck; ; {
 		select {
 		case <-over:
 			return most
 		case <-ticker.C:
 		}
-		most = max(most, group.Memory())
+		if group != nil {
+			most = max(most, group.Memory())
+			continue
+		}
+		for _, pid := range procfs.Trees([]int{os.Getpid()})[0][1:] {
+			most = max(most, procfs.Measure([]int{pid}).RSS)
+		}
+		interval *= 2
+		ticker.Reset(interval)
 	}
 }
 

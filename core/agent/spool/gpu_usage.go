@@ -15,6 +15,9 @@ type GPUUsage struct {
 
 	Processes map[int]core.GPUUsage // the latest sample, by PID
 	Unlisted  map[int]core.GPUUsage // that of GPUs whose processes are unknown, by position among the job's GPUs
+
+	Joules   float64 // of its GPUs and CPUs
+	CPUShare float64 // its part of the energy of the node's CPUs and memory
 }
 
 // Add counts a sample.

@@ -49,6 +49,8 @@ type recordEnd struct {
 
 	CPUTime int64  `json:"cpu_time_ms,omitempty"`
 	System  int64  `json:"system_time_ms,omitempty"`
+	Read    uint64 `json:"read_bytes,omitempty"`
+	Written uint64 `json:"written_bytes,omitempty"`
 	MaxRSS  uint64 `json:"max_rss,omitempty"`
 
 	Unstarted bool   `json:"unstarted,omitempty"`
@@ -108,7 +110,7 @@ func endLine(r core.JobReport) recordLine {
 		State: r.State, Reason: r.Reason, Message: r.Message, ExitCode: r.ExitCode, Signal: r.Signal,
 		CPUTime: r.Usage.CPUTime.Milliseconds(), MaxRSS: r.Usage.MaxRSS, Unstarted: r.Unstarted, Drain: r.Drain,
 		FaultyNode: r.FaultyNode, UnknownUser: r.UnknownUser, EndedAt: r.EndedAt.UTC(), Ran: r.Ran,
-		System: r.SystemTime.Milliseconds(),
+		System: r.SystemTime.Milliseconds(), Read: r.Counters.ReadBytes, Written: r.Counters.WrittenBytes,
 	}}
 }
 
@@ -118,6 +120,7 @@ func (e *recordEnd) report(attempt Attempt) *core.JobReport {
 		State: e.State, Reason: e.Reason, Message: e.Message, ExitCode: e.ExitCode, Signal: e.Signal,
 		Usage:      core.Usage{CPUTime: time.Duration(e.CPUTime) * time.Millisecond, MaxRSS: e.MaxRSS},
 		SystemTime: time.Duration(e.System) * time.Millisecond,
+		Counters:   core.Counters{ReadBytes: e.Read, WrittenBytes: e.Written},
 		Unstarted:  e.Unstarted, Drain: e.Drain,
 		FaultyNode: e.FaultyNode, UnknownUser: e.UnknownUser, EndedAt: e.EndedAt, Ran: e.Ran,
 	}

@@ -33,9 +33,10 @@ type crew struct {
 
 	lostOutput atomic.Pointer[error]
 
-	directory   string // of the tasks
-	oomKills    uint64 // in the job's cgroup before the tasks started
-	synchronous bool   // tell is done with the data when it returns
+	directory   string  // of the tasks
+	oomKills    uint64  // in the job's cgroup before the tasks started
+	joules      float64 // of the job, likewise
+	synchronous bool    // tell is done with the data when it returns
 
 	mu         sync.Mutex // guards all below; launch holds it throughout
 	tasks      []*task
@@ -128,7 +129,7 @@ func (c *crew) startTasks() (err error) {
 	failed := func(rank uint32, err error) error {
 		return core.Errorf(core.Invalid, "start task %d on node %s: %w", rank, c.node(), err)
 	}
-	c.oomKills = cgroup.OwnOOMKills()
+	c.oomKills, c.joules = cgroup.OwnOOMKills(), jobJoules()
 	var notice string
 	if c.directory = c.order.GetDirectory(); c.directory != "" {
 		if err := unix.Access(c.directory, unix.X_OK); err != nil && !c.strict() {

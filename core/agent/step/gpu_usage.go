@@ -1,14 +1,12 @@
 package step
 
 import (
-	"cmp"
 	"os"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/localsock"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 // sampleGPUs gives each running task its part of the agent's latest sample. trees has the processes of those tasks.
@@ -40,24 +38,10 @@ func (c *crew) sampleGPUs(trees [][]int) {
 }
 
 // gpuUsage returns the task's GPU memory and utilization. As in Slurm, its peaks become its totals when it exits.
-func (t *task) gpuUsage(node string) (memory, utilization *wire.TaskUsage) {
+func (t *task) gpuUsage(node string) (memory, utilization core.TaskUsage) {
 	latest := t.gpus.Latest
 	if t.exited {
 		latest = t.gpus.Peak
 	}
-	m, u := t.gpus.Peak.OfTask(latest, t.rank, node)
-	return wire.FromTaskUsage(m), wire.FromTaskUsage(u)
-}
-
-// sumOfTasks changes neither argument.
-func sumOfTasks(a, b *wire.TaskUsage) *wire.TaskUsage {
-	if a == nil || b == nil {
-		return cmp.Or(a, b)
-	}
-	if b.GetMax() > a.GetMax() {
-		a, b = b, a
-	}
-	sum := wire.ToTaskUsage(a)
-	sum.Total += b.GetTotal()
-	return wire.FromTaskUsage(sum)
+	return t.gpus.Peak.OfTask(latest, t.rank, node)
 }

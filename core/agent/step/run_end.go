@@ -226,11 +226,11 @@ func (r *run) progress(from *member, p *wire.StepProgress) {
 
 // usageOf returns the sum of some nodes; the caller holds the run's mu.
 func usageOf(members []*member) *wire.StepUsage {
-	sum := &wire.StepUsage{}
+	var sum core.StepUsage
 	for _, m := range members {
-		addUsage(sum, m.usage)
+		sum = sum.Plus(wire.ToStepUsage(m.usage))
 	}
-	return sum
+	return wire.FromStepUsage(sum)
 }
 
 // resultOf returns how the tasks on some nodes ended, and their highest exit code; the caller holds mu.

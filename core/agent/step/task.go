@@ -162,12 +162,13 @@ func (t *task) signalGroup(sig unix.Signal) {
 	}
 }
 
-func reap(pid int) (status unix.WaitStatus, used unix.Rusage) {
+func reap(pid int) (unix.WaitStatus, procfs.Usage) {
 	awaitExit(pid)
 	for {
-		if _, err := unix.Wait4(pid, &status, 0, &used); err != unix.EINTR {
+		if reaped, status, used, _ := procfs.Reap(pid); reaped != 0 {
 			return status, used
 		}
+		_ = unix.Waitid(unix.P_PID, pid, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, nil) // Reap finds any lasting error
 	}
 }
 
@@ -194,7 +195,7 @@ func (t *task) wait() *wire.TaskEnd {
 	t.crew.mu.Lock()
 	t.exited = true
 	t.signalGroup(0)
-	t.noteFinalUsage(&used)
+	t.noteUsage(used)
 	t.crew.mu.Unlock()
 	if status.Signaled() {
 		return &wire.TaskEnd{Rank: t.rank, ExitCode: 128 + uint32(status.Signal()), Signal: int32(status.Signal())}

@@ -2,12 +2,16 @@ package step
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -66,42 +70,32 @@ func (c *crew) sample() (pids []int, rss uint64) {
 }
 
 func (t *task) noteUsage(now procfs.Usage) {
-	t.used = procfs.Usage{User: max(t.used.User, now.User), System: max(t.used.System, now.System), RSS: max(t.used.RSS, now.RSS)}
-}
-
-// noteFinalUsage adds the kernel's figures. Their peak includes this process's memory, which the task had between fork
-// and exec, so it only counts if it is higher than that.
-func (t *task) noteFinalUsage(used *unix.Rusage) {
-	final := procfs.Usage{User: time.Duration(used.Utime.Nano()), System: time.Duration(used.Stime.Nano())}
-	var own unix.Rusage
-	if unix.Getrusage(unix.RUSAGE_SELF, &own) == nil && used.Maxrss > own.Maxrss {
-		final.RSS = uint64(used.Maxrss) << 10
+	t.used = procfs.Usage{
+		User: max(t.used.User, now.User), System: max(t.used.System, now.System), RSS: max(t.used.RSS, now.RSS),
+		Read: max(t.used.Read, now.Read), Written: max(t.used.Written, now.Written),
 	}
-	t.noteUsage(final)
 }
 
 // usage returns what all tasks on this node have used; the caller holds mu.
 func (c *crew) usage() *wire.StepUsage {
-	sum := &wire.StepUsage{}
+	var sum core.StepUsage
+	joules := uint64(max(0, jobJoules()-c.joules))
 	for _, t := range c.tasks {
-		memory, utilization := t.gpuUsage(c.node())
-		addUsage(sum, &wire.StepUsage{
-			GpuMemory: memory, GpuUtilization: utilization,
-			UserMicroseconds: uint64(t.used.User.Microseconds()), SystemMicroseconds: uint64(t.used.System.Microseconds()),
-			MaxRss: t.used.RSS, MaxRssTask: t.rank, MaxRssNode: c.node(), TotalRss: t.used.RSS, Tasks: 1,
-		})
+		own := core.StepUsage{
+			UserTime: t.used.User, SystemTime: t.used.System,
+			MaxRSS: t.used.RSS, MaxRSSTask: t.rank, MaxRSSNode: c.node(), TotalRSS: t.used.RSS, Tasks: 1,
+		}
+		own.GPUMemory, own.GPUUtilization = t.gpuUsage(c.node())
+		own.SetCounters(core.Counters{ReadBytes: t.used.Read, WrittenBytes: t.used.Written, Joules: joules}, t.rank, c.node())
+		sum, joules = sum.Plus(own), 0
 	}
-	return sum
+	return wire.FromStepUsage(sum)
 }
 
-func addUsage(sum, part *wire.StepUsage) {
-	sum.UserMicroseconds += part.GetUserMicroseconds()
-	sum.SystemMicroseconds += part.GetSystemMicroseconds()
-	sum.TotalRss += part.GetTotalRss()
-	sum.Tasks += part.GetTasks()
-	sum.GpuMemory = sumOfTasks(sum.GetGpuMemory(), part.GetGpuMemory())
-	sum.GpuUtilization = sumOfTasks(sum.GetGpuUtilization(), part.GetGpuUtilization())
-	if part.GetMaxRss() > sum.GetMaxRss() || sum.GetMaxRssNode() == "" {
-		sum.MaxRss, sum.MaxRssTask, sum.MaxRssNode = part.GetMaxRss(), part.GetMaxRssTask(), part.GetMaxRssNode()
+// jobJoules returns the energy of this process's job on this node, as of the agent's latest sample.
+func jobJoules() float64 {
+	if record := os.Getenv(localsock.RecordVariable); record != "" {
+		return spool.ReadGPUUsage(record).Joules
 	}
+	return 0
 }

@@ -55,6 +55,7 @@ var exported = []export{
 	{"StepBatch", "StepBatch", "core.StepBatch", "core.StepBatch"},
 	{"Steps", "StepRecord", "[]core.Step", "[]core.Step"},
 	{"Submission", "Submission", "*core.Submission", "core.Submission"},
+	{"StepUsage", "StepUsage", "core.StepUsage", "core.StepUsage"},
 	{"TaskUsage", "TaskUsage", "core.TaskUsage", "core.TaskUsage"},
 	{"Token", "Token", "*core.Token", "core.Token"},
 }

@@ -39,6 +39,7 @@ func globalRules() []rule {
 			"size, partition and QOS factors, and decays continuously"},
 		{Unsupported, "jobcomp*", "jobcomp/none 0", "the automation export hands each finished job to a command as JSON; see " +
 			"docs/plugins/automations.md"},
+		{Changed, "acctgatherenergytype", "acct_gather_energy/none", "energy is from RAPL and the GPUs, by the job's share; see docs/accounting.md"},
 		{
 			Unsupported, "acctgather* extsensors*", "acct_gather_energy/none acct_gather_profile/none " +
 				"acct_gather_filesystem/none acct_gather_interconnect/none ext_sensors/none 0",

@@ -23,7 +23,7 @@ func siblingRules() []rule {
 		{Unsupported, "mpi.conf", "", "Rowel's PMIx server has no such settings; see docs/mpi.md"},
 		{Unsupported, "helpers.conf knl.conf knl_*", "", "a job cannot change a node's features: list the active ones in the " +
 			"specification"},
-		{Unsupported, "acct_gather.conf ext_sensors.conf", "", "Rowel records no energy, network or file system usage, and no profiles"},
+		{Unsupported, "acct_gather.conf ext_sensors.conf", "", "Rowel records no IPMI, network or Lustre counters, and no profiles"},
 		{Unsupported, "burst_buffer*", "", "Rowel has no burst buffers: stage data in the prolog and epilog, or in dependent jobs"},
 		{Unsupported, "topology.yaml", "", "not read, because --topology names another file"},
 		{Unsupported, "jobcomp.lua", "", "not run: use the automation export (docs/plugins/automations.md)"},

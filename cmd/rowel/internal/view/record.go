@@ -58,6 +58,8 @@ func StepRecords(job *core.Job, all []core.Step) []Record {
 			}
 			batch.Usage.UserTime = max(batch.Usage.UserTime-step.Usage.UserTime, 0)
 			batch.Usage.SystemTime = max(batch.Usage.SystemTime-step.Usage.SystemTime, 0)
+			deduct(&batch.Usage.DiskRead, step.Usage.DiskRead)
+			deduct(&batch.Usage.DiskWritten, step.Usage.DiskWritten)
 			records = append(records, Record{job, &step})
 		}
 	}
@@ -66,6 +68,12 @@ func StepRecords(job *core.Job, all []core.Step) []Record {
 		return records
 	}
 	return slices.Insert(records, 0, Record{job, batch})
+}
+
+// deduct takes a step's count out of that of the batch script.
+func deduct(batch *core.TaskCount, step core.TaskCount) {
+	batch.Total -= min(batch.Total, step.Total)
+	batch.Max = batch.Total
 }
 
 // importedSteps returns the steps that Slurm recorded, in its order: those with a name first.
@@ -97,12 +105,16 @@ func batchStep(job *core.Job) *core.Step {
 		CPUs: on.CPUs, MemoryMiB: on.MemoryMiB, GPUs: on.Gres.Count("gpu"), Shards: on.Gres.Count(core.GresShard),
 		StartedAt: job.StartedAt, EndedAt: job.EndedAt, ExitCode: job.ExitCode, Signal: job.Signal,
 	}
-	if u := job.Usage; u != (core.Usage{}) && job.State.Terminal() {
+	if u := job.Usage; (u != core.Usage{} || on.Counters != core.Counters{}) && job.State.Terminal() {
 		step.Usage = core.StepUsage{
 			UserTime: max(u.CPUTime-job.SystemTime(), 0), SystemTime: job.SystemTime(),
 			MaxRSS: u.MaxRSS, MaxRSSNode: on.Node, TotalRSS: u.MaxRSS, Tasks: 1,
 		}
 		step.Usage.GPUMemory, step.Usage.GPUUtilization = on.GPU.OfTask(on.GPU, 0, on.Node)
+		if counters := job.Counters(); counters != (core.Counters{}) {
+			counters.Joules = on.Counters.Joules
+			step.Usage.SetCounters(counters, 0, on.Node)
+		}
 	}
 	return step
 }

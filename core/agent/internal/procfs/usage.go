@@ -15,8 +15,9 @@ const clockTick = 10 * time.Millisecond
 
 // Usage is what processes use. CPU times include those of children that they have waited for.
 type Usage struct {
-	User, System time.Duration
-	RSS          uint64 // bytes
+	User, System  time.Duration
+	RSS           uint64 // bytes
+	Read, Written uint64 // bytes, likewise with those of children
 }
 
 // Age returns how long ago a process started, given its start in clock ticks since the boot.
@@ -101,6 +102,9 @@ func Measure(pids []int) (sum Usage) {
 		sum.User += time.Duration(number(fields[utime-first])+number(fields[cutime-first])) * clockTick
 		sum.System += time.Duration(number(fields[stime-first])+number(fields[cstime-first])) * clockTick
 		sum.RSS += number(fields[rss-first]) * uint64(os.Getpagesize())
+		io, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/io")
+		sum.Read += keyed(io, "rchar:")
+		sum.Written += keyed(io, "wchar:")
 	}
 	return sum
 }
@@ -123,4 +127,13 @@ func PrivateMemory(pids []int) (sum uint64) {
 func number(text []byte) uint64 {
 	n, _ := strconv.ParseUint(string(text), 10, 64)
 	return n
+}
+
+// keyed returns the number that follows a key in a file of /proc, or 0.
+func keyed(text []byte, key string) uint64 {
+	_, rest, _ := bytes.Cut(text, []byte(key))
+	for field := range bytes.FieldsSeq(rest) {
+		return number(field)
+	}
+	return 0
 }

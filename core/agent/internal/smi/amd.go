@@ -34,6 +34,7 @@ func (s *Sample) addAMD(output string) error {
 		d := s.device("amd", text(at(gpu, "gpu")))
 		d.percent.setPercent(text(at(gpu, "usage", "gfx_activity")))
 		d.mib.setMemory(text(at(gpu, "mem_usage", "used_vram")))
+		d.watts.setPower(text(at(gpu, "power", "socket_power")))
 		processes, listed := at(gpu, "process_list").([]any)
 		if listed {
 			d.listProcesses()
@@ -62,6 +63,7 @@ func (s *Sample) addCards(cards map[string]any) error {
 		d := s.device("amd", strconv.Itoa(i))
 		d.percent.setPercent(text(at(cards[name], "GPU use (%)")))
 		d.mib.setMemory(text(at(cards[name], "VRAM Total Used Memory (B)")) + " B")
+		d.watts.setPower(text(at(cards[name], "Current Socket Graphics Package Power (W)")), text(at(cards[name], "Average Graphics Package Power (W)")))
 		if d.percent.known || d.mib.known {
 			err = nil
 		}

@@ -15,6 +15,10 @@ func (s *Sample) addXML(output string) error {
 			UUID      string `xml:"uuid"`
 			Percent   string `xml:"utilization>gpu_util"`
 			Memory    string `xml:"fb_memory_usage>used"`
+			OldPower  string `xml:"power_readings>power_draw"`
+			Power     string `xml:"gpu_power_readings>power_draw"`
+			Instant   string `xml:"gpu_power_readings>instant_power_draw"`
+			Average   string `xml:"gpu_power_readings>average_power_draw"`
 			Processes *struct {
 				Text string `xml:",chardata"` // "N/A" if the driver cannot list them
 				List []struct {
@@ -39,6 +43,7 @@ func (s *Sample) addXML(output string) error {
 		d.uuid = gpu.UUID
 		d.percent.setPercent(gpu.Percent)
 		d.mib.setMemory(gpu.Memory)
+		d.watts.setPower(gpu.OldPower, gpu.Power, gpu.Instant, gpu.Average)
 		if gpu.Processes == nil || strings.TrimSpace(gpu.Processes.Text) != "" {
 			continue
 		}

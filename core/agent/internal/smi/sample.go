@@ -13,7 +13,7 @@ type Sample struct{ devices []*device }
 
 type device struct {
 	vendor, number, uuid string
-	percent, mib         amount
+	percent, mib, watts  amount
 	processes            map[int]*process // by PID; nil: they are not listed
 }
 
@@ -94,6 +94,13 @@ func (a *amount) setMemory(text string) {
 	scales := map[string]float64{"B": 1.0 / (1 << 20), "KB": 1.0 / 1024, "": 1, "MB": 1, "GB": 1024}
 	if scale, known := scales[strings.Replace(unit, "i", "", 1)]; known {
 		a.set(digits, scale, maxMiB)
+	}
+}
+
+// setPower reads the last valid one of texts such as "71.5 W".
+func (a *amount) setPower(texts ...string) {
+	for _, text := range texts {
+		a.set(strings.Trim(text, " W"), 1, 10_000)
 	}
 }
 

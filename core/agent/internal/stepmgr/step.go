@@ -150,21 +150,12 @@ func (s *step) checked(result *wire.StepResult) *wire.StepResult {
 	return r
 }
 
-func checkedUsage(u *wire.StepUsage) *wire.StepUsage {
-	if u == nil {
-		return nil
+func checkedUsage(m *wire.StepUsage) *wire.StepUsage {
+	u := wire.ToStepUsage(m)
+	for _, node := range u.MaxNodes() {
+		*node = clip(*node)
 	}
-	return &wire.StepUsage{
-		UserMicroseconds: u.GetUserMicroseconds(), SystemMicroseconds: u.GetSystemMicroseconds(), Tasks: u.GetTasks(),
-		MaxRss: u.GetMaxRss(), MaxRssTask: u.GetMaxRssTask(), MaxRssNode: clip(u.GetMaxRssNode()), TotalRss: u.GetTotalRss(),
-		GpuMemory: checkedTasks(u.GetGpuMemory()), GpuUtilization: checkedTasks(u.GetGpuUtilization()),
-	}
-}
-
-func checkedTasks(m *wire.TaskUsage) *wire.TaskUsage {
-	u := wire.ToTaskUsage(m)
-	u.MaxNode = clip(u.MaxNode)
-	return wire.FromTaskUsage(u)
+	return wire.FromStepUsage(u)
 }
 
 // clip bounds a user's text for a record.

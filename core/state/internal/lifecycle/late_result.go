@@ -1,8 +1,6 @@
 package lifecycle
 
 import (
-	"slices"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
@@ -144,8 +142,7 @@ func (j *Jobs) withResult(job core.Job, report core.JobReport) core.Job {
 	}
 	job.ModifyIndex = j.Index
 	j.SetResult(&job, endingOf(report))
-	job.Placements = slices.Clone(job.Placements) // the last view has the old ones
-	job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
+	setPlacementUsage(&job, report)
 	job.Usage = usageWith(report.Usage, job.Placements)
 	return job
 }

@@ -112,10 +112,15 @@ func (j *Jobs) startsOf(job *core.Job) uint32 {
 }
 
 func notePlacementUsage(job *core.Job, report core.JobReport) {
-	if report.SystemTime != 0 || report.GPU != (core.GPUUsage{}) {
-		job.Placements = slices.Clone(job.Placements) // the last view has the old ones
-		job.Placements[0].SystemTime, job.Placements[0].GPU = report.SystemTime, report.GPU
+	if report.SystemTime != 0 || report.GPU != (core.GPUUsage{}) || report.Counters != (core.Counters{}) {
+		setPlacementUsage(job, report)
 	}
+}
+
+func setPlacementUsage(job *core.Job, report core.JobReport) {
+	job.Placements = slices.Clone(job.Placements) // the last view has the old ones
+	first := &job.Placements[0]
+	first.SystemTime, first.GPU, first.Counters = report.SystemTime, report.GPU, report.Counters
 }
 
 // ReportedEnd returns the end that a report means. A cancel or a requeue that was accepted stands,

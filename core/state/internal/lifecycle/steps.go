@@ -91,7 +91,7 @@ func addUsage(job *core.Job, on core.NodeUsage) {
 	there := &job.Placements[db.PlaceOf(job, on.Node)]
 	job.Usage.CPUTime += on.Usage.CPUTime - there.Usage.CPUTime
 	job.Usage.MaxRSS = max(job.Usage.MaxRSS, on.Usage.MaxRSS)
-	there.Usage, there.SystemTime, there.GPU = on.Usage, on.SystemTime, on.GPU
+	there.Usage, there.SystemTime, there.GPU, there.Counters = on.Usage, on.SystemTime, on.GPU, on.Counters
 }
 
 // usageWith adds to what a job used where its script ran what is known of its other nodes.

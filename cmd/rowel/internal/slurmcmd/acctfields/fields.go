@@ -32,6 +32,7 @@ type Options struct {
 	Units   slurmfmt.Units
 	Cluster string
 	Strict  bool      // a job's line leaves out the values that Slurm has only for steps
+	Running bool      // for sstat, which prints disk I/O in bytes
 	Since   time.Time // Eligible is not earlier
 
 	// Steps holds the jobs' steps, sorted by key, for DerivedExitCode. Without HasSteps that field is empty.
@@ -60,7 +61,7 @@ const (
 
 // Fields returns the fields of current Slurm releases, sorted by name. Abbreviations select the first match.
 func (o *Options) Fields() []Field {
-	return o.fieldsOf(slices.Concat(o.identity(), sharedTexts(), o.times(), o.resources(), o.usage(), emptyFields()))
+	return o.fieldsOf(slices.Concat(o.identity(), sharedTexts(), o.times(), o.resources(), o.usage(), o.measured(), emptyFields()))
 }
 
 // FormerFields returns the fields that only earlier Slurm releases have.
@@ -118,13 +119,11 @@ func emptyFields() []definition {
 	for _, group := range []struct{ job, step, fields string }{
 		{"", "", `BlockID:16 Container:19 Extra:14 FailedNode:10 McsLabel:12 ReservationId:8
 			SegmentSize:11 SLUID:14 OriginalSLUID:14 SystemComment:15
-			AveDiskRead:14 AveDiskWrite:14 AvePages:10 AveVMSize:10
-			MaxDiskRead:12 MaxDiskReadNode:15 MaxDiskReadTask:15 MaxDiskWrite:12 MaxDiskWriteNode:16 MaxDiskWriteTask:16
+			AvePages:10 AveVMSize:10
 			MaxPages:8 MaxPagesNode:12 MaxPagesTask:14 MaxVMSize:10 MaxVMSizeNode:14 MaxVMSizeTask:14
 			MinCPU:10 MinCPUNode:10 MinCPUTask:10 TRESUsageInMin:14 TRESUsageInMinNode:18 TRESUsageInMinTask:18
-			TRESUsageOutAve:15 TRESUsageOutMax:15 TRESUsageOutMaxNode:19 TRESUsageOutMaxTask:19
-			TRESUsageOutMin:15 TRESUsageOutMinNode:19 TRESUsageOutMinTask:19 TRESUsageOutTot:15`},
-		{"0", "0", "AssocID:7 ConsumedEnergy:14 ConsumedEnergyRaw:17 DBIndex:-10"},
+			TRESUsageOutMin:15 TRESUsageOutMinNode:19 TRESUsageOutMinTask:19`},
+		{"0", "0", "AssocID:7 DBIndex:-10"},
 		{"0", "", "QOSRAW:6 WCKeyID:10"},
 		{"", "0", "AveCPUFreq:10"},
 		{"", "Unknown", "Layout:9"},

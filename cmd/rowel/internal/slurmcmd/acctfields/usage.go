@@ -10,26 +10,11 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// usage returns the fields of measured CPU time and memory.
+// usage returns the fields of the CPU time, memory and energy of both jobs and steps.
 func (o *Options) usage() []definition {
-	type usage = core.StepUsage
-	measured := func(value func(usage) string) func(step) string {
-		return func(r step) string {
-			if r.Step.Usage.Tasks == 0 {
-				return ""
-			}
-			return value(r.Step.Usage)
-		}
-	}
-	maxRSS := func(u usage) string { return o.size(u.MaxRSS) }
-	maxTask := func(u usage) string { return view.Decimal(u.MaxRSSTask) }
-	meanCPU := func(u usage) string { return notation.Duration(u.CPUTime() / time.Duration(u.Tasks)) }
-	meanRSS := func(u usage) string { return o.size(u.TotalRSS / uint64(u.Tasks)) }
-	mean := func(u usage) string {
-		return "cpu=" + meanCPU(u) + "," + o.gpuAmounts(u, gpuTotal, u.Tasks) + "mem=" + meanRSS(u)
-	}
-	total := func(u usage) string {
-		return "cpu=" + notation.Duration(u.CPUTime()) + "," + o.gpuAmounts(u, gpuTotal, 1) + "mem=" + o.size(u.TotalRSS)
+	energy := func(name string, width int, format func(uint64) string) definition {
+		ofStep := func(r step) string { return format(r.Step.Usage.Energy.Total) }
+		return definition{name, width, word, func(j job) string { return format(j.Counters().Joules) }, ofStep}
 	}
 	jobRSS := func(j job) string {
 		if j.Usage.MaxRSS == 0 {
@@ -41,16 +26,9 @@ func (o *Options) usage() []definition {
 		duration("UserCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).UserTime }),
 		duration("SystemCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).SystemTime }),
 		duration("TotalCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).CPUTime() }),
-		{"MaxRSS", 10, word, o.unlessStrict(jobRSS), measured(maxRSS)},
-		{"MaxRSSNode", 10, word, nil, measured(func(u usage) string { return u.MaxRSSNode })},
-		{"MaxRSSTask", 10, number, nil, measured(maxTask)},
-		{"AveRSS", 10, word, nil, measured(meanRSS)},
-		{"AveCPU", 10, word, nil, measured(meanCPU)},
-		{"TRESUsageInAve", 14, word, nil, measured(mean)},
-		{"TRESUsageInMax", 14, word, nil, measured(func(u usage) string { return o.gpuAmounts(u, gpuMax, 1) + "mem=" + maxRSS(u) })},
-		{"TRESUsageInMaxNode", 18, word, nil, measured(func(u usage) string { return gpuItems(u, gpuNode, gpuNode) + "mem=" + u.MaxRSSNode })},
-		{"TRESUsageInMaxTask", 18, word, nil, measured(func(u usage) string { return gpuItems(u, gpuTask, gpuTask) + "mem=" + maxTask(u) })},
-		{"TRESUsageInTot", 14, word, nil, measured(total)},
+		{"MaxRSS", 10, word, o.unlessStrict(jobRSS), func(r step) string { return o.measure(r.Step.Usage, "MaxRSS") }},
+		energy("ConsumedEnergy", 14, func(joules uint64) string { return o.withUnit(float64(joules), inBytes, 1000) }),
+		energy("ConsumedEnergyRaw", 17, func(joules uint64) string { return o.amount("energy", joules) }),
 	}
 }
 

@@ -3,6 +3,8 @@ package sacct
 import (
 	"iter"
 	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
@@ -109,46 +111,29 @@ func stepJSON(r view.Record, o *acctfields.Options) object {
 		"CPU": object{
 			"requested_frequency": object{"min": slurmfmt.Unset(), "max": slurmfmt.Unset()}, "governor": "0",
 		},
-		"statistics": object{"CPU": object{"actual_frequency": 0}, "energy": object{"consumed": slurmfmt.Unset()}},
+		"statistics": object{"CPU": object{"actual_frequency": 0}, "energy": object{"consumed": slurmfmt.NumberOr(s.Usage.Energy.Total, slurmfmt.Unset())}},
 		"tres": object{
-			"allocated": slurmfmt.StepTRES(s).JSON(), "requested": usageJSON(s.Usage),
-			"consumed": usageJSON(core.StepUsage{}),
+			"allocated": slurmfmt.StepTRES(s).JSON(), "requested": usageJSON(s.Usage, "In"),
+			"consumed": usageJSON(s.Usage, "Out"),
 		},
 	}
 }
 
-// usageJSON returns the TRESUsageIn fields, which Slurm's JSON calls "requested": CPU time in milliseconds and memory
-// in bytes.
-func usageJSON(u core.StepUsage) object {
-	usage := object{"min": []object{}, "max": []object{}, "average": []object{}, "total": []object{}}
-	if tasks := uint64(u.Tasks); tasks > 0 {
-		cpu := uint64(u.CPUTime().Milliseconds())
-		memory := func(bytes uint64) object { return object{"type": "mem", "name": "", "id": 2, "count": bytes} }
-		both := func(ms, bytes uint64) []object {
-			return []object{{"type": "cpu", "name": "", "id": 1, "count": ms}, memory(bytes)}
+// usageJSON returns the fields TRESUsageIn or TRESUsageOut, which Slurm's JSON calls "requested" and "consumed".
+func usageJSON(u core.StepUsage, direction string) object {
+	measures := acctfields.Measures(u, direction)
+	slices.SortFunc(measures, func(a, b acctfields.Measure) int { return a.ID - b.ID })
+	peaks, means, totals := []object{}, []object{}, []object{}
+	for _, m := range measures {
+		kind, name, _ := strings.Cut(m.Name, "/")
+		item := func(count uint64) object { return object{"type": kind, "name": name, "id": m.ID, "count": count} }
+		means, totals = append(means, item(m.Total/uint64(u.Tasks))), append(totals, item(m.Total))
+		if peak := item(m.Max); m.Name != "cpu" {
+			peak["task"], peak["node"] = m.MaxTask, m.MaxNode
+			peaks = append(peaks, peak)
 		}
-		peak := memory(u.MaxRSS)
-		peak["task"], peak["node"] = u.MaxRSSTask, u.MaxRSSNode
-		usage["max"] = []object{peak}
-		usage["average"], usage["total"] = both(cpu/tasks, u.TotalRSS/tasks), both(cpu, u.TotalRSS)
-		addGPUUsage(usage, object{"type": "gres", "name": "gpumem", "id": 1002}, u.GPUMemory, 1<<20, tasks)
-		addGPUUsage(usage, object{"type": "gres", "name": "gpuutil", "id": 1003}, u.GPUUtilization, 1, tasks)
 	}
-	return usage
-}
-
-func addGPUUsage(usage, tres object, u core.TaskUsage, unit, tasks uint64) {
-	if u.MaxNode == "" {
-		return
-	}
-	for list, item := range map[string]object{
-		"max":     {"count": uint64(u.Max) * unit, "task": u.MaxTask, "node": u.MaxNode},
-		"average": {"count": u.Total * unit / tasks},
-		"total":   {"count": u.Total * unit},
-	} {
-		maps.Copy(item, tres)
-		usage[list] = append(usage[list].([]object), item)
-	}
+	return object{"min": []object{}, "max": peaks, "average": means, "total": totals}
 }
 
 func timesJSON(r view.Record, o *acctfields.Options) object {

@@ -65,7 +65,7 @@ its lowest running step, or for its batch script if it has none. A step that is 
 }
 
 func run(c *cli.Context) error {
-	fields := Fields(&acctfields.Options{Units: slurmfmt.Units{NoConvert: c.Bool("noconvert")}})
+	fields := Fields(&acctfields.Options{Running: true, Units: slurmfmt.Units{NoConvert: c.Bool("noconvert")}})
 	if c.Bool("helpformat") {
 		return slurmcli.WriteNames(c, slurmcli.FieldNames(fields))
 	}
