@@ -60,6 +60,18 @@ type JobRules struct {
 	// These require feature level 6. Only the cluster's block has them.
 	StoreScripts      bool `json:"store_scripts,omitempty"`      // the history keeps the scripts of finished jobs
 	StoreEnvironments bool `json:"store_environments,omitempty"` // the history keeps their environments
+
+	// StoreFailedScripts keeps the small scripts of failed jobs without StoreScripts. Unset, it is true. Feature level 7.
+	StoreFailedScripts *bool `json:"store_failed_scripts,omitempty"`
+}
+
+// maxFailedScript keeps scripts that a site has not asked for from taking the room of many records.
+const maxFailedScript = 64 << 10
+
+// KeepsScript reports whether the history stores a finished job's script of a size.
+func (r *JobRules) KeepsScript(job *Job, size int) bool {
+	failed := job.State != JobCompleted && job.State != JobCancelled
+	return r.StoreScripts || failed && size <= maxFailedScript && *cmp.Or(r.StoreFailedScripts, new(true))
 }
 
 // Oversubscribe lets the jobs of a partition share CPUs. Memory and generic resources are never shared.
@@ -126,6 +138,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		ExclusiveUser:           cmp.Or(own.ExclusiveUser, all.ExclusiveUser, new(false)),
 		StoreScripts:            all.StoreScripts,
 		StoreEnvironments:       all.StoreEnvironments,
+		StoreFailedScripts:      all.StoreFailedScripts,
 	}
 }
 
@@ -201,6 +214,9 @@ func (c *specChecker) checkJobRulesOf(p *Partition, at string) {
 	}
 	if p.Jobs.StoreScripts {
 		c.add(at+".jobs.store_scripts", "spec_cluster_only")
+	}
+	if p.Jobs.StoreFailedScripts != nil {
+		c.add(at+".jobs.store_failed_scripts", "spec_cluster_only")
 	}
 	if p.Jobs.StoreEnvironments {
 		c.add(at+".jobs.store_environments", "spec_cluster_only")

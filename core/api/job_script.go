@@ -36,7 +36,8 @@ func (s historyService) script(ctx context.Context, q *wire.ScriptRequest) (*wir
 	if payload == nil || view.Job(job.ID) != job {
 		return &wire.JobScript{}, nil
 	}
-	return history.ScriptOf(payload, !finished || rules.StoreScripts, !finished || rules.StoreEnvironments), nil
+	kept := rules.KeepsScript(job, len(payload.Script))
+	return history.ScriptOf(payload, !finished || kept, !finished || rules.StoreEnvironments), nil
 }
 
 // jobOf returns the record that a request names. Of an array or heterogeneous job it prefers the one with that ID.

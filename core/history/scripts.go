@@ -148,28 +148,31 @@ func runsScript(job *core.Job) bool {
 // keeps few payloads of finished jobs, so it also looks in the previous view, which may be nil. It returns the lowest
 // index of a new record whose payload is in neither, or 0.
 func putPayloads(tx *bolt.Tx, jobs []*core.Job, view, previous *state.View) (missed uint64, err error) {
-	rules := &view.Rules().Spec().Jobs
-	if !rules.StoreScripts && !rules.StoreEnvironments {
-		return 0, nil
+	type texts struct {
+		payload core.JobID // which an array's elements share
+		script  bool
 	}
-	stored := map[core.JobID][]byte{} // hashes by payload, which an array's elements share
+	rules, stored := &view.Rules().Spec().Jobs, map[texts][]byte{}
+	all := rules.StoreScripts || rules.StoreEnvironments
 	for _, job := range jobs {
-		if !runsScript(job) || hasScript(tx, keyOf(job)) {
+		key := texts{job.PayloadID(), rules.KeepsScript(job, 0)}
+		if !all && !key.script || !runsScript(job) || hasScript(tx, keyOf(job)) {
 			continue
 		}
-		if stored[job.PayloadID()] == nil {
+		if stored[key] == nil {
 			payload := findPayload(job, view, previous)
 			if payload == nil {
-				if tx.Bucket(bucketJobs).Get(recordKey(job.ID, AttemptOf(job))) == nil {
+				if all && tx.Bucket(bucketJobs).Get(recordKey(job.ID, AttemptOf(job))) == nil {
 					missed = min(cmp.Or(missed, job.ModifyIndex), job.ModifyIndex)
 				}
 				continue
 			}
-			if stored[job.PayloadID()], err = putTexts(tx, ScriptOf(payload, rules.StoreScripts, rules.StoreEnvironments)); err != nil {
+			script := ScriptOf(payload, rules.KeepsScript(job, len(payload.Script)), rules.StoreEnvironments)
+			if stored[key], err = putTexts(tx, script); err != nil {
 				return 0, err
 			}
 		}
-		if err := linkScript(tx, keyOf(job), stored[job.PayloadID()]); err != nil {
+		if err := linkScript(tx, keyOf(job), stored[key]); err != nil {
 			return 0, err
 		}
 	}

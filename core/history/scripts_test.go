@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -101,6 +102,36 @@ func TestScriptsOutlastAMassCancellation(t *testing.T) {
 	for _, h := range []*history.History{current, late} {
 		if got := len(scriptOf(t, h, first)); got != 2+7<<20 {
 			t.Errorf("the first script has %d bytes", got)
+		}
+	}
+}
+
+func TestScriptsOfFailedJobsAreStoredByDefault(t *testing.T) {
+	const small = "#!/bin/sh\n"
+	largest := small + strings.Repeat("#", 64<<10-len(small))
+	for _, test := range []struct {
+		name         string
+		rules        core.JobRules
+		state        core.JobState
+		script, want string
+	}{
+		{"failed", core.JobRules{}, core.JobFailed, small, small},
+		{"out of time", core.JobRules{}, core.JobTimeout, largest, largest},
+		{"too large", core.JobRules{}, core.JobFailed, largest + "#", ""},
+		{"completed", core.JobRules{}, core.JobCompleted, small, ""},
+		{"turned off", core.JobRules{StoreFailedScripts: new(false)}, core.JobFailed, small, ""},
+		{"with environments", core.JobRules{StoreEnvironments: true}, core.JobFailed, small, small + "A=b\n"},
+	} {
+		c, h := newCluster(t), openNew(t)
+		c.apply(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Jobs: test.rules}})
+		id := c.submitScript([]byte(test.script))
+		c.start(id)
+		c.end(id, test.state)
+		job := c.View().Job(id)
+		followTo(t, h, c)
+		c.forget()
+		if got := scriptOf(t, h, job); got != test.want {
+			t.Errorf("%s: the history has %.40q", test.name, got)
 		}
 	}
 }

@@ -78,6 +78,7 @@ const (
 	CloudRules       = 7 // a declared cloud node always exists, and counts for the drain limit only while it is up
 	EarlyRelease     = 7 // the nodes of a completing job are released one by one
 	Ends             = 7 // a cancellation outranks a node failure, a failure has an exit status, and components follow a late result
+	FailedScripts    = 7 // the script of a failed job is kept for the history, also with --no-requeue
 	IdleThreadMemory = 7 // core.CPULayout.IdleThreadMemory
 	PreservedKeys    = 7 // the specification shows the defaults that an upgrade has kept
 	ReservationLists = 7 // a job can name several reservations, and root's job any

@@ -93,7 +93,8 @@ func (tx *Tx) ReleasePayload(job *core.Job) {
 	}
 	stored.Unfinished -= Elements(job)
 	rules := &tx.Rules.Spec().Jobs
-	needed := !job.Spec.NoRequeue || rules.StoreScripts || rules.StoreEnvironments
+	needed := !job.Spec.NoRequeue || rules.StoreScripts || rules.StoreEnvironments ||
+		tx.Has(feature.FailedScripts) && rules.KeepsScript(job, 0)
 	if stored.Unfinished == 0 && tx.Has(feature.RetiredPayloads) && !job.Interactive && needed {
 		stored.Retired = UnixNano(tx.At)
 	}

@@ -75,7 +75,7 @@ func outputFlags() []cli.Flag {
 		&cli.BoolFlag{Name: "noconvert", Usage: "print allocated memory in MiB and used memory in bytes"},
 		&cli.BoolFlag{Name: "expand-patterns", Usage: "replace the filename patterns in StdIn, StdOut and StdErr"},
 		&cli.BoolFlag{Name: "use-local-uid", Usage: "print the UID that the user's name has on this machine"},
-		&cli.BoolFlag{Name: "batch-script", Aliases: []string{"B"}, Usage: "print the scripts of --jobs; of finished ones with jobs.store_scripts"},
+		&cli.BoolFlag{Name: "batch-script", Aliases: []string{"B"}, Usage: "print the scripts of --jobs; of finished ones if they failed, or with jobs.store_scripts"},
 		&cli.BoolFlag{Name: "env-vars", Usage: "print the environments of --jobs; of finished ones with jobs.store_environments"},
 		&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print the time window on stderr"},
 	)
