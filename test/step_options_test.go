@@ -67,6 +67,7 @@ var stepCases = []stepCase{
 		"0,1 0,1 0 0 0 0 0 0 0 1 0 0 unset 3 1 refused",
 	},
 	{"time", `srun -t0:01 sleep 60 2>e; echo $?; grep -c 'CANCELLED AT .* DUE TO TIME LIMIT' e`, "143 1"},
+	{"", `for p in $SLURM_JOB_PARTITION other; do srun -n1 -p $p true 2>&1 | grep -c "no effect"; done`, "0 1"},
 	{"job-name", `show SLURM_JOB_NAME -n1 -J other`, "other"},
 	{"export", `unset GOMAXPROCS; show GOMAXPROCS -N2 -n2; GOMAXPROCS=7 show GOMAXPROCS -N2 -n2`, "unset unset 7 7"},
 	{"chdir", `srun -wn2 -n1 -D /dev pwd`, "/dev"},
@@ -220,10 +221,10 @@ func TestStepOptionsHaveTheirEffect(t *testing.T) {
 	}
 }
 
-// testedElsewhere are the options whose effect on tasks the tests of CPU binding, memory and containers show.
+// testedElsewhere are the options whose effect on tasks the tests of CPU binding, memory, containers, sessions and site options show.
 var testedElsewhere = []string{
 	"cpu-bind", "cpu_bind", "mem-bind", "gpu-bind", "tres-bind", "hint", "threads-per-core", "ntasks-per-core",
-	"ntasks-per-socket", "extra-node-info", "oom-kill-step",
+	"ntasks-per-socket", "extra-node-info", "oom-kill-step", "x11", "interactive", "policy-hint",
 }
 
 // TestNoStepOptionIsIgnored fails for an option that no case covers, unless srun says that it is not for steps.

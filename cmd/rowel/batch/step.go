@@ -66,7 +66,11 @@ func (r *Request) Step(argv []string, by Submitter) (*Step, error) {
 	if s.Environment, s.Notes, err = r.environment(by); err != nil {
 		return nil, err
 	}
+	repeated := map[string]string{"account": r.spec.Account, "partition": r.spec.Partition, "qos": r.spec.QOS}
 	for _, name := range r.given[r.fromVariables:] {
+		if slices.Contains(by.Environment, "SLURM_JOB_"+strings.ToUpper(name)+"="+repeated[name]) {
+			continue // the job has it
+		}
 		warned := slices.ContainsFunc(r.warnings, func(text string) bool { return strings.Contains(text, "--"+name+" ") })
 		if !warned && !isStepOption(name) && !slices.Contains(forSteps, name) && !isContainerOption(name) {
 			s.Notes = append(s.Notes, fmt.Sprintf("--%s applies to a whole job and has no effect on a step within one", name))
