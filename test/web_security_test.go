@@ -173,7 +173,7 @@ func TestDevPrintsASignedInLink(t *testing.T) {
 	w.want(401, "Sign in", "GET /") // although rowel dev is an admin on its socket
 	w.want(401, "invalid token", "GET /", "Authorization: Bearer wrong")
 	w.want(200, "<small>admin", "GET "+link[2])
-	for page, text := range map[string]string{"/jobs": "The queue is empty", "/plugins": "No automation has acted", "/usage": "There is no account"} {
+	for page, text := range map[string]string{"/jobs": "The queue is empty", "/automations/actions": "No automation has acted", "/usage": "There is no account"} {
 		w.want(200, text, "GET "+page)
 	}
 	for page, status := range map[string]int{"/jobs/9": 404, "/jobs/x": 404, "/nodes/%ff": 404, "/jobs?state=x": 400, "/?period=x": 400, "/jobs?page=-9": 200} {

@@ -17,7 +17,7 @@ for (const [name, path, ...texts] of [
   ["nodes", "/nodes?by=rack", "r7", "power supply replacement"],
   ["gpus", "/nodes?in=gpu&shade=gpus", "32 in gpu", "8 / 8"],
   ["node", "/nodes/n1", /memory\s+healthy/, "train"],
-  ["plugins", "/plugins", "predict@", /budget@.*\s+.*science/],
+  ["plugins", "/plugins", "predict@", "budget"],
   ["usage", "/usage", "physics", "of 200,000 cpu hours"],
   ["running", "/jobs/1", "prepare", "of 200 MiB", MARKUP, "only the end is shown", "sbatch --ntasks=2", /Memory mean.*peak/],
 ]) {

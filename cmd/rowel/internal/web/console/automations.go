@@ -17,15 +17,11 @@ const maxActions = 1000
 type runsPage struct {
 	Pager
 	Runs        []run
-	States      []stateCount
+	States      []core.RunState
+	Counts      map[core.RunState]int
 	Automations map[string]bool // those that have runs
 	Skip        int             // how many of the selected runs accept it
 	Replay      int
-}
-
-type stateCount struct {
-	State string
-	Runs  int
 }
 
 type run struct{ core.Run }
@@ -76,9 +72,7 @@ func runList(r *request) (any, error) {
 	}
 	page.Automations[name] = true
 	delete(page.Automations, "") // reboots
-	for _, state := range view.RunStates() {
-		page.States = append(page.States, stateCount{string(state), counts[state]})
-	}
+	page.States, page.Counts = view.RunStates(), counts
 	for _, selected := range found {
 		if selected.Accepts(core.SkipRuns) {
 			page.Skip++
@@ -135,15 +129,7 @@ func actionList(r *request) (any, error) {
 	if r.Caller.Role < core.RoleAdmin {
 		return nil, nil
 	}
-	key := public("actions")
-	all := fromLeader(r, "Actions", key, func(ctx context.Context, c *client.Client) (*[]core.AuditEvent, error) {
-		list, err := c.Plugins(ctx)
-		if err != nil {
-			return nil, err
-		}
-		actions, err := latestActions(ctx, c, list, maxActions)
-		return &actions, err
-	})
+	all := fromLeader(r, "Actions", public("actions"), latestActions)
 	if all == nil {
 		return nil, nil
 	}
@@ -161,15 +147,20 @@ func actionList(r *request) (any, error) {
 }
 
 // latestActions reads those of the installed automations from the audit log.
-func latestActions(ctx context.Context, c *client.Client, list *client.PluginList, limit int) ([]core.AuditEvent, error) {
-	filter := client.AuditFilter{Limit: limit}
+func latestActions(ctx context.Context, c *client.Client) (*[]core.AuditEvent, error) {
+	list, err := c.Plugins(ctx)
+	if err != nil {
+		return nil, err
+	}
+	filter := client.AuditFilter{Limit: maxActions}
 	for _, p := range list.Plugins {
 		if p.Kind == core.PluginAutomation {
 			filter.Users = append(filter.Users, "plugin:"+p.Name)
 		}
 	}
 	if len(filter.Users) == 0 {
-		return nil, nil
+		return new([]core.AuditEvent), nil
 	}
-	return c.Audit(ctx, filter)
+	actions, err := c.Audit(ctx, filter)
+	return &actions, err
 }

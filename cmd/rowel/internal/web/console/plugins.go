@@ -15,7 +15,6 @@ type pluginsPage struct {
 	Plugins  []activePlugin
 	Shadow   core.ShadowReport
 	Findings []core.ShadowFindings
-	Actions  []core.AuditEvent // only for admins
 	History  []*core.PluginEvent
 }
 
@@ -33,13 +32,10 @@ func pluginList(r *request) (any, error) {
 			return nil, err
 		}
 		page := &pluginsPage{Plugins: activePlugins(list)}
-		var errs [4]error
+		var errs [3]error
 		page.Shadow, errs[0] = c.ShadowReport(ctx)
 		page.Findings, errs[1] = c.ShadowFindings(ctx)
 		page.History, errs[2] = c.PluginEvents(ctx, "", maxPluginEvents)
-		if r.Caller.Role >= core.RoleAdmin {
-			page.Actions, errs[3] = latestActions(ctx, c, list, maxPluginEvents)
-		}
 		return page, cmp.Or(errs[:]...)
 	}), nil
 }
