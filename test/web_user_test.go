@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
@@ -40,4 +41,20 @@ func TestConsoleKeepsTheAddressesOfMergedTabs(t *testing.T) {
 		w.want(200, "", "GET "+path, user)
 	}
 	w.want(200, `!href="/automations`, "GET /plugins", user)
+}
+
+func TestConsoleShowsAPartitionsStateBesideItsCapacity(t *testing.T) {
+	t.Parallel()
+	w := consoleWith(t, "")
+	w.cluster.addAgent("n1", 1)
+	user := w.bearer("daemon")
+	const badge = `<span class="badge bad">down</span>`
+	pages := []string{"/", "/nodes", "/timeline?partition=main"}
+	for _, path := range pages {
+		w.want(200, "!"+badge, "GET "+path, user)
+	}
+	w.editSpec(func(spec *core.ClusterSpec) { spec.Partitions[0].State = core.PartitionDown })
+	for _, path := range pages {
+		w.awaitPage(path, badge, user)
+	}
 }

@@ -47,6 +47,7 @@ func overview(r *request) (any, error) {
 	if r.Caller.Leader == "" { // a fenced controller refuses reads, and the client would retry them
 		ctx, cancel := context.WithTimeout(r.ctx, leaderTimeout)
 		defer cancel()
+		defer func(whole context.Context) { r.ctx = whole }(r.ctx) // the template reads the partitions
 		r.ctx = ctx
 	}
 	if page.Nodes, err = r.nodes(); err != nil {

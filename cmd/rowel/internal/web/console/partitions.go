@@ -62,6 +62,16 @@ func partitionNamed(spec *core.ClusterSpec, name string) (int, error) {
 	return 0, core.Errorf(core.NotFound, "there is no partition %.80q", name)
 }
 
+// Partition returns a partition without its nodes and queue, or nil if it is unknown.
+func (r *request) Partition(name string) *partition {
+	if spec, err := r.spec(); err == nil {
+		if at, err := partitionNamed(spec, name); err == nil {
+			return &partition{Partition: &spec.Partitions[at]}
+		}
+	}
+	return nil
+}
+
 // partitions returns those of a specification, in its order. A job that may start in several counts in each.
 func (r *request) partitions(spec *core.ClusterSpec) ([]*partition, error) {
 	nodes, err := r.nodes()
