@@ -36,8 +36,7 @@ assert.equal(await page.getByLabel("Script").inputValue(), script);
 assert.match(await page.getByLabel("Options").inputValue(), /--time=5 --array=2$/);
 
 // The focus stays on its job when the rows move: the requeued element ends last, and sorts by that.
-await page.goto("/jobs?q=again&sort=ended");
-await see("Jobs 3", "h1");
+await page.goto(`${array}?sort=ended`);
 await press("Ended", "link");
 await see("Ended", "[aria-sort=descending]");
 const id = array.split("/").pop();

@@ -14,27 +14,41 @@ import (
 
 // arrayCounts has the number of an array's elements in each state.
 type arrayCounts struct {
-	States  []elementCount
+	States  stateCounts
 	Total   uint32
 	Missing uint32 // have no record
 	Ended   bool   // some have finished
 }
 
-type elementCount struct {
-	State core.JobState
-	Count uint32
+// stateCounts has the number of jobs in each state. A template ranges over it in the order of the states.
+type stateCounts map[core.JobState]uint32
+
+// foldArrays keeps the first record of each array. For one that stands for several records, it counts their elements.
+func foldArrays(jobs []*core.Job) (rows []*core.Job, arrays map[*core.Job]stateCounts) {
+	firsts := map[[2]any]*core.Job{}
+	arrays = map[*core.Job]stateCounts{}
+	for _, job := range jobs {
+		key := [2]any{job.ArrayID, job.Imported() != ""} // Slurm may have used the same ID
+		first := firsts[key]
+		if job.ArrayID == 0 || first == nil {
+			firsts[key] = job
+			rows = append(rows, job)
+			continue
+		}
+		if arrays[first] == nil {
+			arrays[first] = stateCounts{first.State: sizeOf(first)}
+		}
+		arrays[first][job.State] += sizeOf(job)
+	}
+	return rows, arrays
 }
 
 func (p *jobPage) listElements(r *request, all *records) (err error) {
-	counts := map[core.JobState]uint32{}
-	p.Counts = &arrayCounts{}
+	p.Counts = &arrayCounts{States: stateCounts{}}
 	for _, job := range all.jobs {
-		counts[job.State] += sizeOf(job)
+		p.Counts.States[job.State] += sizeOf(job)
 		p.Counts.Total += sizeOf(job)
 		p.Counts.Ended = p.Counts.Ended || job.State.Terminal()
-	}
-	for _, state := range statesWhere(func(s core.JobState) bool { return counts[s] > 0 }) {
-		p.Counts.States = append(p.Counts.States, elementCount{state, counts[state]})
 	}
 	if array := p.Job.Spec.Array; array != nil && array.Indices.Len() > p.Counts.Total {
 		p.Counts.Total, p.Counts.Missing = array.Indices.Len(), array.Indices.Len()-p.Counts.Total

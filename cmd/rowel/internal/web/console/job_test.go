@@ -67,7 +67,7 @@ func TestALargeArrayIsCountedFromQueueAndHistory(t *testing.T) {
 	}
 	all.add(past)
 	r, page := requestOf("/jobs/7?state=FAILED&sort=-job"), &jobPage{Job: all.jobs[0]}
-	const want = "{[{PENDING 39999} {RUNNING 1} {COMPLETED 30000} {FAILED 29999}] 100000 1 true}"
+	const want = "{map[PENDING:39999 RUNNING:1 COMPLETED:30000 FAILED:29999] 100000 1 true}"
 	if err := page.listElements(r, all); err != nil || fmt.Sprint(*page.Counts) != want || page.Elements[0].DisplayID() != "7_59998" {
 		t.Errorf("got %v, %v", page.Counts, err)
 	}

@@ -21,6 +21,7 @@ const maxFinished = 2000
 type jobsPage struct {
 	Pager
 	Jobs       []*core.Job
+	Arrays     map[*core.Job]stateCounts
 	Partitions []core.Partition
 	State      string // the tab
 	Ended      bool   // it can have finished jobs
@@ -147,7 +148,9 @@ func jobList(r *request) (any, error) {
 		page.ID = r.Param("q")
 	}
 	page.Truncated = finished.truncated
-	page.Jobs, page.Pager, err = sortedPage(r, append(found, ended...), jobKeys(r.Now))
+	found, err = sorted(r, append(found, ended...), jobKeys(r.Now))
+	found, page.Arrays = foldArrays(found)
+	page.Jobs, page.Pager = paginate(r, found)
 	return page, err
 }
 

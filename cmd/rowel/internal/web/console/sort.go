@@ -26,17 +26,23 @@ func by[T any, V cmp.Ordered](value func(T) V) sortKey[T] {
 	}
 }
 
-// sortedPage is paginate in the order of the parameter "sort": a column's name, after "-" for descending. Equal rows
-// keep their order, and rows is not modified. The template "column" then links the headers of these columns.
+// sortedPage is paginate of sorted.
 func sortedPage[T any](r *request, rows []T, keys sortKeys[T]) ([]T, Pager, error) {
+	rows, err := sorted(r, rows, keys)
+	page, pager := paginate(r, rows)
+	return page, pager, err
+}
+
+// sorted returns rows in the order of the parameter "sort": a column's name, after "-" for descending. Equal rows
+// keep their order, and rows is not modified. The template "column" then links the headers of these columns.
+func sorted[T any](r *request, rows []T, keys sortKeys[T]) ([]T, error) {
 	r.sortable = slices.Sorted(maps.Keys(keys))
 	name, descending := strings.CutPrefix(r.Param("sort"), "-")
 	if name == "" {
-		page, pager := paginate(r, rows)
-		return page, pager, nil
+		return rows, nil
 	}
 	if keys[name] == nil {
-		return nil, Pager{}, core.Errorf(core.Invalid, "invalid sort column %.40q: use %s", name, strings.Join(r.sortable, ", "))
+		return nil, core.Errorf(core.Invalid, "invalid sort column %.40q: use %s", name, strings.Join(r.sortable, ", "))
 	}
 	compare, order := keys[name](rows), make([]int, len(rows))
 	for i := range order {
@@ -48,12 +54,11 @@ func sortedPage[T any](r *request, rows []T, keys sortKeys[T]) ([]T, Pager, erro
 		}
 		return cmp.Or(compare(a, b), a-b)
 	})
-	order, pager := paginate(r, order)
-	page := make([]T, len(order))
+	ordered := make([]T, len(order))
 	for i, at := range order {
-		page[i] = rows[at]
+		ordered[i] = rows[at]
 	}
-	return page, pager, nil
+	return ordered, nil
 }
 
 // sortHeader is the state of a column's header.
