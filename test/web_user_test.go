@@ -2,6 +2,7 @@ package test
 
 import (
 	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -57,4 +58,34 @@ func TestConsoleShowsAPartitionsStateBesideItsCapacity(t *testing.T) {
 	for _, path := range pages {
 		w.awaitPage(path, badge, user)
 	}
+}
+
+func TestConsoleRerunsAnArrayWithTheScriptOfAFailedElement(t *testing.T) {
+	t.Parallel()
+	w := consoleWith(t, "")
+	c := w.cluster
+	c.addAgent("n1", 2)
+	owner := "Authorization: Bearer " + w.ownToken()
+	awaitQueue := func(only ...string) {
+		eventually(t, hangTimeout, "finished elements have left the queue", func() bool {
+			jobs, err := c.client.Jobs(t.Context(), client.JobFilter{All: true})
+			return err == nil && slices.EqualFunc(jobs, only, func(j *core.Job, id string) bool { return j.DisplayID() == id })
+		})
+	}
+	const script = "#!/bin/sh\n# secret-script\ntest $SLURM_ARRAY_TASK_ID = 1 && exit\n" +
+		"until test -e go; do sleep 0.1; done\ntest -e fixed\n"
+	c.admin("submit", "--array", "1-2", writeFile(t, c.dir, "sweep.sh", script, 0o755))
+	awaitQueue("1_2")
+	w.editSpec(func(spec *core.ClusterSpec) { spec.Jobs.StoreScripts = true })
+	writeFile(t, c.dir, "go", "", 0o644)
+	awaitQueue()
+
+	w.want(200, "Requeue failed", "GET /jobs/1", owner)
+	for _, path := range []string{"/jobs/new?from=1", "/jobs/new?from=1_2"} {
+		w.want(200, "secret-script", "GET "+path, owner)
+		w.want(403, "!secret-script", "GET "+path, w.bearer("daemon"))
+	}
+	writeFile(t, c.dir, "fixed", "", 0o644)
+	next := w.want(303, "", "POST /jobs/1/requeue-failed indices=2", owner).Header.Get("Location")
+	w.awaitPage(next, `all</span><b>1<.*completed</span><b>1<`, owner)
 }

@@ -121,6 +121,11 @@ func (r *request) source(all *records) (_ jobform.Source, allowed bool, _ error)
 	case c.Role < core.RoleOperator && c.User != first.Spec.User || c.Leader == "": // a refusal would enter the audit log
 		return jobform.NewSource(components, core.Payload{}), first.Spec.From().Line != "", nil
 	}
+	for _, job := range all.jobs { // the history may keep only the scripts of recent failures
+		if job.ArrayID != 0 && failed(job.State) && (!failed(first.State) || job.EndedAt.After(first.EndedAt)) {
+			first = job
+		}
+	}
 	stored, err := read(r, r.replicated(r.personal("script", first.ID)), func(c *client.Client) (*wire.JobScript, error) {
 		ctx, cancel := context.WithTimeout(r.ctx, leaderTimeout)
 		defer cancel()
