@@ -119,11 +119,11 @@ func (w *webServer) pagesWithoutQuorum(token string) (overview string) {
 		"/jobs": "lattice-", "/jobs/3": "sweep", "/nodes": "power supply", "/usage": "physics",
 		"/nodes/n1": `Verdicts appear|>healthy<`, // the latter if the survivor was the leader
 		"/timeline": `Planned starts: not available[\s\S]*lattice-`, "/limits": "QOS capped", "/automations": "Runs: not available",
-		"/plugins": "not available without a leader",
+		"/": "My limits", "/plugins": "not available without a leader",
 	} {
 		await(path, banner, pattern)
 	}
-	return await("/", banner, "There is no quorum", "unreachable", "4 unavailable", "Allocated CPUs")
+	return await("/overview", banner, "There is no quorum", "unreachable", "4 unavailable", "Allocated CPUs")
 }
 
 // BenchmarkConsole has 10,000 simulated nodes and 100,000 jobs. It reports the time until Chromium has drawn each page
@@ -147,7 +147,7 @@ func BenchmarkConsole(b *testing.B) {
 	})
 	w := c.startWeb("", "")
 	paths := []string{"/", "/jobs", "/jobs?q=job-%d", "/jobs/2%04d", "/nodes", "/nodes?by=rack", "/nodes/s%04d", "/plugins", "/usage", "/jobs?user=user%d"}
-	paths = append(paths, "/timeline", "/partitions", "/reservations", "/limits", "/automations")
+	paths = append(paths, "/overview", "/timeline", "/partitions", "/reservations", "/limits", "/automations")
 	open, tokens := make([]string, pages), make([]string, pages)
 	for i := range open {
 		open[i], _, _ = strings.Cut(fmt.Sprintf(paths[i%len(paths)], i), "%!")

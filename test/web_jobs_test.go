@@ -78,6 +78,7 @@ func TestConsoleRunsFailedJobsAgain(t *testing.T) {
 		`running</span><b>1<.*completed</span><b>1<.*failed</span><b>2<`)
 	await("/jobs/1_3", `(?s)exit code 7.*--array=1-4.*secret-argument.*all\.log.*may have overwritten.*secret-script`)
 	await("/jobs?q=sweep", `(?s)Jobs <small>1<.*href="/jobs/1">1<.*>1 running<.*>1 completed<.*>2 failed<`)
+	await("/", `(?s)>2 failed<.*may have overwritten`)
 	await("/jobs?q=1_3", `href="/jobs/1_3">1_3<`)
 	await("/jobs?q=sweep&sort=-exit", `>7</td>`)
 	await("/jobs/1?sort=-exit", `(?s)aria-sort="descending".*>1_[13]<.*>1_[13]<.*>1_4<`)

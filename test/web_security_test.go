@@ -35,7 +35,7 @@ func TestWebIsClosedByDefault(t *testing.T) {
 
 	for _, line := range []string{
 		"GET /", "GET /jobs", "GET /jobs/1", "GET /jobs/1/output", "GET /nodes", "GET /nodes/n", "GET /plugins", "GET /usage", "GET /openapi/v3",
-		"POST /jobs/1/cancel", "POST /nodes/n/drain", "POST /plugins/rollback", restPing, "GET /slurmdb/v0.0.42/jobs",
+		"GET /overview", "POST /jobs/1/cancel", "POST /nodes/n/drain", "POST /plugins/rollback", restPing, "GET /slurmdb/v0.0.42/jobs",
 	} {
 		w.want(401, "!secret-of", line)
 		w.want(401, "invalid token", line, "Authorization: Bearer wrong")

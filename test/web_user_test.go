@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -50,7 +51,7 @@ func TestConsoleShowsAPartitionsStateBesideItsCapacity(t *testing.T) {
 	w.cluster.addAgent("n1", 1)
 	user := w.bearer("daemon")
 	const badge = `<span class="badge bad">down</span>`
-	pages := []string{"/", "/nodes", "/timeline?partition=main"}
+	pages := []string{"/overview", "/nodes", "/timeline?partition=main"}
 	for _, path := range pages {
 		w.want(200, "!"+badge, "GET "+path, user)
 	}
@@ -88,4 +89,74 @@ func TestConsoleRerunsAnArrayWithTheScriptOfAFailedElement(t *testing.T) {
 	writeFile(t, c.dir, "fixed", "", 0o644)
 	next := w.want(303, "", "POST /jobs/1/requeue-failed indices=2", owner).Header.Get("Location")
 	w.awaitPage(next, `all</span><b>1<.*completed</span><b>1<`, owner)
+}
+
+// addTwoGroups puts the user daemon in the account physics, and bin in vision. Each has its own QOS and partition.
+func addTwoGroups(spec *core.ClusterSpec) {
+	cpus := func(n uint32) core.Bounds { return core.Bounds{CPUs: &n} }
+	spec.QOS = []core.QOS{
+		{Name: "batch", Limits: core.Limits{PerUser: core.Bounds{Submitted: new(uint32(50))}}},
+		{Name: "long", Limits: core.Limits{Group: cpus(16)}},
+		{Name: "vision-qos", Limits: core.Limits{Group: cpus(8)}},
+	}
+	spec.Accounts = []core.Account{
+		{Name: "physics", Parent: "science", QOS: []string{"batch", "long"}, DefaultQOS: "batch"},
+		{Name: "science", Limits: core.Limits{Group: cpus(64)}},
+		{Name: "vision", DefaultQOS: "batch", Limits: core.Limits{Group: cpus(32), Budget: "cpu=6000"}},
+	}
+	spec.Users = []core.User{
+		{Name: "bin", Accounts: []core.Membership{{Account: "vision"}}},
+		{Name: "daemon", Accounts: []core.Membership{{Account: "physics"}}},
+	}
+	spec.Partitions = append(spec.Partitions,
+		core.Partition{Name: "science-nodes", Allow: core.Access{Accounts: []string{"science"}}},
+		core.Partition{Name: "unlisted", Hidden: true},
+		core.Partition{Name: "vision-nodes", Allow: core.Access{Accounts: []string{"vision"}}})
+}
+
+func TestConsoleOpensOnOwnJobsAndLimits(t *testing.T) {
+	t.Parallel()
+	w := consoleWith(t, "")
+	w.editSpec(addTwoGroups)
+	user, other := w.bearer("daemon"), w.bearer("bin")
+	w.awaitPage("/", `no job in the queue.*account science.*<b>64<.*user daemon in QOS batch.*<b>50<`, user)
+	w.want(200, "!QOS long", "GET /", user)
+	for _, owner := range [][2]string{{"daemon", "batch"}, {"daemon", "long"}, {"bin", "batch"}} {
+		job := w.cluster.script("job-of-"+owner[0], "true")
+		job.Spec.User, job.Spec.UID, job.Spec.QOS = owner[0], core.DelegatedUID, owner[1]
+		job.Spec.Partition, job.Spec.TimeLimit = "main", time.Hour
+		w.cluster.submit(job)
+	}
+	w.awaitPage("/", `job-of-daemon.*user daemon in QOS batch.*<b>49<.*QOS long.*<b>16<`, user)
+	w.awaitPage("/", `job-of-bin.*cpu hours.*<b>100<`, other)
+	for _, foreign := range []string{"job-of-bin", "user bin", "vision"} {
+		w.want(200, "!"+foreign, "GET /", user, "Rowel-Refresh: true")
+	}
+	if to := w.want(302, "", "GET /?period=5m", user).Header.Get("Location"); to != "/overview?period=5m" {
+		t.Errorf("the overview's earlier address leads to %s", to)
+	}
+}
+
+func TestConsoleShowsTheLastLinesOfFailedJobs(t *testing.T) {
+	t.Parallel()
+	needBrowser(t)
+	w := consoleWith(t, "")
+	c := w.cluster
+	c.addAgent("n1", 4)
+	token := w.ownToken()
+	owner, other := "Authorization: Bearer "+token, w.bearer("daemon")
+	c.admin("submit", "-J", "secret"+markup, "-o", "%j.out", "-e", "%j.err", "--wrap", "seq 50000; echo '"+markup+"' >&2; exit 3")
+	c.admin("submit", "-J", "late", "--wrap", "until test -e go; do sleep 0.1; done; echo too late; false")
+	c.admin("submit", "-J", "sweep", "--array", "1-7", "--wrap", "echo diverged; test $SLURM_ARRAY_TASK_ID = 1")
+	w.awaitPage("/", `>6 failed<`, owner)
+	w.browse("home.js", "TOKEN="+token, "MARKUP="+markup, "WORK="+c.dir, "SCREENSHOTS="+*screenshots)
+
+	w.want(200, "!More failed jobs", "GET /", owner)
+	w.want(200, "!secret", "GET /", other, "Rowel-Refresh: true")
+	w.want(200, "!data-tail", "GET /jobs/1", other, "Rowel-Refresh: true")
+	w.want(403, "!50000", "GET /jobs/1/output?follow", other)
+	for range 3 {
+		c.admin("submit", "--wrap", "false")
+	}
+	w.awaitPage("/", "More failed jobs", owner)
 }

@@ -21,7 +21,8 @@ for (const [name, path, ...texts] of [
   await inspect(name);
 }
 for (const [path, ...texts] of [
-  ["/", /Maintenance now.*\s+cabling reserves c\[185-192\]/, /Maintenance in.*\s+firmware/],
+  ["/", "Maintenance now"],
+  ["/overview", /Maintenance now.*\s+cabling reserves c\[185-192\]/, /Maintenance in.*\s+firmware/],
   ["/nodes/c130", "course"],
   ["/nodes?reservation=cabling", "8 of reservation", "cabling now"],
   ["/limits?kind=budgets", /account science[^]*?200,000/, /QOS capped[^]*?10,000/],

@@ -89,9 +89,7 @@ func limitList(r *request) (any, error) {
 	} else if kind != "" && kind != kindLicenses && kind != kindBudgets {
 		return nil, core.Errorf(core.Invalid, "invalid kind %.40q: use licenses, budgets or definitions", kind)
 	}
-	counts, err := read(r, r.private("limits"), func(c *client.Client) ([]client.LimitUsage, error) {
-		return c.Limits(r.ctx, true)
-	})
+	counts, err := r.limitUsage()
 	if err != nil {
 		return nil, err
 	}
@@ -121,6 +119,58 @@ func limitList(r *request) (any, error) {
 		"left":     by(limit.Left),
 	})
 	return page, err
+}
+
+func (r *request) limitUsage() ([]client.LimitUsage, error) {
+	return read(r, r.private("limits"), func(c *client.Client) ([]client.LimitUsage, error) { return c.Limits(r.ctx, true) })
+}
+
+// ownLimits returns the limits and budgets of these jobs and of the caller's default jobs, the fullest first.
+func (r *request) ownLimits(jobs []*core.Job) (all []limit, _ error) {
+	const waivedLimit = 1 << 62 // what a cluster.Class makes of a limit that a QOS overrides
+	rules, err := r.rules()
+	counts, usageErr := r.limitUsage()
+	if err := cmp.Or(err, usageErr); err != nil {
+		return nil, err
+	}
+	classes := map[cluster.Key]*core.JobSpec{}
+	for _, job := range jobs {
+		classes[cluster.KeyOf(job.Spec)] = job.Spec
+	}
+	for _, m := range r.memberships(rules) {
+		job := &core.JobSpec{User: r.Caller.User, Account: m.Account, Partition: m.Partition}
+		rules.Assign(job)
+		classes[cluster.KeyOf(job)] = job
+	}
+	holders := map[string]bool{}
+	usage := map[cluster.Count]client.LimitUsage{}
+	for key, job := range classes {
+		for _, holder := range rules.HoldersOf(job) {
+			count, _ := cluster.CountOf(holder.Name)
+			holders[holderName(count)] = true
+		}
+		class := rules.Class(key)
+		for _, l := range class.Takes(class.Queued(nil, 1), &cluster.Demand{Nodes: 1, CPUs: 1, MemoryMiB: 1, Gres: "gpu:1"}) {
+			holders[holderName(l.Count)] = true
+			if l.User != "" && l.Most < waivedLimit { // the controllers list it only while jobs count towards it
+				usage[l.Count] = client.LimitUsage{Count: l.Count, Most: l.Shown(l.Most)}
+			}
+		}
+	}
+	for _, count := range counts {
+		if count.User == r.Caller.User || count.User == "" && count.Scope != cluster.OfLicense && holders[holderName(count.Count)] {
+			usage[count.Count] = count
+		}
+	}
+	all, _, err = r.withConfiguredBudgets(nil)
+	all = slices.DeleteFunc(all, func(l limit) bool { return !holders[l.Holder] })
+	for _, count := range usage {
+		all = append(all, newLimit(count))
+	}
+	slices.SortFunc(all, func(a, b limit) int {
+		return cmp.Or(cmp.Compare(b.share(), a.share()), cmp.Compare(a.Holder, b.Holder), cmp.Compare(a.Resource, b.Resource))
+	})
+	return all, err
 }
 
 // withConfiguredBudgets adds the accounts' budgets in the automation's configuration, from the same sources as sshare.

@@ -15,6 +15,7 @@ const (
 )
 
 // output streams a job's output as plain text: all that exists or, with "follow", its end until the job finishes.
+// The parameter "stream" selects stdout or stderr, which otherwise arrive in no order.
 func output(r *request) error {
 	ref, err := r.jobRef()
 	if err != nil {
@@ -24,7 +25,10 @@ func output(r *request) error {
 	r.w.Header().Set("X-Accel-Buffering", "no") // for nginx
 	stream, started := http.NewResponseController(r.w), false
 	_, _ = stream.SetReadDeadline(time.Time{}), stream.SetWriteDeadline(time.Time{}) // a job may be silent for days
-	write := func(_ wire.OutputStream, data []byte) error {
+	write := func(from wire.OutputStream, data []byte) error {
+		if only := r.Param("stream"); only != "" && (only == "stderr") != (from == wire.OutputStream_OUTPUT_STREAM_STDERR) {
+			return nil
+		}
 		started = true
 		_ = stream.SetWriteDeadline(time.Now().Add(writeTimeout))
 		_, err := r.w.Write(data)

@@ -149,7 +149,7 @@ func newPlot(title, tone string, values []float64, capacity float64) plot {
 
 func (c *console) clusterRoutes() routes {
 	return routes{
-		"GET /{$}":          c.page("overview", overview),
+		"GET /overview":     c.page("overview", overview),
 		"GET /nodes":        c.page("nodes", nodeList),
 		"GET /nodes/{name}": c.page("node", nodeDetail),
 		"GET /plugins":      c.page("plugins", pluginList),

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -87,6 +88,22 @@ func (r *request) spec() (*core.ClusterSpec, error) {
 		spec, _, err := c.PartOfSpec(r.ctx, client.SpecFilter{OnlyUsers: true, OnlyAccounts: true, Stale: true})
 		return spec, err
 	})
+}
+
+// rules returns those of the specification without the other users.
+func (r *request) rules() (*cluster.Rules, error) {
+	return read(r, r.replicated(r.personal("rules")), func(c *client.Client) (*cluster.Rules, error) {
+		spec, _, err := c.PartOfSpec(r.ctx, client.SpecFilter{OnlyUsers: true, Users: []string{r.Caller.User}, Stale: true})
+		if err != nil {
+			return nil, err
+		}
+		return cluster.New(spec), nil
+	})
+}
+
+// memberships returns the caller's, or else one without an account.
+func (r *request) memberships(rules *cluster.Rules) []core.Membership {
+	return cmp.Or(rules.User(r.Caller.User), &core.User{Accounts: []core.Membership{{}}}).Accounts
 }
 
 // report returns the usage in the period that the parameter "period" names, and that name.

@@ -1,5 +1,5 @@
 // Every page works without scripts. This one adds local times, updates, live output and keyboard shortcuts.
-import { followOutput } from "./output.js";
+import { followOutput, showTails } from "./output.js";
 import { keepUpdated, localizeTimes } from "./update.js";
 
 localizeTimes(document);
@@ -17,11 +17,12 @@ if (updates) keepUpdated(updates);
 const output = document.getElementById("output");
 const outputState = document.getElementById("output-state");
 if (output && outputState) followOutput(output, outputState);
+showTails();
 
 /** @type {Record<string, string>} */
 const shortcuts = {
-  go: "/", gj: "/jobs", gt: "/timeline", gn: "/nodes", gq: "/partitions", gr: "/reservations", gl: "/limits", gu: "/usage",
-  gp: "/plugins", ga: "/automations",
+  gm: "/", go: "/overview", gj: "/jobs", gt: "/timeline", gn: "/nodes", gq: "/partitions", gr: "/reservations", gl: "/limits",
+  gu: "/usage", gp: "/plugins", ga: "/automations",
 };
 let lastKey = "";
 addEventListener("keydown", (event) => {

@@ -2,6 +2,7 @@
 import { errorOf, sleep } from "./update.js";
 
 const kept = 200_000; // characters
+const tailLines = 8;
 const escapes = new RegExp(`${String.fromCharCode(27)}\\[[0-9;?]*[A-Za-z]`, "g");
 
 /** @type {() => string | undefined} */
@@ -67,4 +68,41 @@ export async function followOutput(box, state) {
     stream.abort();
     await sleep(2000);
   }
+}
+
+/**
+ * Shows the last lines of a finished job.
+ * @param {HTMLElement} box
+ * @returns {Promise<boolean>} whether to read again
+ */
+async function readTail(box) {
+  try {
+    const response = await fetch(box.dataset.tail ?? "", { signal: AbortSignal.timeout(20_000) });
+    const text = response.ok ? plain(await response.text()).trimEnd() : `The output is not available: ${await errorOf(response)}`;
+    box.textContent = text.split("\n").slice(-tailLines).join("\n") || "The output is empty.";
+    return response.status >= 429;
+  } catch {
+    box.textContent = "The output is not available: no answer. This page keeps trying.";
+    return true;
+  }
+}
+
+let tailReads = 0;
+
+/** @param {HTMLElement} box */
+async function showTail(box) {
+  box.textContent = "Reading the output…";
+  for (let again = true; again && box.isConnected; await sleep(30_000)) {
+    while (tailReads >= 3) await sleep(100); // a node that hangs must not take all of the browser's connections
+    tailReads++;
+    again = await readTail(box);
+    tailReads--;
+  }
+}
+
+/** Fills the boxes of failed jobs, also those that an update adds. */
+export function showTails() {
+  const fill = () => document.querySelectorAll("pre").forEach((box) => box.matches("[data-tail]:empty") && showTail(box));
+  new MutationObserver(fill).observe(document.body, { childList: true, subtree: true });
+  fill();
 }

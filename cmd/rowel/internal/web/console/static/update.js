@@ -24,8 +24,10 @@ export function localizeTimes(page) {
  */
 function patch(shown, next) {
   if (shown.isEqualNode(next)) return;
+  // The browser has filled this box, and keeps it for as long as it is about the same attempt.
+  if (shown instanceof HTMLElement && next instanceof HTMLElement && shown.dataset.tail && shown.dataset.tail === next.dataset.tail) return;
   // A focused button must not turn into another action.
-  if (!(shown instanceof Element && next instanceof Element) || shown.tagName !== next.tagName || shown.matches("button, [popover]")) {
+  if (!(shown instanceof Element && next instanceof Element) || shown.tagName !== next.tagName || shown.matches("button, [popover], [data-tail]")) {
     shown.replaceWith(next);
     return;
   }

@@ -1,0 +1,57 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+type homePage struct {
+	Pager
+	Jobs, Failures       []*core.Job
+	Arrays, FailedArrays map[*core.Job]stateCounts
+	Truncated            bool // there are more failures
+	Limits               []limit
+	Reservations         reservations
+}
+
+// front serves the home page. With a period, the address is the overview's in earlier releases.
+func (c *console) front(w http.ResponseWriter, from *http.Request) {
+	if from.URL.Query().Has("period") {
+		http.Redirect(w, from, c.Root+"/overview?"+from.URL.RawQuery, http.StatusFound)
+		return
+	}
+	c.page("home", home)(w, from)
+}
+
+// home shows the caller's own jobs and limits.
+func home(r *request) (any, error) {
+	const maxFailures = 5 // the browser reads the output of each
+	users := []string{r.Caller.User}
+	queued, err := read(r, r.replicated(r.personal("queue")), func(c *client.Client) (client.JobList, error) {
+		return c.ListJobs(r.ctx, client.JobFilter{Users: users, Stale: true}, true)
+	})
+	failures, historyErr := read(r, r.replicated(r.personal("failures")), func(c *client.Client) (queue, error) {
+		jobs, truncated, err := c.History(r.ctx, client.HistoryFilter{
+			Users: users, States: statesWhere(failed), Since: r.Now.Add(-7 * notation.Day), Limit: maxFinished, Stale: true,
+		})
+		slices.SortStableFunc(jobs, func(a, b *core.Job) int { return b.EndedAt.Compare(a.EndedAt) })
+		return newQueue(jobs, truncated), err
+	})
+	if err := cmp.Or(err, historyErr); err != nil {
+		return nil, err
+	}
+	page := &homePage{}
+	page.Jobs, page.Arrays = foldArrays(queued.Jobs)
+	page.Jobs, page.Pager = paginate(r, page.Jobs)
+	page.Failures, page.FailedArrays = foldArrays(failures.jobs)
+	page.Truncated = failures.truncated || len(page.Failures) > maxFailures
+	page.Failures = page.Failures[:min(len(page.Failures), maxFailures)]
+	page.Reservations, _ = r.reservations() // ownLimits fails too without the specification
+	page.Limits, err = r.ownLimits(slices.Concat(queued.Jobs, failures.jobs))
+	return page, err
+}
