@@ -1,6 +1,8 @@
 package test
 
 import (
+	"net/url"
+	osuser "os/user"
 	"regexp"
 	"slices"
 	"testing"
@@ -159,4 +161,32 @@ func TestConsoleShowsTheLastLinesOfFailedJobs(t *testing.T) {
 		c.admin("submit", "--wrap", "false")
 	}
 	w.awaitPage("/", "More failed jobs", owner)
+}
+
+func TestConsoleOffersOwnPartitionsAccountsAndHome(t *testing.T) {
+	t.Parallel()
+	w := consoleWith(t, "")
+	w.cluster.addAgent("n1", 1)
+	w.editSpec(addTwoGroups)
+	account, err := osuser.Lookup("daemon")
+	if err != nil {
+		t.Fatal(err)
+	}
+	user := w.bearer("daemon")
+	w.want(401, "api.login_token_life", "GET /jobs/new")
+	for _, text := range []string{">science-nodes<", ">physics<", ">long<", "!vision", "!unlisted", `value="` + account.HomeDir + `"`} {
+		w.want(200, text, "GET /jobs/new", user)
+	}
+	const post = "POST /jobs/new script=%23!/bin/sh&options=--hold+-p+main&directory="
+	w.want(400, `value="~bin"`, post+"~bin", user)
+	w.want(403, "!"+markup, post+"~&qos="+url.QueryEscape(markup), user)
+	const chosen = post + "~/run&partition=science-nodes&account=physics&qos=long"
+	_, checked, _ := w.do(chosen, user)
+	key := regexp.MustCompile(`(?s)name="key" value="([^"]+)".*selected>science-nodes<`).FindStringSubmatch(checked)
+	if key == nil {
+		t.Fatalf("the check has lost the choice:\n%s", checked)
+	}
+	w.want(200, "has changed since the check", post+"~/run&key="+key[1], user)
+	w.want(303, "", chosen+"&key="+key[1], user)
+	w.awaitPage("/jobs/1", `>science-nodes<.*<dd>long<.*--partition=science-nodes.*`+account.HomeDir+"/run", user)
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
+	"os/user"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -16,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
 const sampleScript = "#!/bin/bash\n#SBATCH --job-name=example\n#SBATCH --time=10\n#SBATCH --ntasks=1\n\nhostname\n"
@@ -27,6 +29,8 @@ type submitPage struct {
 	Kept  bool   // the environment of From is known
 	Notes []string
 	Error string
+
+	Partitions, Accounts, QOSes map[string]bool // to choose from
 
 	// After a check:
 	Forecast *slurmcli.Forecast
@@ -40,7 +44,7 @@ func (*submitPage) Size(job *core.Job) slurmfmt.TRES { return slurmfmt.Requested
 func showSubmission(r *request) error {
 	page := &submitPage{From: r.Param("from"), Form: jobform.Form{Script: sampleScript}}
 	if page.From == "" {
-		page.Directory = r.lastDirectory()
+		page.Directory = cmp.Or(r.lastDirectory(), r.expandHome("~"))
 		return r.renderSubmission(page, nil)
 	}
 	source, err := r.ownSource(page.From)
@@ -71,6 +75,34 @@ func (r *request) lastDirectory() string {
 		return jobs[0].Spec.WorkDir
 	}
 	return ""
+}
+
+// expandHome replaces a leading "~" if this machine has the caller's account. The form shows the result.
+func (r *request) expandHome(directory string) string {
+	account, err := user.Lookup(r.Caller.User)
+	if err != nil || account.Uid != fmt.Sprint(r.Caller.UID) || !strings.HasPrefix(directory+"/", "~/") {
+		return directory
+	}
+	return account.HomeDir + directory[1:]
+}
+
+// offerChoices lists the caller's accounts and QOS, and the partitions that admit one of their combinations.
+func (r *request) offerChoices(page *submitPage, rules *cluster.Rules) {
+	page.Partitions, page.Accounts, page.QOSes = map[string]bool{}, map[string]bool{}, map[string]bool{}
+	refusals := []core.Reason{core.ReasonAccountNotAllowed, core.ReasonQOSNotAllowed, core.ReasonPartitionConfig}
+	for _, m := range r.memberships(rules) {
+		page.Accounts[m.Account] = true
+		for _, qos := range append([]string{""}, rules.Inherit(m.Account, &m).QOS...) {
+			page.QOSes[qos] = true
+			for _, p := range rules.Spec().Partitions {
+				job := &core.JobSpec{User: r.Caller.User, Partition: cmp.Or(m.Partition, p.Name), Account: m.Account, QOS: qos}
+				rules.Assign(job)
+				if !p.Hidden && job.Partition == p.Name && !slices.Contains(refusals, rules.Class(cluster.KeyOf(job)).Standing(job, 1).Reason) {
+					page.Partitions[p.Name] = true
+				}
+			}
+		}
+	}
 }
 
 func (r *request) ownSource(id string) (jobform.Source, error) {
@@ -104,7 +136,8 @@ func submit(r *request) error {
 	}
 	text := func(name string) string { return strings.ReplaceAll(r.http.Form.Get(name), "\r\n", "\n") }
 	page := &submitPage{From: r.Param("from"), Login: r.Param("environment") == "login", Form: jobform.Form{
-		Script: text("script"), Options: text("options"), Arguments: text("arguments"), Directory: r.Param("directory"),
+		Script: text("script"), Options: text("options"), Arguments: text("arguments"), Directory: r.expandHome(r.Param("directory")),
+		Partition: r.Param("partition"), Account: r.Param("account"), QOS: r.Param("qos"),
 	}}
 	job, err := r.buildJob(page)
 	if err != nil {
@@ -182,7 +215,10 @@ func (r *request) check(page *submitPage, job *jobform.Job) error {
 
 // renderSubmission shows a page that does not update itself.
 func (r *request) renderSubmission(page *submitPage, problem error) error {
-	r.Status, _ = r.status() // only the header needs it
+	r.Status, _ = r.status()                 // only the header needs it
+	if rules, err := r.rules(); err == nil { // the options can name them too
+		r.offerChoices(page, rules)
+	}
 	if problem == nil {
 		return r.render(http.StatusOK, "submit", page)
 	}

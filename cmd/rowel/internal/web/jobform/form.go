@@ -29,6 +29,8 @@ type Form struct {
 	Directory   string
 	Name        string   // unless an option gives one
 	Environment []string // nil: that of the user's login on the node
+
+	Partition, Account, QOS string // for every component, in place of the options; empty: not chosen
 }
 
 // Job is a form that is ready to be submitted.
@@ -101,6 +103,14 @@ func (f Form) requests(now time.Time) (requests batch.Components, notes []string
 	line, err := batch.ParseOptions(f.Options)
 	if err != nil {
 		return nil, nil, fmt.Errorf("options: %w", err)
+	}
+	for _, chosen := range []batch.Setting{setting("partition", f.Partition), setting("account", f.Account), setting("qos", f.QOS)} {
+		if chosen.Value != "" {
+			line = line.Without(chosen.Option.Name)
+			for i := range line.Parts {
+				line.Parts[i].Settings = append(line.Parts[i].Settings, chosen)
+			}
+		}
 	}
 	size := max(len(directives), len(line.Parts))
 	directives = append(directives, make([][]batch.Setting, size-len(directives))...)
