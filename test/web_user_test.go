@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // consoleWith starts a controller without nodes, from whose queue finished jobs leave at once, and a console.
@@ -189,4 +190,12 @@ func TestConsoleOffersOwnPartitionsAccountsAndHome(t *testing.T) {
 	w.want(200, "has changed since the check", post+"~/run&key="+key[1], user)
 	w.want(303, "", chosen+"&key="+key[1], user)
 	w.awaitPage("/jobs/1", `>science-nodes<.*<dd>long<.*--partition=science-nodes.*`+account.HomeDir+"/run", user)
+}
+
+func TestConsoleTimelineNamesJobsAndTimes(t *testing.T) {
+	t.Parallel()
+	w := consoleWith(t, "")
+	newSwarm(t, w.cluster, 1, func(int, *wire.RegisterNode) {})
+	w.cluster.admin("submit", "-J", "train", "-t", "60", "--wrap", "true")
+	w.awaitPage("/timeline", `class="phone">train<.*</time> – <time.*<h2>Forecast`, w.bearer("daemon"))
 }
