@@ -28,7 +28,7 @@ func (k *keeper) replyTo(t *task, s *step) (containerlink.Reply, error) {
 	for from, to := range map[string]string{"PTL_MODULE": "ptl", "SECURITY_MODE": "psec", "GDS_MODULE": "gds"} {
 		// An image's PMIx may not support what the node's prefers, so it must follow the server.
 		if value := t.variables["PMIX_"+from]; value != "" && t.variables["PMIX_MCA_"+to]+set["PMIX_MCA_"+to] == "" {
-			set["PMIX_MCA_"+to] = value
+			set["PMIX_MCA_"+to], _, _ = strings.Cut(value, ",")
 		}
 	}
 	maps.DeleteFunc(set, func(name, _ string) bool {

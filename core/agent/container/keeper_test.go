@@ -206,7 +206,7 @@ func TestEnrootsFiles(t *testing.T) {
 	j.want(image+"_ENTRYPOINT=1 _ENTRYPOINT_LOG=1 _WORKDIR=/bin", "pwd", "banner /bin")
 	j.want(image+"_ENTRYPOINT=1 FAIL=exit", "echo ran", "…--no-container-entrypoint banner [exit status 1]")
 	j.want(image+"SLURM_JOB_ID=7 SLURM_STEP_NODELIST=n[2-3] SLURM_NTASKS=4 SLURM_STEP_NUM_TASKS=4 SLURM_STEP_NUM_NODES=2 "+
-		"SLURM_PROCID=3 SLURM_LOCALID=1 RANK=9 PMIX_SECURITY_MODE=none",
+		"SLURM_PROCID=3 SLURM_LOCALID=1 RANK=9 PMIX_SECURITY_MODE=none,other",
 		"echo $MASTER_ADDR $MASTER_PORT $WORLD_SIZE $RANK $LOCAL_RANK $OMP_NUM_THREADS $PMIX_MCA_psec", "n2 61007 4 3 1 1 none")
 	j.want(image+"MASTER_PORT=29500", "echo $MASTER_PORT", "29500")
 	j.awaitNothingLeft()

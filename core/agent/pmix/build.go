@@ -87,7 +87,7 @@ func (t toolchain) build(ctx context.Context, path string) error {
 	}
 	defer os.RemoveAll(dir)
 	output := filepath.Join(dir, Program)
-	// -rdynamic makes libpmix and its plugins call the helper's accept.
+	// -rdynamic makes libpmix and its plugins call the helper's accept and recv.
 	arguments := append([]string{"-O2", "-pthread", "-rdynamic", "-o", output, "-x", "c", "-"}, t.options...)
 	compile := exec.CommandContext(ctx, t.compiler, arguments...)
 	compile.Env, compile.Stdin = append(slices.Clip(t.environment), "TMPDIR="+dir), strings.NewReader(source)

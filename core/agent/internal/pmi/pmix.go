@@ -52,7 +52,7 @@ func listenPMIx(s *Server) (*pmixServer, error) {
 	p.listener = listener.(*net.TCPListener)
 	p.variables = []string{
 		"PMIX_NAMESPACE=" + s.step.name(), "PMIX_HOSTNAME=" + s.step.Nodes[s.step.Node],
-		"PMIX_SECURITY_MODE=native", "PMIX_GDS_MODULE=hash", "PMIX_BFROP_BUFFER_TYPE=PMIX_BFROP_BUFFER_NON_DESC",
+		"PMIX_SECURITY_MODE=native,none", "PMIX_GDS_MODULE=hash", "PMIX_BFROP_BUFFER_TYPE=PMIX_BFROP_BUFFER_NON_DESC",
 	}
 	// A client uses the newest wire format for which it finds a variable.
 	for _, version := range []string{"41", "4", "3", "21", "2"} {

@@ -76,7 +76,7 @@ func (h *helper) run(program string, ready chan<- error) error {
 	// The job's variables are meant for its MPI library, whose libpmix may be another version. hwloc's plugins would
 	// probe GPUs and displays, and its other components every PCI device and CPU. Tasks do not get this topology.
 	command.Env = []string{
-		"HOME=" + dir, "TMPDIR=" + dir, "PMIX_MCA_gds=hash", "PMIX_MCA_psec=native", "HWLOC_PLUGINS_PATH=" + dir,
+		"HOME=" + dir, "TMPDIR=" + dir, "PMIX_MCA_gds=hash", "PMIX_MCA_psec=native,none", "HWLOC_PLUGINS_PATH=" + dir,
 		"HWLOC_COMPONENTS=no_os,stop",
 		// libpmix allocates kilobytes for every rank of the step. A thread's arena would grow by a system call for each page.
 		"GLIBC_TUNABLES=glibc.malloc.arena_max=1",

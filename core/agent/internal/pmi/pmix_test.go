@@ -75,6 +75,13 @@ func TestLibPMIx(t *testing.T) {
 			}
 		})
 	}
+	for _, security := range []string{"native", "none", "^munge"} {
+		asUser := []string{"PMIX_MCA_psec=" + security, "PATH=" + os.Getenv("PATH"), "unshare", "--map-user=7", "--map-group=8", program, "collect"}
+		t.Run("remapped user with "+security, func(t *testing.T) {
+			c := newCluster(t, Step{Type: PMIx, Ranks: [][]uint32{{0}}, Environment: step.Environment})
+			c.wantOutput("0/1 app 0 local 0 of 0 next 100 on n0\n", append([]string{"/usr/bin/env"}, asUser...)...)
+		})
+	}
 	t.Run("abort", func(t *testing.T) {
 		c := newCluster(t, step)
 		c.run(program, "abort")

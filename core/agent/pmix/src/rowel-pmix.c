@@ -86,6 +86,20 @@ int accept4(int listener, __SOCKADDR_ARG address, socklen_t *length, int flags) 
 
 int accept(int listener, __SOCKADDR_ARG address, socklen_t *length) { return accept4(listener, address, length, 0); }
 
+/*
+ * A task in a user namespace claims IDs that mean nothing here, such as root's, and libpmix would refuse it. The parent
+ * has checked the true owner, so this corrects the claims. libpmix reads a handshake in one call, and nothing later
+ * with recv. It begins with the name of a security module and the size of its credential.
+ */
+ssize_t recv(int connection, void *buffer, size_t capacity, int flags) {
+    static const char native[] = {'n', 'a', 't', 'i', 'v', 'e', 0, 0, 0, 0, 8};
+    const uint32_t ids[] = {geteuid(), getegid()};
+    ssize_t size = recvfrom(connection, buffer, capacity, flags, NULL, NULL);
+    if (size >= (ssize_t)(sizeof native + sizeof ids) && !memcmp(buffer, native, sizeof native))
+        memcpy((char *)buffer + sizeof native, ids, sizeof ids);
+    return size;
+}
+
 /* Messages */
 
 static field text(const char *string) { return (field){(char *)string, string ? strlen(string) : 0}; }
