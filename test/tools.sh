@@ -98,5 +98,6 @@ if [[ ${BASH_SOURCE[0]} == "$0" ]]; then
 	install_python ROWEL_TEST_PYTHON_POOLS dask-jobqueue=0.9.0 parsl=2026.4.20 ipyparallel=9.2.0
 	install_python ROWEL_TEST_PYTHON_AIIDA aiida-core=2.7.2
 	install_python ROWEL_TEST_PYTHON_JAX jax=0.10.2 'jaxlib=0.10.2=cpu*'
+	install_python ROWEL_TEST_PYTHON_RAY ray-core=2.52.1
 	exec "$@"
 fi

@@ -5,6 +5,7 @@ package ecosystem
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,14 +13,14 @@ import (
 )
 
 // runTool runs a driver with the Python that test/tools.sh exports in a variable.
-func runTool(t *testing.T, name, variable, want string) {
+func runTool(t *testing.T, name, variable, want string, more ...string) {
 	t.Helper()
 	t.Parallel()
 	python := os.Getenv(variable)
 	if python == "" {
 		testenv.Missing(t, "a Python with %s in %s; make test-ecosystem installs it", name, variable)
 	}
-	runClient(t, name, want, append(pythonSettings(t), "PYTHON="+python)...)
+	runClient(t, name, want, slices.Concat(pythonSettings(t), more, []string{"PYTHON=" + python})...)
 }
 
 // pythonSettings keep a tool on loopback; see testdata/clients/site/sitecustomize.py.
@@ -50,6 +51,12 @@ func TestAiiDA(t *testing.T) {
 
 func TestJAX(t *testing.T) {
 	runTool(t, "jax", "ROWEL_TEST_PYTHON_JAX", strings.Repeat("ranks [0 1]\n", 4))
+}
+
+// The directory's path is as long as that of a default installation.
+func TestRay(t *testing.T) {
+	runTool(t, "ray", "ROWEL_TEST_PYTHON_RAY", "42 in /run/lib/rowel/spool/tmp\n",
+		"AGENT_n0=control_groups = \"off\"\ntmp_dir = \"/run/lib/rowel/spool/tmp\"")
 }
 
 func TestToil(t *testing.T) {
