@@ -14,7 +14,7 @@ import (
 
 // replyTo says how a task runs in its step's container.
 func (k *keeper) replyTo(t *task, s *step) (containerlink.Reply, error) {
-	gpus, err := k.gpus.edits(t)
+	gpus, err := k.gpus.edits(t, s.driver)
 	if err != nil {
 		return containerlink.Reply{}, err
 	}

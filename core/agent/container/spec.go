@@ -47,7 +47,7 @@ func (k *keeper) planOf(t *task, s *step, r root) (p *plan, err error) {
 	if p.RDMA = t.variables[rdmaVariable]; p.RDMA == "" {
 		p.RDMA = s.image[rdmaVariable]
 	}
-	if p.gpus, err = k.gpus.edits(t); err != nil {
+	if p.gpus, err = k.gpus.edits(t, s.driver); err != nil {
 		return nil, err
 	}
 	p.Mounts = slices.Concat(resolverMounts(), nodeMounts(p.Unshare), jobMounts(t))

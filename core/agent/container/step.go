@@ -20,6 +20,7 @@ import (
 type step struct {
 	instance *instance
 	asRoot   bool
+	driver   bool // see wantsDriver
 	dir      string
 	image    map[string]string // the variables of the image and its entry point
 	scripts  []int             // the PIDs of those that set them
@@ -133,6 +134,7 @@ func (k *keeper) prepare(ctx context.Context, t *task, s *step) error {
 		return fmt.Errorf("container image %s: %w", k.ImageName, err)
 	}
 	s.image = k.root.config.variables(t.variables)
+	s.driver = wantsDriver(t.variables, s.image)
 	s.dir = path.Join("/", cmp.Or(t.options[Workdir], k.root.config.workdir))
 	// The user was always root under runc, which could not do otherwise when it started the tasks itself.
 	s.asRoot = t.wants(Root, orDefault(k.Settings.RemapRoot, filepath.Base(k.Runtime) == "runc"))
