@@ -97,14 +97,12 @@ func (k *keeper) capture(
 	}()
 	command := &spawn.Command{
 		Args: slices.Concat(words, []string{"/bin/sh", "-c", captureScript}), Env: listOf(given), Dir: s.dir,
-		Namespaces: s.instance.namespaces,
+		Namespaces: s.instance.namespaces, Filter: ownershipFilter(),
 	}
 	if !s.instance.hasDir(s.dir) { // the entry point may create it
 		command.Dir = "/"
 	}
-	if s.asRoot {
-		command.Filter = ownershipFilter()
-	} else {
+	if !s.asRoot {
 		user, err := k.nestedUser()
 		if err != nil {
 			return nil, "", "", err

@@ -47,9 +47,7 @@ func (k *keeper) replyTo(t *task, s *step) (containerlink.Reply, error) {
 			reply.Unset = append(reply.Unset, name)
 		}
 	}
-	if s.asRoot {
-		reply.Filter = ownershipFilter()
-	}
+	reply.Filter = ownershipFilter()
 	linkTmp(t)
 	return reply, nil
 }

@@ -14,9 +14,9 @@ import (
 	specs "github.com/opencontainers/runtime-spec/specs-go"
 )
 
-// resolverMounts returns the node's files for name resolution.
+// resolverMounts returns the node's files for name resolution, and those that identify it.
 func resolverMounts() (mounts []specs.Mount) {
-	for _, path := range []string{"/etc/resolv.conf", "/etc/hosts"} {
+	for _, path := range []string{"/etc/resolv.conf", "/etc/hosts", "/etc/hostname", "/etc/machine-id"} {
 		if _, err := os.Stat(path); err == nil {
 			mounts = append(mounts, bind(path, path, "ro"))
 		}
@@ -27,7 +27,7 @@ func resolverMounts() (mounts []specs.Mount) {
 // identityMounts returns, for an image that is not written to, copies in the bundle of its passwd and group files with
 // the user's entries.
 func identityMounts(root, bundle string, user identity) (mounts []specs.Mount, err error) {
-	for _, file := range user.files() {
+	for _, file := range user.files(root) {
 		text, err := file.merge(root)
 		if err != nil {
 			return nil, err
@@ -43,7 +43,7 @@ func identityMounts(root, bundle string, user identity) (mounts []specs.Mount, e
 
 // adapt gives a root of the job's own the user's name and home directory, and the node's time zone.
 func adapt(root string, user identity) error {
-	for _, file := range user.files() {
+	for _, file := range user.files(root) {
 		text, err := file.merge(root)
 		if err == nil {
 			err = writeImageFile(root, file.path, text)
@@ -97,8 +97,8 @@ func timeZoneMounts(root string) []specs.Mount {
 
 // identity is the job's user.
 type identity struct {
-	UID, GID          int
-	Name, Group, Home string
+	UID, GID                 int
+	Name, Group, Home, Shell string
 }
 
 func currentIdentity() identity {
@@ -106,6 +106,7 @@ func currentIdentity() identity {
 	if u, err := user.LookupId(strconv.Itoa(i.UID)); err == nil {
 		i.Name, i.Home = u.Username, u.HomeDir
 	}
+	i.Shell = os.Getenv("SHELL")
 	i.Group = i.Name
 	if g, err := user.LookupGroupId(strconv.Itoa(i.GID)); err == nil {
 		i.Group = g.Name
@@ -116,9 +117,14 @@ func currentIdentity() identity {
 // identityFile is the passwd or group file, with the entries for root and the user.
 type identityFile struct{ path, root, own string }
 
-func (i identity) files() []identityFile {
+// files returns the entries for the image at root. With the password "x", PAM would require others in /etc/shadow, which
+// the user may be unable to read.
+func (i identity) files(root string) []identityFile {
+	if !filepath.IsAbs(i.Shell) || !hasFile(root, i.Shell) {
+		i.Shell = "/bin/sh"
+	}
 	return []identityFile{
-		{"/etc/passwd", "root:x:0:0::/root:/bin/sh", fmt.Sprintf("%s:x:%d:%d::%s:/bin/sh", i.Name, i.UID, i.GID, i.Home)},
+		{"/etc/passwd", "root:*:0:0::/root:" + i.Shell, fmt.Sprintf("%s:*:%d:%d::%s:%s", i.Name, i.UID, i.GID, i.Home, i.Shell)},
 		{"/etc/group", "root:x:0:", fmt.Sprintf("%s:x:%d:", i.Group, i.GID)},
 	}
 }
