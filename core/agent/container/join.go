@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -108,6 +109,7 @@ func create(ctx context.Context, t *task, self []string) (conn *net.UnixConn, di
 		return nil, "", notRunning(t.name)
 	}
 	c := &keeperConfig{Key: t.key(), Tmp: t.tmp, Name: t.name, Identity: currentIdentity()}
+	c.StepName = t.variables["SLURM_JOB_ID"] + "." + cmp.Or(t.variables["SLURM_STEP_ID"], "batch")
 	if c.Runtime, err = findRuntime(); err != nil {
 		return nil, "", err
 	}

@@ -30,6 +30,7 @@ const keeperVariable = "ROWEL_CONTAINER_KEEPER"
 type keeperConfig struct {
 	Key, Tmp  string
 	Name      string // empty: the container ends with its step
+	StepName  string // JOB.STEP, by which other steps join a container without a name
 	ImageName string
 	Image     *imagestore.Image
 	Layer     string // the directory of a layer that outlives the job; empty: none
@@ -73,11 +74,16 @@ func keep(dir string) error {
 		return err
 	}
 	k.exit, k.root = exit, newRootfs(ctx, &k.keeperConfig, dir)
-	k.connections.Add(1) // the first is already waiting
+	alias := filepath.Join(containerlink.Dir(k.Tmp), containerlink.NameKey(k.StepName))
+	aliased := k.Name == "" && os.Symlink(k.Key, alias) == nil // a container with that very name keeps it
+	k.connections.Add(1)                                       // the first is already waiting
 	go k.accept(ctx, listener)
 	go k.watch(ctx, terminate)
 	go k.Image.Renew(ctx)
 	<-ctx.Done()
+	if aliased {
+		_ = os.Remove(alias) // a dangling one does no harm
+	}
 	_ = os.Remove(filepath.Join(containerlink.Dir(k.Tmp), k.Key)) // before another keeper can take its place
 	_ = listener.Close()
 	k.mu.Lock()

@@ -127,7 +127,7 @@ func (k *keeper) nestedUser() (*os.File, error) {
 // prepare finds or creates the container of a step's first task, and runs the entry point.
 func (k *keeper) prepare(ctx context.Context, t *task, s *step) error {
 	if t.nameFlag == "create" && k.used {
-		return exists(k.Name)
+		return exists(t.name)
 	}
 	root, err := k.root.open(ctx, t)
 	if err != nil {
@@ -179,7 +179,7 @@ func (k *keeper) instanceFor(ctx context.Context, t *task, s *step, want *plan) 
 	}
 	switch {
 	case t.nameFlag == "exec":
-		return nil, notRunning(k.Name)
+		return nil, notRunning(t.name)
 	case same != nil:
 		return same, nil
 	case t.Quick:
