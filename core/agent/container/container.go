@@ -26,6 +26,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
@@ -74,7 +75,9 @@ func Exec(argv, environment []string, script bool) error {
 		lease, err = join(ctx, t, os.Args[:max(1, len(os.Args)-len(argv))])
 		return err
 	})
-	if err != nil {
+	if errors.Is(err, errReported) {
+		os.Exit(core.ExitBadInput)
+	} else if err != nil {
 		return err
 	}
 	if script {

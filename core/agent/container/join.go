@@ -55,6 +55,9 @@ func join(ctx context.Context, t *task, self []string) (lease *containerlink.Lea
 
 const userNamespaceRemedy = "the node must allow unprivileged user namespaces (docs/nodes.md#container-runtime)"
 
+// errReported means that a task of the step has printed why the container cannot be created on this node.
+var errReported = errors.New("the container was not created")
+
 // connect returns a connection to the task's keeper and, if it has started that, the keeper's directory.
 func connect(ctx context.Context, t *task, self []string) (conn *net.UnixConn, keeperDir string, err error) {
 	if conn, err := containerlink.Dial(t.tmp, t.key()); err == nil {
@@ -71,12 +74,14 @@ func connect(ctx context.Context, t *task, self []string) (conn *net.UnixConn, k
 	}
 	// The step's other tasks must not each wait for a registry's timeout in turn.
 	failure := filepath.Join(dir, t.stepKey()+".failed")
-	if text, err := os.ReadFile(failure); err == nil {
-		return nil, "", errors.New(string(text))
+	if _, err := os.Stat(failure); err == nil {
+		return nil, "", errReported
 	}
 	conn, keeperDir, err = create(ctx, t, self)
 	if err != nil && ctx.Err() == nil && t.stepSize() > 1 && t.variables["SLURM_STEP_ID"] != "" {
-		_ = os.WriteFile(failure, []byte(err.Error()), 0o600)
+		fmt.Fprintln(os.Stderr, "rowel:", err) // before the exit of another task can end the step
+		_ = os.WriteFile(failure, nil, 0o600)
+		err = errReported
 	}
 	return conn, keeperDir, err
 }
