@@ -120,7 +120,7 @@ func runProgram(lease *containerlink.Lease, t *task, argv []string) (status unix
 	}
 	pid, err := lease.Start(command)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrNotExist) {
-		fmt.Fprintf(os.Stderr, "rowel: command %q or its interpreter not found in the container\n", failed.Path)
+		fmt.Fprintf(os.Stderr, "rowel: command %q or its interpreter not found in the container: check PATH, and that the image is intact\n", failed.Path)
 		return 127 << 8
 	} else if errors.Is(err, unix.EIO) {
 		fmt.Fprintf(os.Stderr, "rowel: start %s in the container: %v: its image is corrupt\n", argv[0], unix.EIO)

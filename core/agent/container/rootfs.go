@@ -25,6 +25,7 @@ type rootfs struct {
 
 	lower   string // the image's files; empty: not mounted yet
 	layered string // the image with the layer; empty: not mounted yet
+	version string // of the image file when it was mounted; empty: it is not
 	config  *imageConfig
 
 	mounts      []string
@@ -47,6 +48,9 @@ type root struct {
 // open returns the root for a task. An archive that was unpacked for the job is written to directly, unless the
 // container has a name. A directory gets a layer only when it is to be written to.
 func (r *rootfs) open(ctx context.Context, t *task) (_ root, err error) {
+	if r.overwritten() {
+		return root{}, errOverwritten
+	}
 	for _, server := range r.servers {
 		if server.exited() {
 			return root{}, fmt.Errorf("%s has exited, perhaps out of memory: use another container name", server.name)

@@ -41,9 +41,17 @@ func (r *rootfs) openSquashfs(ctx context.Context, t *task) (string, error) {
 	}
 	why := r.mountFUSE(ctx, program, r.Image.File, "-o", options, inheritedImage, target)
 	if why == nil || ctx.Err() != nil {
+		r.version = versionOf(r.Image, r.ImageName)
 		return target, why
 	}
 	return r.unpack(ctx, t, why)
+}
+
+var errOverwritten = errors.New("the file was overwritten while the container had it mounted: " +
+	"start a new container, and replace images with mv, not cp")
+
+func (r *rootfs) overwritten() bool {
+	return r.version != "" && r.version != versionOf(r.Image, r.ImageName)
 }
 
 // belongsToRoot reports whether the only user and group ID in a squashfs is 0.

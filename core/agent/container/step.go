@@ -80,6 +80,9 @@ func (k *keeper) enter(ctx context.Context, t *task) (s *step, reply containerli
 func (k *keeper) leave(t *task, s *step, orderly bool) (complete bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	if s.err == nil && s.active == 1 && k.root.overwritten() {
+		fmt.Fprintf(t.notes, "rowel: container image %s: %v\n", k.ImageName, errOverwritten)
+	}
 	s.active--
 	s.idleSince = time.Now()
 	if s.err == nil {
