@@ -1,6 +1,7 @@
 package container
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"syscall"
@@ -90,22 +92,50 @@ func (r *rootfs) unpack(ctx context.Context, t *task, why error) (string, error)
 	fmt.Fprintf(t.notes, "rowel: unpacking image %s, because it cannot be mounted: %v\n", r.ImageName, why)
 	partial := dir + ".partial"
 	_ = os.RemoveAll(partial) // of a keeper that was killed
-	words := []string{"-no-progress", "-no-xattrs", "-da", "32", "-fr", "32", "-p", fmt.Sprint(runtime.GOMAXPROCS(0)), "-d", partial}
-	if r.Image.Offset != 0 {
-		words = append(words, "-o", fmt.Sprint(r.Image.Offset))
-	}
-	unsquashfs := exec.CommandContext(ctx, program, append(words, inheritedImage)...)
-	unsquashfs.ExtraFiles, unsquashfs.SysProcAttr = []*os.File{r.Image.File}, userNamespace(1, 1) // root would set the owners
-	const skippedDevices = 2                                                                      // its exit code
-	if _, err = unsquashfs.Output(); err == nil || unsquashfs.ProcessState.ExitCode() == skippedDevices {
+	if err = r.runUnsquashfs(ctx, program, partial); err == nil {
 		err = os.Rename(partial, dir)
-	} else if exit, failed := errors.AsType[*exec.ExitError](err); failed {
-		err = fmt.Errorf("unsquashfs: %w: %.300s; the image is corrupt, or the node's disk is full", err, oneLine(exit.Stderr))
 	}
 	if err != nil {
 		return "", errors.Join(err, os.RemoveAll(partial))
 	}
 	return dir, nil
+}
+
+// runUnsquashfs unpacks the image into a new directory, without its devices.
+func (r *rootfs) runUnsquashfs(ctx context.Context, program, dir string) (err error) {
+	version, _ := exec.CommandContext(ctx, program, "-version").Output() // old ones exit with 1
+	words := []string{"-no-progress", "-no-xattrs", "-da", "32", "-fr", "32", "-p", fmt.Sprint(runtime.GOMAXPROCS(0)), "-d", dir}
+	image := r.Image.File
+	if r.Image.Offset != 0 && regexp.MustCompile(`version 4\.[0-3]\b`).Match(version) { // these lack -o
+		if image, err = os.CreateTemp(r.dir, "squashfs-"); err == nil {
+			defer image.Close()
+			defer os.Remove(image.Name())
+			_, err = io.Copy(image, io.NewSectionReader(r.Image.File, r.Image.Offset, math.MaxInt64-r.Image.Offset))
+		}
+		if err != nil {
+			return fmt.Errorf("copy its file system for unsquashfs: %w", err)
+		}
+	} else if r.Image.Offset != 0 {
+		words = append(words, "-o", fmt.Sprint(r.Image.Offset))
+	}
+	var messages bytes.Buffer
+	unsquashfs := exec.CommandContext(ctx, program, append(words, inheritedImage)...)
+	unsquashfs.ExtraFiles, unsquashfs.Stderr = []*os.File{image}, &messages
+	unsquashfs.SysProcAttr = userNamespace(1, 1) // root would set the owners
+	if err := unsquashfs.Run(); unsquashfs.ProcessState == nil {
+		return err
+	}
+	const skippedDevices = 2
+	code := unsquashfs.ProcessState.ExitCode()
+	complete := code == 0 || code == skippedDevices
+	problems := oneLine(regexp.MustCompile(`(?m)^.*create_inode: .*(superuser!|ignored)$`).ReplaceAll(messages.Bytes(), nil))
+	if regexp.MustCompile(`version 4\.[0-4]\b`).Match(version) { // 4.3 exits with 0 after losing files, and 4.4 with 1 for a device
+		complete = problems == "" && (code == 0 || code == 1 && messages.Len() > 0)
+	}
+	if !complete {
+		return fmt.Errorf("unsquashfs: %v: %.300s; the image is corrupt, or the node's disk is full", unsquashfs.ProcessState, problems)
+	}
+	return nil
 }
 
 // fuseServer is the process behind a FUSE mount.
