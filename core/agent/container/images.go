@@ -29,3 +29,6 @@ func ListImages(ctx context.Context, settings containerenv.Settings) ([]CachedIm
 func RemoveImages(ctx context.Context, settings containerenv.Settings, name string) ([]CachedImage, error) {
 	return imagestore.Remove(ctx, settings, name)
 }
+
+// ImageFileName returns the name that enroot gives the file of an imported image.
+func ImageFileName(name string) (string, error) { return imagestore.FileName(name) }

@@ -212,6 +212,9 @@ func (k *keeper) serve(ctx context.Context, conn *net.UnixConn) (waiting bool) {
 	if _, err := containerlink.Receive(conn, &request); err != nil {
 		return false
 	}
+	if request.Exit {
+		return k.exitIfIdle() || containerlink.Send(conn, containerlink.Reply{Error: "it is running: end its steps first"}) == nil
+	}
 	connected, disconnect := context.WithCancel(ctx)
 	left := make(chan bool, 1) // false: the task was killed
 	go func() {
@@ -247,6 +250,16 @@ func (k *keeper) serve(ctx context.Context, conn *net.UnixConn) (waiting bool) {
 		}
 	}
 	return containerlink.Send(conn, reply) == nil
+}
+
+func (k *keeper) exitIfIdle() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	idle := k.find(func(i *instance) bool { return i.active > 0 || i.hasProcesses() }) == nil
+	if idle {
+		k.exit()
+	}
+	return idle
 }
 
 // noteWriter writes to a task's standard error.

@@ -33,12 +33,17 @@ type stored struct {
 	record struct{ Image, Version, Digest string } // Digest is that of a pulled image; 0.4.0 recorded none
 }
 
+// storedDir returns the directory with the user's stored containers of all nodes.
+func storedDir(settings containerenv.Settings) string {
+	return filepath.Join(settings.DataDir, fmt.Sprint("rowel-containers-", os.Getuid()))
+}
+
 // openStored locks the task's stored container, which need not exist yet.
 func openStored(t *task, settings containerenv.Settings) (*stored, error) {
 	if t.name == "" || settings.Scope != "global" {
 		return nil, nil
 	}
-	own := filepath.Join(settings.DataDir, fmt.Sprint("rowel-containers-", os.Getuid()))
+	own := storedDir(settings)
 	if err := os.Mkdir(own, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("directory for named containers: %w; containers.data_dir needs mode 1777", err)
 	}
@@ -179,11 +184,19 @@ func versionOf(image *imagestore.Image, name string) string {
 	return filepath.Base(filepath.Dir(image.Root)) // the key of an unpacked archive
 }
 
-// RemoveNamed deletes one of the user's global containers on the node of this process's job, and lets the cache evict its
-// image. It refuses a container that a job uses.
+// RemoveNamed deletes one of the user's named containers on the node of this process's job, and lets the cache evict its
+// image. It refuses a container that is running, or that another job uses.
 func RemoveNamed(settings containerenv.Settings, name string) error {
 	if parsed, _, err := containerenv.ParseName(name); err != nil || parsed != name {
 		return core.Errorf(core.Invalid, "invalid container name %.80q: give the name alone, without a path or flag", name)
+	}
+	if conn, err := containerlink.Dial(os.Getenv("SLURM_TMPDIR"), containerlink.NameKey(name)); err == nil {
+		layer := jobContainers()[name]
+		if _, err := containerlink.Join(conn, containerlink.Request{Exit: true}, os.Stderr); !errors.Is(err, containerlink.ErrGone) {
+			return core.Errorf(core.Conflict, "remove container %q: %w", name, err)
+		} else if layer == "" {
+			return nil
+		}
 	}
 	settings.Scope = "global" // the site may have changed it since
 	s, err := openStored(&task{name: name, variables: variablesOf(os.Environ())}, settings)

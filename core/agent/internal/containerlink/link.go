@@ -27,6 +27,7 @@ type Request struct {
 	Dir         string // on the node
 	Script      bool   // the program is the job's script
 	Quick       bool   // refuse unless the container is ready and there is nothing to print
+	Exit        bool   // not a task: the keeper exits without a reply, unless a process is in the container
 }
 
 // Reply is a message of the keeper. The first without a note answers the request, and comes with the namespaces.

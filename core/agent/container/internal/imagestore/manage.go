@@ -56,6 +56,19 @@ func Pull(ctx context.Context, r Request, output string) (pulled Cached, _ error
 	return pulled, err
 }
 
+// FileName returns the name that enroot gives the file of an imported image.
+func FileName(text string) (string, error) {
+	r, err := parseName(text)
+	name := strings.NewReplacer("/", "+", ":", "+").Replace(r.repository)
+	if r.registry == dockerHub {
+		name = strings.TrimPrefix(name, "library+")
+	}
+	if r.digest != "" || strings.HasSuffix(text, ":"+r.tag) {
+		name += "+" + r.tag + r.digest
+	}
+	return name + ".sqsh", err
+}
+
 // parseName reads a name that must not be a path.
 func parseName(text string) (reference, error) {
 	resolved, err := containerenv.ResolveImage(text, os.DevNull) // no file exists there
