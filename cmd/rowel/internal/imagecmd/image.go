@@ -66,6 +66,8 @@ func Image(load Settings) *cli.Command {
 	}
 }
 
+const archUsage = "`NAME` of the architecture, such as amd64 or arm64 (default: this machine's)"
+
 // architectures are those of Go, and by their names in uname.
 var architectures = map[string]string{
 	"amd64": "amd64", "x86_64": "amd64", "arm64": "arm64", "aarch64": "arm64", "arm": "arm", "386": "386",
@@ -86,14 +88,14 @@ With --output it replaces "enroot import". Requires mksquashfs.`,
 			"69 the registry is unreachable or rate-limited", exitBadConfig),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FILE` to write or replace (default: add the image to the cache)"},
-			&cli.StringFlag{Name: "arch", Usage: "`NAME` of the architecture, such as amd64 or arm64 (default: this machine's)"},
+			&cli.StringFlag{Name: "arch", Usage: archUsage},
 		},
 		Before: command.Args(1, -1),
-		Action: func(c *cli.Context) error { return pull(c, load) },
+		Action: func(c *cli.Context) error { return pull(c, load, c.String("output")) },
 	}
 }
 
-func pull(c *cli.Context, load Settings) error {
+func pull(c *cli.Context, load Settings, output string) error {
 	if c.IsSet("output") && (c.NArg() > 1 || c.String("output") == "") {
 		return command.UsageErrorf("%s: --output takes a file name and one image", command.Name(c))
 	}
@@ -109,7 +111,7 @@ func pull(c *cli.Context, load Settings) error {
 	for _, name := range c.Args().Slice() {
 		image, err := container.PullImage(c.Context, container.ImageRequest{
 			Name: name, Architecture: architecture, Environment: os.Environ(), Settings: settings, Progress: c.App.ErrWriter,
-		}, c.String("output"))
+		}, output)
 		if err != nil && len(image.Names) > 0 { // the argument itself may contain a password
 			return fmt.Errorf("pull %s: %w", image.Names[0], err)
 		}
