@@ -49,7 +49,7 @@ var version string
 
 func main() {
 	time.Local = notation.Zone(os.Getenv("TZ"))
-	os.Exit(run(time.Now, slurmcmd.ExpandProgramName(os.Args), os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(run(time.Now, slurmcmd.ExpandProgramName(slurmcmd.ExpandEnroot(os.Args)), os.Stdin, os.Stdout, os.Stderr))
 }
 
 // run executes a command line and returns the exit code of the process.
@@ -147,6 +147,7 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.Sattach(),
 		slurmcmd.SlurmLinks(),
 		jobcomp.Command(),
+		imagecmd.Enroot(daemoncmd.LoadContainerSettings),
 
 		command.Completion(),
 		command.Complete(),

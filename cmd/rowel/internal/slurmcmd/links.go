@@ -54,11 +54,16 @@ func SlurmLinks() *cli.Command {
 		Description: command.Manual(fmt.Sprintf(`Creates symbolic links in DIR that act as Slurm's commands. They lead to rowel-lite,
 which starts faster, if it is beside this program and from the same build, and otherwise to this program.
 DIR is created if needed. Existing links to either program are updated; any other file with such a name is an error.
-The links are: %s.`, strings.Join(slurmNames, ", ")),
+The links are: %s.
+It also links enroot, unless DIR has that name. The link runs the real enroot wherever PATH has one.`, strings.Join(slurmNames, ", ")),
 			"rowel slurm-links /usr/local/bin", command.ExitDone, "73 a link cannot be created", command.ExitUsage),
 		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
-			if err := link(c.Args().First(), linkTo); err != nil {
+			err := link(c.Args().First(), linkTo)
+			if err == nil {
+				err = linkEnroot(c.Args().First())
+			}
+			if err != nil {
 				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 			}
 			return nil
