@@ -83,7 +83,8 @@ install_slurm() {
 install_basic_tools() {
 	# gcc alone has no C headers when recommended packages are left out.
 	install_debian gcc=gcc libc6-dev ip=iproute2 python3=python3 pkg-config=pkgconf mpirun.openmpi=openmpi-bin \
-		mpiexec.mpich=mpich snakemake=snakemake jq=jq libopenmpi-dev libmpich-dev libpmix-dev libpmi2-0-dev
+		mpiexec.mpich=mpich snakemake=snakemake jq=jq libopenmpi-dev libmpich-dev libpmix-dev libpmi2-0-dev \
+		tmux=tmux Xvfb=xvfb xauth=xauth xdpyinfo=x11-utils crun=crun
 	install_python ROWEL_TEST_PYTHON submitit=1.5.4
 	install_sshd
 }

@@ -156,7 +156,13 @@ func runLocal(ctx context.Context, c *cli.Context, argv, environment []string, k
 	ignored := make(chan os.Signal, 1) // caught, because the shell would inherit SIG_IGN
 	signal.Notify(ignored, unix.SIGINT, unix.SIGQUIT)
 	defer signal.Stop(ignored)
-	err := cmd.Run()
+	err := cmd.Start()
+	if err == nil {
+		if !underNohup {
+			go passHangup(cmd.Process)
+		}
+		err = cmd.Wait()
+	}
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
 		return core.ExitFailure, core.Errorf(core.Invalid, "%w", err)
@@ -165,4 +171,14 @@ func runLocal(ctx context.Context, c *cli.Context, argv, environment []string, k
 		return signalBase + int(status.Signal()), nil
 	}
 	return cmd.ProcessState.ExitCode(), nil
+}
+
+// underNohup is read before any command has caught the signal.
+var underNohup = signal.Ignored(unix.SIGHUP)
+
+// passHangup gives the first SIGHUP to a command, and ignores later ones, so that this process lives to release its job.
+func passHangup(to *os.Process) {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, unix.SIGHUP)
+	_ = to.Signal(<-hangups) // it may have exited
 }
