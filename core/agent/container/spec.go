@@ -127,10 +127,11 @@ func jobMounts(t *task) (mounts []specs.Mount) {
 	return mounts
 }
 
-// linkTmp makes the node's path of a temporary directory below /tmp valid in the container, for a task with PMIx.
+// linkTmp makes the node's path of a temporary directory below /tmp valid in the container, for a task with PMIx
+// or X11.
 func linkTmp(t *task) {
 	below, found := strings.CutPrefix(t.tmp, "/tmp/")
-	if _, pmix := t.variables["PMIX_RANK"]; pmix && found {
+	if _, pmix := t.variables["PMIX_RANK"]; found && (pmix || within(t.variables["XAUTHORITY"], t.tmp)) {
 		link := filepath.Join(t.tmp, below)
 		_ = os.MkdirAll(filepath.Dir(link), 0o700)
 		_ = os.Symlink(strings.Repeat("../", strings.Count(below, "/"))+".", link) // another task may have

@@ -135,3 +135,16 @@ func TestTopologyYAML(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
+
+func TestInteractiveStep(t *testing.T) {
+	for conf, want := range map[string]string{
+		"LaunchParameters=enable_nss_slurm":                                                      "false ",
+		"LaunchParameters=enable_nss_slurm,Use_Interactive_Step":                                 "true ",
+		`LaunchParameters=use_interactive_step InteractiveStepOptions="--interactive $SHELL -l"`: "true --interactive $SHELL -l",
+	} {
+		s := must(importText(t, nodes+conf+anyPartition, ""))(t).Spec.Slurm
+		if got := fmt.Sprint(s.UseInteractiveStep, " ", s.InteractiveStepOptions); got != want {
+			t.Errorf("%s: got %q, want %q", conf, got, want)
+		}
+	}
+}
