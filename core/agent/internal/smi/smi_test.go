@@ -90,3 +90,21 @@ func FuzzSample(f *testing.F) {
 		}
 	})
 }
+
+func TestJobsShareTheirGPUsPower(t *testing.T) {
+	nvidia := func(text string) string { return "<nvidia_smi_log><gpu>" + text + "</gpu></nvidia_smi_log>" }
+	for output, want := range map[string]float64{
+		nvidia("<power_readings><power_draw>71.50 W</power_draw></power_readings>"):                                                                   35.75,
+		nvidia("<gpu_power_readings><power_draw>N/A</power_draw></gpu_power_readings>"):                                                               0,
+		nvidia("<gpu_power_readings><average_power_draw>N/A</average_power_draw><instant_power_draw>8 W</instant_power_draw></gpu_power_readings>"):   4,
+		nvidia("<gpu_power_readings><average_power_draw>300 W</average_power_draw><instant_power_draw>8 W</instant_power_draw></gpu_power_readings>"): 150,
+		`[{"gpu": 0, "usage": {}, "power": {"socket_power": {"value": 140, "unit": "W"}}}]`:                                                           70,
+		`{"card0": {"GPU use (%)": "9", "Average Graphics Package Power (W)": "42.0"}}`:                                                               21,
+	} {
+		var s Sample
+		err := s.Add(output)
+		if got := s.Attribute([]Job{job(1, "0"), job(2, "0")})[1].Watts; err != nil || got != want {
+			t.Errorf("%s: %v W, want %v; %v", output, got, want, err)
+		}
+	}
+}
