@@ -66,7 +66,7 @@ func TestConsoleShowsAPartitionsStateBesideItsCapacity(t *testing.T) {
 
 func TestConsoleRerunsAnArrayWithTheScriptOfAFailedElement(t *testing.T) {
 	t.Parallel()
-	w := consoleWith(t, "")
+	w := consoleWith(t, siteOptions)
 	c := w.cluster
 	c.addAgent("n1", 2)
 	owner := "Authorization: Bearer " + w.ownToken()
@@ -76,11 +76,10 @@ func TestConsoleRerunsAnArrayWithTheScriptOfAFailedElement(t *testing.T) {
 			return err == nil && slices.EqualFunc(jobs, only, func(j *core.Job, id string) bool { return j.DisplayID() == id })
 		})
 	}
-	const script = "#!/bin/sh\n# secret-script\ntest $SLURM_ARRAY_TASK_ID = 1 && exit\n" +
+	const script = "#!/bin/sh\n#SBATCH --uenv=secret-script\ntest $SLURM_ARRAY_TASK_ID = 1 && exit\n" +
 		"until test -e go; do sleep 0.1; done\ntest -e fixed\n"
 	c.admin("submit", "--array", "1-2", writeFile(t, c.dir, "sweep.sh", script, 0o755))
 	awaitQueue("1_2")
-	w.editSpec(func(spec *core.ClusterSpec) { spec.Jobs.StoreScripts = true })
 	writeFile(t, c.dir, "go", "", 0o644)
 	awaitQueue()
 

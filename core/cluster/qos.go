@@ -12,6 +12,9 @@ import (
 // waived is the Most of a limit that another replaces. Its count still grows, for the jobs that it does limit.
 const waived = 1 << 62
 
+// Waived reports whether another limit replaces this one.
+func (l Limit) Waived() bool { return l.Most == waived }
+
 // addQOS brings a class without limits under its jobs' QOS and its partition's. Either may be nil.
 func (c *Class) addQOS(own, partition *core.QOS, key Key) {
 	none := &core.QOS{}
@@ -40,8 +43,7 @@ func (c *Class) addQOS(own, partition *core.QOS, key Key) {
 			}
 		}
 	}
-	isWaived := func(l Limit) bool { return l.Most == waived }
-	c.perJob, c.least = slices.DeleteFunc(c.perJob, isWaived), slices.DeleteFunc(c.least, isWaived)
+	c.perJob, c.least = slices.DeleteFunc(c.perJob, Limit.Waived), slices.DeleteFunc(c.least, Limit.Waived)
 }
 
 // applyFlags applies the flags of the jobs' QOS. DenyOnLimit also counts in the partition's, and either can set it.

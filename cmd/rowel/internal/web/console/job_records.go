@@ -108,7 +108,8 @@ func indexOf(job *core.Job) uint32 {
 }
 
 // source returns what was submitted, and whether the controller lets the caller read it.
-func (r *request) source(all *records) (_ jobform.Source, allowed bool, _ error) {
+func (r *request) source(all *records) (source jobform.Source, allowed bool, _ error) {
+	defer func() { source.Site = r.siteOptions }()
 	first, components := all.jobs[0], all.jobs[:1]
 	if first.HetLeader() != 0 {
 		components = all.jobs

@@ -127,7 +127,6 @@ func (r *request) limitUsage() ([]client.LimitUsage, error) {
 
 // ownLimits returns the limits and budgets of these jobs and of the caller's default jobs, the fullest first.
 func (r *request) ownLimits(jobs []*core.Job) (all []limit, _ error) {
-	const waivedLimit = 1 << 62 // what a cluster.Class makes of a limit that a QOS overrides
 	rules, err := r.rules()
 	counts, usageErr := r.limitUsage()
 	if err := cmp.Or(err, usageErr); err != nil {
@@ -152,7 +151,7 @@ func (r *request) ownLimits(jobs []*core.Job) (all []limit, _ error) {
 		class := rules.Class(key)
 		for _, l := range class.Takes(class.Queued(nil, 1), &cluster.Demand{Nodes: 1, CPUs: 1, MemoryMiB: 1, Gres: "gpu:1"}) {
 			holders[holderName(l.Count)] = true
-			if l.User != "" && l.Most < waivedLimit { // the controllers list it only while jobs count towards it
+			if l.User != "" && !l.Waived() { // the controllers list it only while jobs count towards it
 				usage[l.Count] = client.LimitUsage{Count: l.Count, Most: l.Shown(l.Most)}
 			}
 		}

@@ -90,6 +90,14 @@ func (r *request) spec() (*core.ClusterSpec, error) {
 	})
 }
 
+func (r *request) siteOptions() ([]core.SiteOption, error) {
+	spec, err := r.spec()
+	if err != nil {
+		return nil, err
+	}
+	return spec.Options, nil
+}
+
 // rules returns those of the specification without the other users.
 func (r *request) rules() (*cluster.Rules, error) {
 	return read(r, r.replicated(r.personal("rules")), func(c *client.Client) (*cluster.Rules, error) {

@@ -137,7 +137,7 @@ func submit(r *request) error {
 	text := func(name string) string { return strings.ReplaceAll(r.http.Form.Get(name), "\r\n", "\n") }
 	page := &submitPage{From: r.Param("from"), Login: r.Param("environment") == "login", Form: jobform.Form{
 		Script: text("script"), Options: text("options"), Arguments: text("arguments"), Directory: r.expandHome(r.Param("directory")),
-		Partition: r.Param("partition"), Account: r.Param("account"), QOS: r.Param("qos"),
+		Partition: r.Param("partition"), Account: r.Param("account"), QOS: r.Param("qos"), Site: r.siteOptions,
 	}}
 	job, err := r.buildJob(page)
 	if err != nil {

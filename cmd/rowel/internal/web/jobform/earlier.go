@@ -22,6 +22,7 @@ type Source struct {
 	Arguments   []string
 	Environment []string // nil: not stored
 	Index       *uint32  // the only element of its array to submit; nil: all
+	Site        batch.Site
 
 	line batch.CommandLine // without parts: not recorded
 }
@@ -58,7 +59,7 @@ func (s Source) Recorded() bool { return len(s.line.Parts) > 0 }
 // Form returns the form that submits the job again.
 func (s Source) Form(user client.Identity, now time.Time) Form {
 	spec := s.Components[0].Spec
-	f := Form{Script: s.Script, Arguments: shellwords.Join(s.Arguments), Directory: spec.WorkDir, Name: spec.Name}
+	f := Form{Script: s.Script, Arguments: shellwords.Join(s.Arguments), Directory: spec.WorkDir, Name: spec.Name, Site: s.Site}
 	line := s.line.Without("wrap", "wait", "parsable", "quiet", "verbose", "uid", "gid")
 	if !s.Recorded() {
 		line = s.reconstruct(f, user, now)

@@ -29,6 +29,7 @@ type Form struct {
 	Directory   string
 	Name        string   // unless an option gives one
 	Environment []string // nil: that of the user's login on the node
+	Site        batch.Site
 
 	Partition, Account, QOS string // for every component, in place of the options; empty: not chosen
 }
@@ -96,11 +97,11 @@ func (f Form) requests(now time.Time) (requests batch.Components, notes []string
 	if problem := inputfile.CheckEncoding([]byte(f.Script)); problem != nil {
 		return nil, nil, fmt.Errorf("script: %w", problem)
 	}
-	directives, err := batch.ComponentDirectives([]byte(f.Script))
+	directives, err := f.Site.ComponentDirectives([]byte(f.Script))
 	if err != nil {
 		return nil, nil, fmt.Errorf("script: %w", err)
 	}
-	line, err := batch.ParseOptions(f.Options)
+	line, err := f.Site.ParseOptions(f.Options)
 	if err != nil {
 		return nil, nil, fmt.Errorf("options: %w", err)
 	}
