@@ -58,6 +58,7 @@ var exampleSteps = []exampleStep{
 		after: `rowel plugin deactivate power; rowel node resume 'n[1-2]'; rowel run -w 'n[1-2]' -N2 true`,
 	},
 	{command: "image pull", before: imageCache},
+	{command: "enroot import", before: imageCache},
 	{command: "image list", before: imageCache},
 	{command: "image remove", before: imageCache},
 	{command: "node drain"},
