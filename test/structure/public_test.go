@@ -17,7 +17,7 @@ import (
 // supported are the packages meant for import. docs/go-client.md names the same.
 var supported = strings.Fields(`
 	core core/api/client core/cluster core/wire core/wire/wireconnect kubernetes/api/v1alpha1 plugins/luascript
-	sdk sdk/abi sdk/backfill sdk/cycle sdk/json sdk/ledger sdk/plancheck sdk/sdktest sdk/synthetic
+	sdk sdk/abi sdk/backfill sdk/cron sdk/cycle sdk/json sdk/ledger sdk/plancheck sdk/sdktest sdk/synthetic
 	sdk/parts sdk/parts/fair sdk/parts/predict sdk/parts/topology`)
 
 // frozen are the other packages that a release made public. They keep working, and the list never grows.
