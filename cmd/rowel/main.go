@@ -28,6 +28,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacctmgr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scancel"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scrontab"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sdiag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/seff"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sinfo"
@@ -143,6 +144,7 @@ func newApp(now command.Clock) *cli.App {
 		sacctmgr.Command(now),
 		sreport.Command(now),
 		sdiag.Command(now),
+		scrontab.Command(),
 		runcmd.Broadcast(),
 		runcmd.Sattach(),
 		slurmcmd.SlurmLinks(),

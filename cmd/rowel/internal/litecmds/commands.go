@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacctmgr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scancel"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scontrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scrontab"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sdiag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/seff"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sinfo"
@@ -74,6 +75,7 @@ func (s Set) entries() []entry {
 		{"sacctmgr", "", s.timed(sacctmgr.Command)},
 		{"sreport", "", s.timed(sreport.Command)},
 		{"sdiag", "", s.timed(sdiag.Command)},
+		{"scrontab", "", scrontab.Command},
 		{"sbcast", "", runcmd.Broadcast},
 		{"sattach", "", runcmd.Sattach},
 

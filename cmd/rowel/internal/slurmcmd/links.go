@@ -19,7 +19,7 @@ import (
 // slurmNames are the supported Slurm commands, valid as subcommands and as program names.
 var slurmNames = []string{
 	"sbatch", "srun", "salloc", "squeue", "sinfo", "scancel", "scontrol", "sacct", "sstat", "sprio", "sshare", "sbcast",
-	"sattach", "seff", "sacctmgr", "sdiag", "sreport",
+	"sattach", "seff", "sacctmgr", "sdiag", "sreport", "scrontab",
 }
 
 // ExpandProgramName turns a call through a Slurm link into a subcommand: "squeue -u alice" becomes "rowel squeue -u

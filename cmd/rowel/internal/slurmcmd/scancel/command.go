@@ -2,6 +2,7 @@
 package scancel
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,7 +36,7 @@ texts of Slurm's scancel. In strict mode, cancelling an unknown job is not an er
 			&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print each job or step"},
 			&cli.BoolFlag{Name: "ctld", Usage: "send the request through the controller (always the case)"},
 			&cli.BoolFlag{Name: "hurry", Aliases: []string{"H"}, Usage: "skip burst buffer stage-out (Rowel has none)"},
-			&cli.BoolFlag{Name: "cron", Aliases: []string{"c"}, Usage: "also cancel scrontab jobs (Rowel has none)"},
+			&cli.BoolFlag{Name: "cron", Aliases: []string{"c"}, Usage: "also cancel entries of scrontab, if the site sets explicit_scancel"},
 		}, slurmcli.ClusterFlags()[:1])...),
 		Action: run,
 	}
@@ -43,7 +44,7 @@ texts of Slurm's scancel. In strict mode, cancelling an unknown job is not an er
 
 func run(c *cli.Context) error {
 	variables := map[string]string{}
-	for flag := range strings.FieldsSeq("account batch full interactive name partition qos state user verbose wckey") {
+	for flag := range strings.FieldsSeq("account batch cron full interactive name partition qos state user verbose wckey") {
 		variables[flag] = "SCANCEL_" + strings.ToUpper(flag)
 	}
 	if c.Bool("me") {
@@ -73,7 +74,7 @@ func run(c *cli.Context) error {
 		if err := r.explain(c, from, done.Errors); err != nil {
 			return err
 		}
-		return jobcmd.WriteControlled(c, r.refs, done)
+		return cmp.Or(r.spared, jobcmd.WriteControlled(c, r.refs, done))
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scrontab"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -27,7 +28,9 @@ type request struct {
 	filter  core.JobFilter
 	owners  slurmjob.Owners
 	wckeys  []string
-	nothing bool // no job passes the filters
+	nothing bool  // no job passes the filters
+	spares  bool  // entries of scrontab require --cron
+	spared  error // the refusal of such an entry
 }
 
 func parseRequest(c *cli.Context) (r *request, err error) {
@@ -99,7 +102,12 @@ func parseStates(names []string) ([]core.JobState, error) {
 // narrow applies the selection that the controller cannot: UIDs, --wckey and --interactive. For these and for --verbose
 // it replaces the references with those of the matching jobs.
 func (r *request) narrow(c *cli.Context, from *client.Client) error {
-	if r.nothing || !r.filtersLocally() && !c.Bool("interactive") && !c.Bool("verbose") {
+	settings, err := scrontab.Settings(c.Context, from)
+	if core.KindOf(err) == core.Unavailable {
+		return err
+	}
+	r.spares = settings["explicit_scancel"] && r.Signal == 0 && !c.Bool("cron")
+	if r.nothing || !r.spares && !r.filtersLocally() && !c.Bool("interactive") && !c.Bool("verbose") {
 		return nil
 	}
 	var confirm func(jobflag.StepRef, *core.Job) bool
@@ -148,11 +156,15 @@ func (r *request) resolve(ctx context.Context, from *client.Client, confirm func
 		unsignalled := func(j *core.Job) bool { return r.Signal != 0 && !j.State.Allocated() }
 		r.refs = references(slices.DeleteFunc(slices.Clone(jobs), unsignalled))
 	}
-	if named || confirm != nil {
+	if named || r.spares || confirm != nil {
 		r.refs = slices.DeleteFunc(r.refs, func(ref jobflag.StepRef) bool {
 			at := slices.IndexFunc(jobs, func(j *core.Job) bool { return jobflag.RefersTo(ref.Job, j) })
 			if at < 0 {
 				return r.filtersLocally() || confirm != nil
+			}
+			if r.spares && ref.Step == nil && scrontab.IsEntry(jobs[at]) {
+				r.spared = fmt.Errorf("job %s is an entry of scrontab: give --cron to cancel it", ref)
+				return true
 			}
 			return confirm != nil && !confirm(ref, jobs[at])
 		})
