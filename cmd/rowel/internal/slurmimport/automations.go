@@ -9,9 +9,10 @@ import (
 
 // The versions of the shipped automations that an imported specification can name.
 const (
-	budgetVersion = "0.3.0"
-	exportVersion = "0.1.2"
-	powerVersion  = "0.2.1"
+	budgetVersion   = "0.3.0"
+	exportVersion   = "0.1.2"
+	powerVersion    = "0.2.1"
+	scrontabVersion = "0.1.0"
 )
 
 // command is a command block.
@@ -32,6 +33,7 @@ func (im *importer) convertAutomations() {
 	im.convertPower()
 	im.convertBudgets()
 	im.convertJobCompletion()
+	im.convertScrontab()
 }
 
 // useIfSmall is use for a configuration that grows with the site. It returns false if that is too large.

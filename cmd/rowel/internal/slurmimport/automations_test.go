@@ -76,6 +76,9 @@ func TestAutomationsAreSetUp(t *testing.T) {
 			want: []string{`"gres/gpu:A100=1024,mem=1024"`, "no_decay = true", `"wall=90"`, `"cpu=5"`, `period = "never"`},
 		},
 		{conf: partition, dump: large.String() + "User - ann", want: []string{`plugin "budget"`}, without: "restriction GrpCPUMins"},
+		{conf: "ScronParameters=enable" + partition, want: []string{`plugin "scrontab"`, "explicit_scancel = false"}, without: "ScronParameters"},
+		{conf: "ScronParameters=Enable,explicit_scancel" + partition, want: []string{"explicit_scancel = true"}},
+		{conf: "ScronParameters=explicit_scancel" + partition, without: `plugin "scrontab"`},
 		{conf: "JobCompType=jobcomp/script JobCompLoc=/done" + partition, want: []string{"max_batch = 1 "}},
 		{conf: "JobCompType=jobcomp/filetxt" + partition, want: []string{"plugin activate export"}, without: `plugin "export"`},
 	} {

@@ -318,7 +318,7 @@ func TestPluginVersionsAreTheShippedOnes(t *testing.T) {
 	for dir, version := range map[string]string{
 		"policy/backfill": backfillVersion, "policy/topology": topologyVersion, "admission/limits": limitsVersion,
 		"check/command": commandVersion, "automation/budget": budgetVersion, "automation/export": exportVersion,
-		"automation/power": powerVersion,
+		"automation/power": powerVersion, "automation/scrontab": scrontabVersion,
 	} {
 		source := must(os.ReadFile("../../../../plugins/" + dir + "/main.go"))(t)
 		if !strings.Contains(string(source), fmt.Sprintf("Version: %q", version)) {

@@ -38,6 +38,7 @@ func (m *Memory) Store(ctx context.Context, value any) error {
 	if err != nil || m.run.DryRun || bytes.Equal(text, m.stored) {
 		return err
 	}
+	m.stored = nil // a later call may return to the recalled value
 	_, err = m.run.Rowel.PutFeed(ctx, m.feed, text)
 	return err
 }

@@ -50,7 +50,7 @@ func (s settings) applyTo(request *batch.Request) error {
 func presentSettings(r *record, d details, original *core.Submission, now time.Time) (s settings, _ error) {
 	switch {
 	case d["CronJob"] != "":
-		return nil, errors.New("it comes from scrontab, which Rowel lacks: run sbatch from cron")
+		return nil, errors.New("it comes from scrontab, and moves with its table: repeat the import")
 	case d["BurstBuffer"] != "" || d["Reboot"] == "1":
 		return nil, errors.New("it needs a burst buffer or a reboot, which Rowel does not provide")
 	}
