@@ -60,4 +60,11 @@ func TestSiteOptions(t *testing.T) {
 	function slurm_job_modify() return slurm.SUCCESS end`, 0o644))
 	check("sbatch --uenv=old job", "old is gone", 1)
 	check("sbatch --uenv=new job", "Submitted", 0)
+
+	c.automate(t, "scrontab", "{}")
+	check("scrontab "+writeFile(t, c.dir, "table", "#SCRON --uenv=old\n@daily true\n", 0o644), "old is gone", 1)
+
+	c.rowel("plugin", "activate", writeFile(t, c.dir, "wait.lua", `rowel.rule { defer = function(job) return rowel.hint(job, "uenv") end }`, 0o644))
+	id := strings.TrimSpace(c.rowel("sbatch", "--parsable", "--uenv=unmounted", "job"))
+	eventually(t, hangTimeout, "the scheduling rule reads the option", func() bool { return strings.Contains(c.rowel("explain", id), ": unmounted") })
 }

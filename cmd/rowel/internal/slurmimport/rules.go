@@ -53,7 +53,7 @@ func globalRules() []rule {
 		{Unsupported, "inactivelimit waittime killonbadexit jobfileappend resvoverrun requeueexit* trackwckey " +
 			"propagateprioprocess allowspecresourcesusage completewait", unset, "Rowel has no such cluster-wide setting"},
 		{Unsupported, "burstbuffer* bcast* cpufreq* gpufreqdef dependencyparameters federationparameters " +
-			"sallocdefaultcommand nodefeaturesplugins scronparameters " +
+			"sallocdefaultcommand nodefeaturesplugins " +
 			"taskpluginparam topologyparam x11parameters mpiparams checkpointtype jobcheckpointdir corespecplugin " +
 			"schedulertimeslice sbcast* defruntimeplugin licenseparameters slurmrestd*", "none checkpoint/none core_spec/none", "Rowel has no equivalent"},
 		{Unsupported, "switchtype switchparameters", "switch/none", "Rowel does not configure the interconnect"},

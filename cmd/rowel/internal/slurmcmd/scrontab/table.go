@@ -8,12 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"os"
 	"os/user"
-	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
@@ -55,6 +54,10 @@ func Settings(ctx context.Context, from *client.Client) (settings map[string]boo
 		`scrontab --grant action:hold --grant action:requeue_finished --grant action:update"`)
 }
 
+func (t Table) site(ctx context.Context) batch.Site {
+	return sync.OnceValues(func() ([]core.SiteOption, error) { return t.Client.SiteOptions(ctx) })
+}
+
 // entries returns the jobs of the entries, newest first.
 func (t Table) entries(ctx context.Context) ([]*core.Job, error) {
 	jobs, err := t.Client.Jobs(ctx, client.JobFilter{Users: []string{t.User}, All: true})
@@ -75,7 +78,7 @@ func (t Table) Read(ctx context.Context) (string, error) {
 	_, encoded, _ := strings.Cut(string(payload.Script), tableMark)
 	text, err := base64.StdEncoding.DecodeString(strings.Split(encoded, "\n")[0])
 	lines := strings.Split(string(text), "\n")
-	entries, _ := parse(string(text)) // a table that has become invalid must stay editable
+	entries, _ := parse(string(text), t.site(ctx)) // a table that has become invalid must stay editable
 	for _, e := range entries {
 		enabled := slices.ContainsFunc(jobs, func(job *core.Job) bool {
 			return slices.Contains(job.Spec.On().Hints, fmt.Sprint("scrontab-line=", e.last)) && job.Held != core.HeldByOperator && job.State != core.JobCancelled
@@ -91,7 +94,7 @@ func (t Table) Read(ctx context.Context) (string, error) {
 
 // Prepare returns the jobs of a text, if the cluster would accept each. A text without entries gets a held job to store it.
 func (t Table) Prepare(ctx context.Context, text string) (jobs []core.Submission, notes []string, _ error) {
-	entries, invalid := parse(text)
+	entries, invalid := parse(text, t.site(ctx))
 	_, disabled := Settings(ctx, t.Client)
 	old, err := t.Client.Jobs(ctx, client.JobFilter{Users: []string{t.User}})
 	if err := cmp.Or(err, disabled, invalid); err != nil {
@@ -162,8 +165,7 @@ func (t Table) Install(ctx context.Context, text string) (notes []string, _ erro
 	if err != nil {
 		return nil, err
 	}
-	namesOurHints := func(note string) bool { return strings.Contains(note, "scrontab-line=") } // it says that no policy reads them
-	return append(notes, slices.DeleteFunc(submitted.Notes, namesOurHints)...), t.removeBefore(ctx, submitted.Jobs[0])
+	return append(notes, submitted.Notes...), t.removeBefore(ctx, submitted.Jobs[0])
 }
 
 // removeBefore removes the entries with lower IDs, so the later of two concurrent tables wins.
@@ -183,79 +185,4 @@ func (t Table) removeBefore(ctx context.Context, first core.JobID) error {
 		}
 	}
 	return failure
-}
-
-const maxBytes, maxEntries = 64 << 10, 100 // each entry stores the whole table
-
-type entry struct {
-	first, last       int // lines, from its first #SCRON
-	schedule, command string
-	settings          []batch.Setting
-}
-
-// parse reads a table. It leaves the values of the five fields to package cron.
-func parse(text string) (entries []entry, err error) {
-	if problem := inputfile.CheckLines([]byte(text)); problem != nil {
-		return nil, core.Errorf(core.Invalid, "%w", problem)
-	}
-	assignment := regexp.MustCompile(`^(\w+)\s*=\s*(?:"([^"]*)"|'([^']*)'|([^"'\s].*|))$`)
-	timed := regexp.MustCompile(`^(@\S+|\S+(?:\s+\S+){4})\s+(\S.*)$`)
-	variables := map[string]string{}
-	var e entry
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
-		line = strings.TrimSpace(line)
-		switch variable, parts := assignment.FindStringSubmatch(line), timed.FindStringSubmatch(line); {
-		case strings.HasPrefix(line, "#SCRON"):
-			e.first = cmp.Or(e.first, i+1)
-			err = e.addOptions(line[len("#SCRON"):])
-		case line == "" || line[0] == '#':
-		case variable != nil:
-			variables[variable[1]] = cmp.Or(variable[2:]...)
-		case parts == nil || fiveFields(parts[1]) == "":
-			err = errors.New("invalid entry: give five time fields or a form such as @daily, then a command; or NAME=VALUE")
-		case len(entries) == maxEntries || len(text) > maxBytes:
-			err = fmt.Errorf("table too large: keep it within %d entries and %d bytes", maxEntries, maxBytes)
-		default:
-			entries = append(entries, entry{cmp.Or(e.first, i+1), i + 1, fiveFields(parts[1]), expand(parts[2], variables), e.settings})
-			e = entry{}
-		}
-		if err != nil {
-			return nil, core.Errorf(core.Invalid, "line %d: %w", i+1, err)
-		}
-	}
-	return entries, nil
-}
-
-func fiveFields(schedule string) string {
-	if schedule[0] != '@' {
-		return strings.Join(strings.Fields(schedule), " ")
-	}
-	return map[string]string{
-		"@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *", "@monthly": "0 0 1 * *", "@weekly": "0 0 * * 0", "@daily": "0 0 * * *",
-		"@midnight": "0 0 * * *", "@hourly": "0 * * * *", "@elevenses": "0 11 * * *", "@fika": "0 15 * * *", "@teatime": "0 16 * * *",
-	}[strings.ToLower(schedule)]
-}
-
-// expand replaces each $NAME, as in Slurm also in quotes and before other letters. The longest name wins.
-func expand(command string, variables map[string]string) string {
-	var pairs []string
-	for _, name := range slices.Backward(slices.Sorted(maps.Keys(variables))) {
-		pairs = append(pairs, "$"+name, variables[name])
-	}
-	return strings.NewReplacer(pairs...).Replace(command)
-}
-
-func (e *entry) addOptions(text string) error {
-	const refused = "array begin clusters export-file gid hold ignore-pbs kill-on-invalid-dep no-requeue parsable test-only uid wait wrap"
-	line, err := batch.ParseOptions(text)
-	if err != nil || len(line.Parts) != 1 {
-		return cmp.Or(err, errors.New(`an entry cannot be heterogeneous: remove ":"`))
-	}
-	for _, s := range line.Parts[0].Settings {
-		if slices.Contains(strings.Fields(refused), s.Option.Name) || s.Option.Name == "dependency" && strings.Contains(s.Value, "?") {
-			return fmt.Errorf("--%s %.80s is not supported in an entry: remove it, or let the entry run sbatch", s.Option.Name, s.Value)
-		}
-		e.settings = append(e.settings, s)
-	}
-	return batch.New(time.Now()).Apply(line.Parts[0].Settings)
 }

@@ -23,7 +23,7 @@ A='$AB'
 func TestParse(t *testing.T) {
 	want := []string{"3-6|0 0 * * *|echo one two x ${A} 'one' $HOME 50%|2", "8-8|1 2 3 4 5|B=1 echo  $AB|0"}
 	for _, text := range []string{sample, "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n")} {
-		entries, err := parse(text)
+		entries, err := parse(text, nil)
 		var got []string
 		for _, e := range entries {
 			got = append(got, fmt.Sprintf("%d-%d|%s|%s|%d", e.first, e.last, e.schedule, e.command, len(e.settings)))
@@ -40,7 +40,7 @@ func TestParseNamesTheInvalidLine(t *testing.T) {
 		"#SCRON --kill-on-invalid-dep=yes",
 		"#SCRON -n1 : -n1", "#SCRON -d after:1?after:2", "# a\r@daily x", strings.Repeat("@daily x\n", maxEntries) + "@daily x",
 	} {
-		_, err := parse("\n" + text)
+		_, err := parse("\n"+text, nil)
 		if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), fmt.Sprint("line ", strings.Count(text, "\n")+2)) {
 			t.Errorf("%.40q: %v", text, err)
 		}
@@ -50,7 +50,7 @@ func TestParseNamesTheInvalidLine(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(sample)
 	f.Fuzz(func(t *testing.T, text string) {
-		entries, _ := parse(text)
+		entries, _ := parse(text, nil)
 		for _, e := range entries {
 			if e.first < 1 || e.last < e.first || e.last > strings.Count(text, "\n")+1 || strings.Contains(e.command, "\n") {
 				t.Errorf("invalid entry %+v", e)

@@ -1,0 +1,91 @@
+package scrontab
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+const maxBytes, maxEntries = 64 << 10, 100 // each entry stores the whole table
+
+type entry struct {
+	first, last       int // lines, from its first #SCRON
+	schedule, command string
+	settings          []batch.Setting
+}
+
+// parse reads a table. It leaves the values of the five fields to package cron.
+func parse(text string, site batch.Site) (entries []entry, err error) {
+	if problem := inputfile.CheckLines([]byte(text)); problem != nil {
+		return nil, core.Errorf(core.Invalid, "%w", problem)
+	}
+	assignment := regexp.MustCompile(`^(\w+)\s*=\s*(?:"([^"]*)"|'([^']*)'|([^"'\s].*|))$`)
+	timed := regexp.MustCompile(`^(@\S+|\S+(?:\s+\S+){4})\s+(\S.*)$`)
+	variables := map[string]string{}
+	var e entry
+	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+		line = strings.TrimSpace(line)
+		switch variable, parts := assignment.FindStringSubmatch(line), timed.FindStringSubmatch(line); {
+		case strings.HasPrefix(line, "#SCRON"):
+			e.first = cmp.Or(e.first, i+1)
+			err = e.addOptions(line[len("#SCRON"):], site)
+		case line == "" || line[0] == '#':
+		case variable != nil:
+			variables[variable[1]] = cmp.Or(variable[2:]...)
+		case parts == nil || fiveFields(parts[1]) == "":
+			err = errors.New("invalid entry: give five time fields or a form such as @daily, then a command; or NAME=VALUE")
+		case len(entries) == maxEntries || len(text) > maxBytes:
+			err = fmt.Errorf("table too large: keep it within %d entries and %d bytes", maxEntries, maxBytes)
+		default:
+			entries = append(entries, entry{cmp.Or(e.first, i+1), i + 1, fiveFields(parts[1]), expand(parts[2], variables), e.settings})
+			e = entry{}
+		}
+		if err != nil {
+			return nil, core.Errorf(core.Invalid, "line %d: %w", i+1, err)
+		}
+	}
+	return entries, nil
+}
+
+func fiveFields(schedule string) string {
+	if schedule[0] != '@' {
+		return strings.Join(strings.Fields(schedule), " ")
+	}
+	return map[string]string{
+		"@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *", "@monthly": "0 0 1 * *", "@weekly": "0 0 * * 0", "@daily": "0 0 * * *",
+		"@midnight": "0 0 * * *", "@hourly": "0 * * * *", "@elevenses": "0 11 * * *", "@fika": "0 15 * * *", "@teatime": "0 16 * * *",
+	}[strings.ToLower(schedule)]
+}
+
+// expand replaces each $NAME, as in Slurm also in quotes and before other letters. The longest name wins.
+func expand(command string, variables map[string]string) string {
+	var pairs []string
+	for _, name := range slices.Backward(slices.Sorted(maps.Keys(variables))) {
+		pairs = append(pairs, "$"+name, variables[name])
+	}
+	return strings.NewReplacer(pairs...).Replace(command)
+}
+
+func (e *entry) addOptions(text string, site batch.Site) error {
+	const refused = "array begin clusters export-file gid hold ignore-pbs kill-on-invalid-dep no-requeue parsable test-only uid wait wrap"
+	line, err := site.ParseOptions(text)
+	if err != nil || len(line.Parts) != 1 {
+		return cmp.Or(err, errors.New(`an entry cannot be heterogeneous: remove ":"`))
+	}
+	for _, s := range line.Parts[0].Settings {
+		if slices.Contains(strings.Fields(refused), s.Option.Name) || s.Option.Name == "dependency" && strings.Contains(s.Value, "?") {
+			return fmt.Errorf("--%s %.80s is not supported in an entry: remove it, or let the entry run sbatch", s.Option.Name, s.Value)
+		}
+		e.settings = append(e.settings, s)
+	}
+	return batch.New(time.Now()).Apply(line.Parts[0].Settings)
+}
