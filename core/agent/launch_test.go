@@ -14,7 +14,7 @@ import (
 )
 
 // anyUsage leaves out what no test can know beforehand.
-var anyUsage = cmpopts.IgnoreFields(core.JobReport{}, "Usage", "SystemTime", "EndedAt", "Ran")
+var anyUsage = cmpopts.IgnoreFields(core.JobReport{}, "Usage", "Counters", "SystemTime", "EndedAt", "Ran")
 
 func TestLaunchReportsHowTheJobEnded(t *testing.T) {
 	t.Parallel()

@@ -13,7 +13,9 @@ func TestScriptOfAFinishedJobIsKeptOnlyAsConfigured(t *testing.T) {
 	job := jobWith()
 	job.Payload = core.Payload{Script: []byte("#!/bin/sh\n"), Environment: []string{"A=1"}}
 	waits, ended := f.queue(job), f.run(job)
-	f.end(ended, 1)
+	failed := f.run(job)
+	f.end(ended, 0)
+	f.end(failed, 1)
 	expect := func(what string, caller identity, q *wire.ScriptRequest, want ...bool) {
 		t.Helper()
 		answer := valueOf(ask(caller, s.Script, q))
@@ -21,6 +23,9 @@ func TestScriptOfAFinishedJobIsKeptOnlyAsConfigured(t *testing.T) {
 	}
 	expect("a pending job, for its coordinator", asCarol, &wire.ScriptRequest{Ref: refTo(waits)}, true, true)
 	expect("a finished job", asAlice, &wire.ScriptRequest{Ref: refTo(ended)}, false, false)
+	expect("a failed job", asAlice, &wire.ScriptRequest{Ref: refTo(failed)}, true, false)
+	f.respecify(func(s *core.ClusterSpec) { s.Jobs.StoreFailedScripts = new(false) })
+	expect("a failed job where the site declines", asAlice, &wire.ScriptRequest{Ref: refTo(failed)}, false, false)
 	f.respecify(func(s *core.ClusterSpec) { s.Jobs.StoreScripts, s.Jobs.StoreEnvironments = true, true })
 	f.withHistoryFile()
 	expect("where both are stored", asAlice, &wire.ScriptRequest{Ref: refTo(ended)}, true, true)

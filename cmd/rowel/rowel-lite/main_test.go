@@ -33,7 +33,7 @@ func TestLinksOnlyMeasuredModules(t *testing.T) {
 		golang.org/x/sync golang.org/x/sys golang.org/x/term
 		rowelhq/rowel agext/levenshtein cenkalti/backoff/v5 fatih/color google/renameio/v2 hashicorp/go-hclog
 		klauspost/compress mattn/go-colorable mattn/go-isatty moby/sys/userns ncruces/go-strftime urfave/cli/v2
-		xrash/smetrics`)
+		hashicorp/yamux xrash/smetrics`)
 	for _, module := range dependencies(t, "{{with .Module}}{{.Path}}{{end}}") {
 		if !slices.Contains(measured, strings.TrimPrefix(module, "github.com/")) {
 			t.Errorf("rowel-lite links %s: avoid it, or check its cost with GODEBUG=inittrace=1 and list it here", module)

@@ -214,23 +214,20 @@ const memoryCheck = time.Second
 // mostMemory returns the highest sample of a job's memory until it is over. Without a cgroup that is its largest process.
 // Those samples get rarer, because the kernel reports the peak of any process that is larger than the shim.
 func mostMemory(group *cgroup.Group, over <-chan struct{}) (most uint64) {
-	ticker := time.NewTicker(memoryCheck)
-	defer ticker.Stop()
-	for interval := memoryCheck; ; {
+	for interval := 10 * time.Millisecond; ; interval *= 3 { // short jobs get a sample too
 		select {
 		case <-over:
 			return most
-		case <-ticker.C:
+		case <-time.After(interval):
 		}
 		if group != nil {
 			most = max(most, group.Memory())
+			interval = min(interval, memoryCheck/3)
 			continue
 		}
 		for _, pid := range procfs.Trees([]int{os.Getpid()})[0][1:] {
 			most = max(most, procfs.Measure([]int{pid}).RSS)
 		}
-		interval *= 2
-		ticker.Reset(interval)
 	}
 }
 
