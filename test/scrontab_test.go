@@ -37,6 +37,8 @@ func TestScrontabSurvivesAFailover(t *testing.T) {
 	exits(core.ExitBadInput, "", "scrontab", "-")
 	exits(core.ExitBadInput, "61 * * * * x", "scrontab", "-")
 	exits(core.ExitFailure, "", "scancel", "--me")
+	exits(core.ExitFailure, "", "scancel", "1")
+	exits(core.ExitFailure, "", "scancel", "1", "999")
 	c.rowel("sacctmgr", "-i", "add", "qos", "one", "MaxSubmitJobsPerUser=1")
 	exits(core.ExitFailure, strings.Repeat("#SCRON -q one\n@daily x\n", 2), "scrontab", "-")
 	prints("1 PD BeginTime\n", queue...)

@@ -146,7 +146,16 @@ func (r *request) filtersLocally() bool {
 
 // resolve replaces the references with those of the matching jobs that confirm, if not nil, accepts.
 func (r *request) resolve(ctx context.Context, from *client.Client, confirm func(jobflag.StepRef, *core.Job) bool) error {
-	jobs, err := from.Jobs(ctx, client.JobFilter{})
+	var listed client.JobFilter
+	if !r.filtersLocally() && confirm == nil { // only entries of scrontab are sought
+		for _, ref := range r.refs {
+			listed.IDs = append(listed.IDs, ref.Job.ID)
+		}
+	}
+	jobs, err := from.Jobs(ctx, listed)
+	if core.KindOf(err) == core.NotFound { // an unknown ID must not hide the others
+		jobs, err = from.Jobs(ctx, client.JobFilter{})
+	}
 	if err != nil {
 		return err
 	}

@@ -40,8 +40,10 @@ func IsEntry(job *core.Job) bool {
 
 // Settings returns the automation's configuration, or a Conflict error if it is not active.
 func Settings(ctx context.Context, from *client.Client) (settings map[string]bool, _ error) {
-	list, err := from.Plugins(ctx)
-	if err != nil {
+	list, err := from.Plugin(ctx, "scrontab", "")
+	if core.KindOf(err) == core.NotFound {
+		list = &client.PluginList{}
+	} else if err != nil {
 		return nil, err
 	}
 	for _, slot := range list.Slots {
