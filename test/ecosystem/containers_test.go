@@ -64,13 +64,13 @@ END`, "pyxis_new\npyxis_old\nexists\nearlier job\nthis job\nreplaced\n2\ngone\n"
 
 const containerFunctions = `. "$TESTDATA/containers.sh"` + "\n"
 
-func startContainerSite(t *testing.T, settings string) *cluster {
+func startContainerSite(t *testing.T, settings string, variables ...string) *cluster {
 	testenv.Program(t, "runc", "runc")
 	testenv.Program(t, "mksquashfs", "squashfs-tools")
 	testenv.Program(t, "squashfuse", "squashfuse")
 	testenv.Program(t, "ssh", "openssh-client")
 	compiler := testenv.Program(t, "mpicc.openmpi", "libopenmpi-dev")
-	variables := []string{"MORE_CONFIG=" + settings, "OWN_HOSTNAMES=1", "SSHD=" + testenv.Program(t, "sshd", "openssh-server")}
+	variables = append(variables, "MORE_CONFIG="+settings, "OWN_HOSTNAMES=1", "SSHD="+testenv.Program(t, "sshd", "openssh-server"))
 	c := startCluster(t, strictSpec, []string{"n0", "n1"}, append(variables, mpiSettings...)...)
 	mustRun(t, compiler, "-o", filepath.Join(c.dir, "world"), "testdata/world.c")
 	c.want(t, containerFunctions+"prepare_node && echo ready", "ready\n")

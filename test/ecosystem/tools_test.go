@@ -16,11 +16,16 @@ import (
 func runTool(t *testing.T, name, variable, want string, more ...string) {
 	t.Helper()
 	t.Parallel()
+	runClient(t, name, want, slices.Concat(pythonSettings(t), more, []string{"PYTHON=" + pythonWith(t, name, variable)})...)
+}
+
+func pythonWith(t *testing.T, name, variable string) string {
+	t.Helper()
 	python := os.Getenv(variable)
 	if python == "" {
 		testenv.Missing(t, "a Python with %s in %s; make test-ecosystem installs it", name, variable)
 	}
-	runClient(t, name, want, slices.Concat(pythonSettings(t), more, []string{"PYTHON=" + python})...)
+	return python
 }
 
 // pythonSettings keep a tool on loopback; see testdata/clients/site/sitecustomize.py.
@@ -57,6 +62,18 @@ func TestJAX(t *testing.T) {
 func TestRay(t *testing.T) {
 	runTool(t, "ray", "ROWEL_TEST_PYTHON_RAY", "42 in /run/lib/rowel/spool/tmp\n",
 		"AGENT_n0=control_groups = \"off\"\ntmp_dir = \"/run/lib/rowel/spool/tmp\"")
+}
+
+func TestRayInAContainer(t *testing.T) {
+	t.Parallel()
+	variables := append(pythonSettings(t), "PYTHON="+pythonWith(t, "ray", "ROWEL_TEST_PYTHON_RAY"))
+	for image, fuseMode := range map[string]string{"mounted": "666", "unpacked": "600"} {
+		t.Run(image, func(t *testing.T) {
+			startContainerSite(t, importedPyxis, variables...).want(t,
+				"export IMAGE=$HOME/image.sqsh; chmod "+fuseMode+" /run/fuse\n"+readFile(t, "testdata/clients/ray.sh")+
+					"grep -q 'unpacking image' head && echo unpacked || echo mounted", "42 in /\n"+image+"\n")
+		})
+	}
 }
 
 func TestToil(t *testing.T) {
