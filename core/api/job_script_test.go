@@ -14,7 +14,7 @@ func TestScriptOfAFinishedJobIsKeptOnlyAsConfigured(t *testing.T) {
 	job.Payload = core.Payload{Script: []byte("#!/bin/sh\n"), Environment: []string{"A=1"}}
 	waits, ended := f.queue(job), f.run(job)
 	failed := f.run(job)
-	f.end(ended, 0)
+	f.must(core.ReportJobs{Reports: []core.JobReport{{Job: ended, Attempt: 1, State: core.JobCompleted}}})
 	f.end(failed, 1)
 	expect := func(what string, caller identity, q *wire.ScriptRequest, want ...bool) {
 		t.Helper()
