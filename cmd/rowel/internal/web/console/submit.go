@@ -190,7 +190,9 @@ func (r *request) buildJob(page *submitPage) (*jobform.Job, error) {
 
 // keyOf binds a random word to the form's contents. The result is the idempotency key.
 func (p *submitPage) keyOf(nonce string) string {
-	return fmt.Sprintf("%.26s-%.16x", nonce, sha256.Sum256(fmt.Appendf(nil, "%q", p.Form)))
+	contents := p.Form
+	contents.Site = nil // its address differs between servers
+	return fmt.Sprintf("%.26s-%.16x", nonce, sha256.Sum256(fmt.Appendf(nil, "%#v", contents)))
 }
 
 func (r *request) check(page *submitPage, job *jobform.Job) error {
