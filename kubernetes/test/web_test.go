@@ -45,7 +45,7 @@ func (c *cluster) addWeb() func() string {
 		DialContext: c.net.Hosts[0].Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 	}}
 	return func() string {
-		request, _ := http.NewRequest(http.MethodGet, "https://"+host.At(int(spec.Containers[0].Ports[0].ContainerPort)), nil)
+		request, _ := http.NewRequest(http.MethodGet, "https://"+host.At(int(spec.Containers[0].Ports[0].ContainerPort))+"/overview", nil)
 		request.Host, request.Header = "localhost", http.Header{"Authorization": {"Bearer " + token}}
 		response, err := client.Do(request)
 		if err != nil {
