@@ -64,13 +64,26 @@ func TestScrontabSurvivesAFailover(t *testing.T) {
 	c.rowel("scontrol", "release", "2")
 	prints("2 PD BeginTime\n", queue...)
 
+	c.rowel("snapshot", "save", "before.snap")
+	c.rowel("scrontab", "-r")
+	c.rowel("snapshot", "restore", "before.snap")
+	prints(table, "scrontab", "-l")
+	start("2")
+	prints("2 R None\n", queue...)
+	writeFile(t, c.dir, "go", "", 0o644)
+	prints("2 PD BeginTime\n", queue...)
+
 	c.rowel("scancel", "--cron", "2")
 	prints("2 PD JobHeldAdmin\n", queue...)
 	prints(strings.ReplaceAll(table, "\n", "\n#DISABLED: "), "scrontab", "-l")
 	exits(0, "# empty\n", "scrontab", "-")
 	prints("# empty\n", "scrontab", "-l")
 	c.rowel("scrontab", "-r")
-	exits(core.ExitFailure, "", "scrontab", "-l")
+	_, stderr, code := cli(t, c, "", "scrontab", "-l")
+	if code != core.ExitFailure || !strings.Contains(stderr, "state/rowel/scrontab") {
+		t.Errorf("scrontab -l exits with %d, and must name the copy: %s", code, stderr)
+	}
+	c.awaitFile("state/rowel/scrontab", "# empty", 1)
 	c.rowel("plugin", "activate", c.install(t, testguest.File(t, "plugins/admission/require-account")).String())
 	exits(core.ExitFailure, table, "scrontab", "-")
 	prints("", queue...)

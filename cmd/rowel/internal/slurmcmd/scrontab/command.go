@@ -62,6 +62,9 @@ func run(c *cli.Context, to *client.Client) error {
 	case lists:
 		text, err := t.Read(c.Context)
 		if err != nil || text == "" {
+			if _, missing := os.Stat(t.copyPath()); missing == nil {
+				command.Warn(c.App.ErrWriter, "your last table is saved in "+t.copyPath())
+			}
 			return cmp.Or[error](err, core.Errorf(core.NotFound, "no crontab for %s", t.User))
 		}
 		_, err = io.WriteString(c.App.Writer, text)
@@ -77,7 +80,25 @@ func run(c *cli.Context, to *client.Client) error {
 	if err != nil || len(text) == 0 && !removes {
 		return command.AsInvalid(cmp.Or(err, fmt.Errorf("empty input: give a table, or remove yours with -r")))
 	}
+	return t.replace(c, text)
+}
+
+// copyPath returns where the caller's own table is saved, because its jobs can all end while the automation is inactive.
+func (t Table) copyPath() string {
+	if t.User != jobflag.UserName() || os.Getenv("HOME") == "" {
+		return ""
+	}
+	return cmp.Or(os.Getenv("XDG_STATE_HOME"), os.Getenv("HOME")+"/.local/state") + "/rowel/scrontab"
+}
+
+// replace installs a table, and saves a copy.
+func (t Table) replace(c *cli.Context, text []byte) error {
 	notes, err := t.Install(c.Context, string(text))
+	if path := t.copyPath(); err == nil && len(text) > 0 && path != "" {
+		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o700), command.ReplaceFile(path, text, 0o600)); err != nil {
+			notes = append(notes, fmt.Sprint("the table is installed, but its copy is not saved: ", err))
+		}
+	}
 	command.WarnAll(c.App.ErrWriter, notes)
 	return err
 }
@@ -99,12 +120,10 @@ func (t Table) edit(c *cli.Context) error {
 		if err := editor.Run(); err != nil {
 			return fmt.Errorf("run the editor: %v; check VISUAL and EDITOR. Your text is in %s", err, path)
 		}
-		var notes []string
 		text, err := inputfile.Read(path, maxBytes)
 		if err == nil && (before != "" || string(text) != example) {
-			notes, err = t.Install(c.Context, string(text))
+			err = t.replace(c, text)
 		}
-		command.WarnAll(c.App.ErrWriter, notes)
 		if err == nil {
 			return os.Remove(path)
 		}
