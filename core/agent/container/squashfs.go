@@ -128,14 +128,27 @@ func (r *rootfs) runUnsquashfs(ctx context.Context, program, dir string) (err er
 	const skippedDevices = 2
 	code := unsquashfs.ProcessState.ExitCode()
 	complete := code == 0 || code == skippedDevices
-	problems := oneLine(regexp.MustCompile(`(?m)^.*create_inode: .*(superuser!|ignored)$`).ReplaceAll(messages.Bytes(), nil))
 	if regexp.MustCompile(`version 4\.[0-4]\b`).Match(version) { // 4.3 exits with 0 after losing files, and 4.4 with 1 for a device
-		complete = problems == "" && (code == 0 || code == 1 && messages.Len() > 0)
+		list := exec.CommandContext(ctx, program, append([]string{"-ll"}, unsquashfs.Args[1:]...)...)
+		var unreadable bytes.Buffer
+		list.ExtraFiles, list.Stderr = unsquashfs.ExtraFiles, &unreadable
+		listing, err := list.Output()
+		complete = code >= 0 && err == nil && unreadable.Len() == 0 && hasListedFiles(dir, string(listing))
 	}
 	if !complete {
-		return fmt.Errorf("unsquashfs: %v: %.300s; the image is corrupt, or the node's disk is full", unsquashfs.ProcessState, problems)
+		last := oneLine(messages.Bytes()[max(messages.Len()-300, 0):])
+		return fmt.Errorf("unsquashfs: %v: %s; the image is corrupt, or the node's disk is full", unsquashfs.ProcessState, last)
 	}
 	return nil
+}
+
+// hasListedFiles reports whether dir has each regular file of "unsquashfs -ll", with its size.
+func hasListedFiles(dir, listing string) bool {
+	files := regexp.MustCompile(`(?m)^-.*? (\d+) \S+ \S+ (` + regexp.QuoteMeta(dir) + `/.*)$`)
+	return !slices.ContainsFunc(files.FindAllStringSubmatch(listing, -1), func(file []string) bool {
+		info, err := os.Lstat(file[2])
+		return errors.Is(err, os.ErrNotExist) || err == nil && fmt.Sprint(info.Size()) != file[1]
+	})
 }
 
 // fuseServer is the process behind a FUSE mount.

@@ -56,7 +56,8 @@ func TestOldUnsquashfsUnpacksSIF(t *testing.T) {
 	const device = `echo "create_inode: could not create character device x, because you're not superuser!" >&2; `
 	for _, test := range []struct{ version, end, want string }{
 		{"4.3", device, "…original"},
-		{"4.3", device + "echo 'writer: failed to read/uncompress file x' >&2", "…the image is corrupt…[exit status 1]"},
+		{"4.3", `rm "$dir/etc/marker"`, "…the image is corrupt…[exit status 1]"},
+		{"4.4", device + `: >"$dir/etc/marker"; exit 1`, "…the image is corrupt…[exit status 1]"},
 		{"4.4", device + "exit 1", "…original"},
 		{"4.4", device + "kill -9 $$", "…[exit status 1]"},
 	} {
@@ -65,6 +66,8 @@ func TestOldUnsquashfsUnpacksSIF(t *testing.T) {
 			" -version ") echo "unsquashfs version `+test.version+` (date)"; exit 1;;
 			*" -o "*) [ `+test.version+` != 4.3 ] || exit 1;;
 			esac
+			[ $1 != -ll ] || exec `+program+` "$@"
+			dir=${10}
 			`+program+` "$@"; `+test.end)
 		j.begin()
 		j.want("_IMAGE=image.sif"+j.withoutFUSE(), "cat /etc/marker", test.want)
