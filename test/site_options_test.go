@@ -52,7 +52,8 @@ func TestSiteOptions(t *testing.T) {
 	check("apply --yes Up", "invalid option name", 65)
 	check("apply --yes silent", "requires help", 65)
 
-	rule := c.install(t, buildGuest(t, "../../plugins/admission/lua"))
+	module := buildGuest(t, "../../plugins/admission/lua")
+	rule := c.install(t, module)
 	c.rowel("plugin", "activate", rule.String(), "--file", writeFile(t, c.dir, "job_submit.lua", `function slurm_job_submit(job)
 		if job.hints.uenv == "old" then slurm.log_user("old is gone") return slurm.ERROR end
 		return slurm.SUCCESS
@@ -60,6 +61,9 @@ func TestSiteOptions(t *testing.T) {
 	function slurm_job_modify() return slurm.SUCCESS end`, 0o644))
 	check("sbatch --uenv=old job", "old is gone", 1)
 	check("sbatch --uenv=new job", "Submitted", 0)
+
+	writeFile(t, c.dir, "old", "#!/bin/sh\n#SBATCH --uenv=old\n", 0o755)
+	check("plugin check --file job_submit.lua --submission old "+module, "old is gone", 0)
 
 	c.automate(t, "scrontab", "{}")
 	check("scrontab "+writeFile(t, c.dir, "table", "#SCRON --uenv=old\n@daily true\n", 0o644), "old is gone", 1)

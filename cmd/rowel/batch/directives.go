@@ -17,8 +17,11 @@ const sbatchMagic = "#SBATCH"
 // command, several to a line, quoted as in a shell. What follows a word that starts with
 // # is a comment. It never passes over what it does not understand: the Invalid error
 // names the line. It refuses the script of a heterogeneous job: see ComponentDirectives.
-func Directives(script []byte) ([]Setting, error) {
-	components, err := readDirectives(script, 1, nil)
+func Directives(script []byte) ([]Setting, error) { return Site(nil).Directives(script) }
+
+// Directives is the function of that name with the site's options.
+func (site Site) Directives(script []byte) ([]Setting, error) {
+	components, err := readDirectives(script, 1, site)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -41,7 +42,7 @@ func ownInputFlags() []cli.Flag {
 // readOwnInput reads the files of ownInputFlags into setup.
 func readOwnInput(c *cli.Context, setup *trial.Config) (err error) {
 	if path := c.String("submission"); c.IsSet("submission") {
-		if setup.Submission, err = readSubmission(path); err != nil {
+		if setup.Submission, err = readSubmission(path, command.Site(c)); err != nil {
 			return core.Errorf(core.Invalid, "invalid --submission %s: %w; give a script that starts with #!, "+
 				"or JSON as in docs/reference/abi.md", path, err)
 		}
@@ -63,15 +64,15 @@ func readFacts(path string) (*abi.CheckRequest, error) {
 	return request, decodeRequest(text, request, &request.Facts, "facts", "node", "commands")
 }
 
-func readSubmission(path string) (*abi.AdmissionRequest, error) {
+func readSubmission(path string, site batch.Site) (*abi.AdmissionRequest, error) {
 	text, err := inputfile.Read(path, maxOwnInput)
 	if err != nil {
 		return nil, err
 	}
 	if bytes.HasPrefix(inputfile.TrimBOM(text), []byte("#!")) {
-		return scriptRequest(filepath.Base(path), text)
+		return scriptRequest(filepath.Base(path), text, site)
 	}
-	request, err := scriptRequest("job", []byte("#!/bin/sh\n")) // defaults for the fields that the file omits
+	request, err := scriptRequest("job", []byte("#!/bin/sh\n"), nil) // defaults for the fields that the file omits
 	if err != nil {
 		return nil, err
 	}
@@ -97,8 +98,8 @@ func jobKeys(text []byte) []string {
 }
 
 // scriptRequest returns the request that `rowel submit` of a script would cause on an unconfigured cluster.
-func scriptRequest(name string, script []byte) (*abi.AdmissionRequest, error) {
-	settings, err := batch.Directives(script)
+func scriptRequest(name string, script []byte, site batch.Site) (*abi.AdmissionRequest, error) {
+	settings, err := site.Directives(script)
 	if err != nil {
 		return nil, err
 	}

@@ -67,7 +67,7 @@ func Action(run func(*cli.Context, *api.Client) error) cli.ActionFunc {
 // login or a local socket, in that order. The caller must close it.
 func NewClient(c *cli.Context) (*api.Client, error) {
 	patience := c.Duration("patience")
-	if patience <= 0 {
+	if patience <= 0 && c.IsSet("patience") {
 		return nil, command.UsageErrorf("--patience (--retry-timeout) must be positive, such as 15s")
 	}
 	login, err := loadLogin()

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
@@ -94,7 +95,7 @@ func TestScriptAndArgumentsOfASubmitLine(t *testing.T) {
 		{"sbatch  s.sh", "/w/", "cannot tell"},
 		{"sbatch s.sh", "", "cannot tell"},
 	} {
-		line, err := parseSubmitLine(c[0], c[1], known)
+		line, err := parseSubmitLine(c[0], c[1], known, nil)
 		if err != nil {
 			says(t, c[0], err, c[2])
 			continue
@@ -109,6 +110,6 @@ func TestScriptAndArgumentsOfASubmitLine(t *testing.T) {
 
 func TestProgramThatFailsIsAnError(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	_, err := Pending(t.Context(), &slurmlive.Slurm{})
+	_, err := Pending(t.Context(), &move.Run{Slurm: &slurmlive.Slurm{}})
 	says(t, "no squeue", err, "run Slurm's squeue")
 }

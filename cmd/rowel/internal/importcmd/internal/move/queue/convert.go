@@ -48,6 +48,7 @@ type converter struct {
 	source
 	details map[core.JobID]details
 	assume  []string
+	site    batch.Site
 	now     time.Time
 
 	line       commandLine
@@ -114,7 +115,7 @@ func (c *converter) readOptions(r *record) (err error) {
 	}
 	switch {
 	case c.stored.line != "":
-		c.line, err = parseSubmitLine(c.stored.line, r.get("Command"), known)
+		c.line, err = parseSubmitLine(c.stored.line, r.get("Command"), known, c.site)
 	case slices.Contains(c.assume, assumeScriptOptions):
 		c.line.components = [][]batch.Setting{nil}
 		c.line.findScript(r.get("Command"), r.get("Command"), r.get("Name"))
@@ -124,7 +125,7 @@ func (c *converter) readOptions(r *record) (err error) {
 	if err != nil {
 		return err
 	}
-	if c.directives, err = batch.ComponentDirectives([]byte(c.script)); err != nil {
+	if c.directives, err = c.site.ComponentDirectives([]byte(c.script)); err != nil {
 		return fmt.Errorf("script: %w", err)
 	}
 	options := map[string]string{}

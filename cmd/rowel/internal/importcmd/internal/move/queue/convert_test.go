@@ -136,3 +136,21 @@ func TestDependenciesThatCanStillBeMet(t *testing.T) {
 		expect(t, "on the way back", remainingDependencies(job), strings.Join([]string{"afterok:1", "afterok:2"}, separator))
 	}
 }
+
+func TestSiteOptionsMove(t *testing.T) {
+	c := plainConverter("")
+	c.stored.line, c.script = "sbatch --uenv gnu -n1 s.sh", "#!/bin/sh\n#SBATCH --nvmps\n"
+	if _, _, err := c.convert([]*record{plainRecord()}); err == nil {
+		t.Error("an undeclared option moves")
+	}
+	c.site = func() ([]core.SiteOption, error) {
+		return []core.SiteOption{{Name: "uenv", Value: "IMAGE"}, {Name: "nvmps"}}, nil
+	}
+	a, _, err := c.convert([]*record{plainRecord()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if hints := a.Parts[0].Spec.On().Hints; !slices.Contains(hints, "uenv=gnu") || !slices.Contains(hints, "nvmps=1") {
+		t.Errorf("the hints are %q", hints)
+	}
+}

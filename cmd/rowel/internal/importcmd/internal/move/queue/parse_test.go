@@ -38,7 +38,7 @@ func TestSubmitLine(t *testing.T) {
 		{"sbatch -n 1 other.sh", "/w/s.sh", "error"},
 		{"srun a", "a", "error"},
 	} {
-		c, err := parseSubmitLine(test[0], test[1], known)
+		c, err := parseSubmitLine(test[0], test[1], known, nil)
 		var parts []string
 		for _, settings := range c.components {
 			text := ""
@@ -145,7 +145,7 @@ func FuzzParsers(f *testing.F) {
 	f.Add("1_[2-3%1]", "afterok:1(failed)?singleton")
 	f.Fuzz(func(t *testing.T, text, other string) {
 		r := recordOf(map[string]string{"Name": other, "Dependency": other, "admin_comment": text})
-		_, _ = parseSubmitLine(text, other, map[string]string{"job-name": other})
+		_, _ = parseSubmitLine(text, other, map[string]string{"job-name": other}, nil)
 		_, _ = presentSettings(r, parseDetails(text, r), &core.Submission{}, time.Time{})
 		_ = slurmlive.ReadRows(strings.NewReader(text), 3, "x", func([]string) error { return nil })
 		_, _ = rowID([]string{text})

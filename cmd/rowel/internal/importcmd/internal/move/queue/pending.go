@@ -6,8 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
@@ -27,14 +30,18 @@ type Job struct {
 
 // Pending converts Slurm's pending jobs, by ID, except those that have moved. It makes every assumption of
 // --queue-assume, and changes nothing.
-func Pending(ctx context.Context, slurm *slurmlive.Slurm) ([]*Job, error) {
-	r := &reader{run: slurm.Run, assume: Assumptions()}
+func Pending(ctx context.Context, run *move.Run) ([]*Job, error) {
+	r := &reader{run: run.Slurm.Run, site: siteOf(ctx, run), assume: Assumptions()}
 	records, err := readQueue(ctx, r.run)
 	if err != nil {
 		return nil, err
 	}
 	jobs := pendingJobs(slices.DeleteFunc(records, func(r *record) bool { return r.mark().cluster != "" }))
 	return jobs, r.read(ctx, jobs)
+}
+
+func siteOf(ctx context.Context, run *move.Run) batch.Site {
+	return sync.OnceValues(func() ([]core.SiteOption, error) { return run.Rowel.SiteOptions(ctx) })
 }
 
 // pendingJobs groups the pending records by job.
@@ -55,6 +62,7 @@ func pendingJobs(records []*record) (jobs []*Job) {
 type reader struct {
 	run      runner
 	assume   []string
+	site     batch.Site
 	patience time.Duration // how long to wait for slurmdbd to learn of new jobs
 
 	config slurmlive.Settings // once read
@@ -127,7 +135,7 @@ func (r *reader) convert(ctx context.Context, jobs []*Job) error {
 		return err
 	}
 	for _, job := range jobs {
-		c := &converter{source: job.source, details: all, assume: r.assume, now: time.Now().UTC()}
+		c := &converter{source: job.source, details: all, assume: r.assume, site: r.site, now: time.Now().UTC()}
 		job.Adoption, job.included, job.Stays = c.convert(job.records)
 		if job.notes = c.notes; r.patience > 0 && r.arriving(job) {
 			job.Stays = errArriving

@@ -25,7 +25,7 @@ var freeText = strings.Fields(`job-name comment chdir output error input export 
 
 // parseSubmitLine reads a SubmitLine. command is the job's Command, which older versions follow with the arguments.
 // known has the present values of options, by which it finds the end of a value with spaces.
-func parseSubmitLine(line, command string, known map[string]string) (c commandLine, _ error) {
+func parseSubmitLine(line, command string, known map[string]string, site batch.Site) (c commandLine, _ error) {
 	program, rest, more := strings.Cut(line, " ")
 	if !strings.Contains(path.Base(program), "sbatch") {
 		return c, fmt.Errorf("it was not submitted with sbatch: %.80q", line)
@@ -43,7 +43,12 @@ func parseSubmitLine(line, command string, known map[string]string) (c commandLi
 		case len(word) > 1 && word[0] == '-':
 			setting, length, err := readOption(rest, known)
 			if err != nil {
-				return c, err
+				words, err := site.Expand(strings.Split(rest, " "), err)
+				if err != nil {
+					return c, err
+				}
+				rest = strings.Join(words, " ")
+				continue
 			}
 			*settings, open = append(*settings, setting), nil
 			if after, followed = strings.CutPrefix(rest[length:], " "); !followed && after != "" { // more letters, as in -HW

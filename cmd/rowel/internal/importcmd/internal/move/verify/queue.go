@@ -125,7 +125,7 @@ func Queue(ctx context.Context, run *move.Run) (all []Difference, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	jobs, err := queue.Pending(ctx, run.Slurm)
+	jobs, err := queue.Pending(ctx, run)
 	if err != nil {
 		return nil, err
 	}
