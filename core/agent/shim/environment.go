@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"os"
 	"slices"
 	"strings"
 
@@ -74,22 +75,35 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 			environment = append(environment, fallback[0]+"="+fallback[1])
 		}
 	}
-	return append(withRowelsCommands(environment, at.hooks.Commands), described...)
+	return append(withRowelsCommands(environment, at.hooks.Commands, besideSlurm("/usr")), described...)
 }
 
 // importedVariable marks a job that was submitted to Slurm, and whose PATH therefore leads to Slurm's srun.
 const importedVariable = "ROWEL_IMPORTED"
 
-// withRowelsCommands puts a directory first in the PATH of an imported job. Jobs that it submits are not marked.
-func withRowelsCommands(environment []string, directory string) []string {
-	if _, imported := lookupVariable(environment, importedVariable); !imported {
+// besideSlurm reports whether a node has the packages of both systems, so that the packaged srun is still Slurm's.
+func besideSlurm(prefix string) bool {
+	return !slices.ContainsFunc([]string{"/sbin/slurmd", "/bin/srun", "/bin/rowel"}, func(name string) bool {
+		info, err := os.Lstat(prefix + name)
+		return err != nil || name == "/bin/srun" && !info.Mode().IsRegular()
+	})
+}
+
+// withRowelsCommands puts a directory first in the PATH of an imported job; jobs that it submits are not marked. Beside
+// Slurm, other jobs get it before /usr/bin.
+func withRowelsCommands(environment []string, directory string, besideSlurm bool) []string {
+	path, _ := lookupVariable(environment, "PATH")
+	dirs := strings.Split(path, ":")
+	at := slices.IndexFunc(dirs, func(dir string) bool { return dir == directory || dir == "/usr/bin" || dir == "/bin" })
+	if _, imported := lookupVariable(environment, importedVariable); imported {
+		at = 0
+	} else if !besideSlurm || at < 0 || dirs[at] == directory {
 		return environment
 	}
-	path, _ := lookupVariable(environment, "PATH")
 	environment = slices.DeleteFunc(environment, func(variable string) bool {
 		return isNamed(variable, importedVariable) || isNamed(variable, "PATH")
 	})
-	return append(environment, "PATH="+directory+":"+path)
+	return append(environment, "PATH="+strings.Join(slices.Insert(dirs, at, directory), ":"))
 }
 
 // replaces reports whether described sets a variable, or sets the ROWEL_ twin of one that strict mode leaves unset.

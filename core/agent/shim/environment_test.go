@@ -2,6 +2,7 @@ package shim
 
 import (
 	"cmp"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -134,6 +135,23 @@ func TestImportedJobFindsRowelsCommandsFirst(t *testing.T) {
 		_, marked := lookupVariable(got, importedVariable)
 		if path, _ := lookupVariable(got, "PATH"); path != want || marked {
 			t.Errorf("with %s: PATH=%s, marked: %v", submitted, path, marked)
+		}
+	}
+}
+
+func TestJobBesideSlurmFindsRowelsCommandsBeforeSlurms(t *testing.T) {
+	dir := t.TempDir()
+	for _, step := range [][3]string{
+		{"mkdir bin sbin; touch bin/rowel bin/srun", "/own:/usr/bin", "/own:/usr/bin"},
+		{"touch sbin/slurmd", "/own:/usr/bin", "/own:/rowel:/usr/bin"},
+		{":", "/rowel:/bin", "/rowel:/bin"},
+		{"ln -sf rowel bin/srun", "/usr/bin", "/usr/bin"},
+	} {
+		if err := exec.Command("sh", "-ec", `cd "$0"; `+step[0], dir).Run(); err != nil {
+			t.Fatal(err)
+		}
+		if got := withRowelsCommands([]string{"PATH=" + step[1]}, "/rowel", besideSlurm(dir)); got[0] != "PATH="+step[2] {
+			t.Errorf("%q gives %q", step, got)
 		}
 	}
 }
