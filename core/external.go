@@ -26,6 +26,19 @@ type ExternalJob struct {
 	// The elements that this cluster has adopted. It remembers them for ever.
 	Moved       IndexSet
 	SubmittedAt time.Time // set with Moved
+
+	Usage []ExternalUsage // one for each element in Running; stored from feature level 7
+}
+
+// ExternalUsage is what a running job of the other system holds. It counts against this cluster's licenses and limits.
+type ExternalUsage struct {
+	Partition, Account, QOS, User string
+
+	Nodes             string // a host list
+	CPUs              uint32 // like the next three, on all nodes together
+	MemoryMiB         uint64
+	Gres, Licenses    Gres
+	StartedAt, EndsAt time.Time // EndsAt is zero without a time limit
 }
 
 // Unfinished reports whether the other system has pending or running elements.

@@ -140,7 +140,7 @@ func TestUsageIsCountedAnewWithTheLimits(t *testing.T) {
 				s.Accounts[1].Limits.Group.Jobs = most(uint32(i))
 			})
 		}
-		plain := newView(db.State{Head: db.Head{InUse: db.CountUsage(r.View().state.Tables.Jobs, r.View().state.Rules)}})
+		plain := newView(db.State{Head: db.Head{InUse: db.CountUsage(r.View().state.Read(), r.View().state.Tables.Jobs, r.View().state.Rules)}})
 		want(t, "usage", usageOf(r.View()), usageOf(plain))
 		if t.Failed() {
 			t.Fatalf("after entry %d", r.index)

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -238,4 +239,36 @@ func TestJobThatHasRunIsNotReturned(t *testing.T) {
 	r.markDown("n1")
 	wantState(r, 7, core.JobPending)
 	want(t, "refusal", core.CodeOf(r.handBack(core.ExternalJob{ID: 7, Pending: indexSet(0)})), "return_outdated")
+}
+
+func TestJobsOfTheOtherSystemCountAgainstLimits(t *testing.T) {
+	for _, limits := range []string{
+		"", `{"group":{"cpus":8}}`, `{"per_user":{"jobs":1}}`, `{"group":{"nodes":2}}`, `{"group":{"minutes":"cpu=100"}}`,
+	} {
+		r := newMovingReplica(t)
+		limit := func(s *core.ClusterSpec) {
+			s.Licenses, s.QOS = "lic:9", []core.QOS{{Name: "q"}}
+			if limits == "" {
+				s.Licenses = "lic:2"
+			} else if err := json.Unmarshal([]byte(limits), &s.QOS[0].Limits); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r.specify(limit)
+		spec := job(func(s *core.JobSpec) { s.QOS, s.TimeLimit, s.Terms = "q", time.Minute, &core.Terms{Licenses: "lic:1"} })
+		id, now := r.submit(spec)[0], r.View().Time()
+		starts := func() int { return len(r.plan(core.Start{Job: id, Nodes: []string{"n1"}}).Started) }
+		running := core.ExternalJob{ID: 5, Running: indexSet(0), Usage: []core.ExternalUsage{
+			{QOS: "q", User: spec.User, Nodes: "old[1-2]", CPUs: 8, Licenses: "lic:2", StartedAt: now, EndsAt: now.Add(time.Hour)},
+		}}
+		r.reportExternal(running)
+		r.reportExternal(running)
+		want(t, limits+" beside the other job", starts(), 0)
+		r.restarted()
+		want(t, limits+" after a restart", starts(), 0)
+		r.specify(func(s *core.ClusterSpec) { s.QOS = append(s.QOS, core.QOS{Name: "r"}) })
+		want(t, limits+" with other rules", starts(), 0)
+		r.reportExternal(core.ExternalJob{ID: 5, Completed: indexSet(0)})
+		want(t, limits+" after its end", starts(), 1)
+	}
 }

@@ -32,14 +32,17 @@ func (v *View) Limits() []LimitUsage {
 	return slices.DeleteFunc(v.limits(nil), func(l LimitUsage) bool { return l.Measure == cluster.Minutes || l.Measure == cluster.Accruing })
 }
 
+// Holders yields the allocated jobs, and partial records of those that run in another batch system. All count against limits.
+func (v *View) Holders() iter.Seq[*core.Job] { return db.Holders(v.state.Read(), v.state.Tables.Jobs) }
+
 // LimitsAt returns every limit on what jobs take together, with its usage at a time.
 func (v *View) LimitsAt(now time.Time) []LimitUsage {
-	return v.limits(v.state.Rules.TimedUsage(v.Pending(), v.Allocated(), now))
+	return v.limits(v.state.Rules.TimedUsage(v.Pending(), v.Holders(), now))
 }
 
 func (v *View) limits(timed map[cluster.Count]uint64) []LimitUsage {
 	var all []LimitUsage
-	inUse := sync.OnceValue(func() cluster.NodesInUse { return cluster.FindNodesInUse(v.state.Rules, v.Allocated()) })
+	inUse := sync.OnceValue(func() cluster.NodesInUse { return cluster.FindNodesInUse(v.state.Rules, v.Holders()) })
 	counts := slices.SortedFunc(maps.Keys(timed), func(a, b cluster.Count) int { return cmp.Compare(db.UsageKey(&a), db.UsageKey(&b)) })
 	for _, limit := range v.state.Rules.Limits(func(yield func(*cluster.Count) bool) {
 		for u := range v.Usage() {

@@ -1469,6 +1469,36 @@ func decodeExternalJob(v *core.ExternalJob, m *ExternalJob) (err error) {
 	if v.SubmittedAt, err = ToTime(m.SubmittedAt); err != nil {
 		return err
 	}
+	if len(m.Usage) > 0 {
+		v.Usage = make([]core.ExternalUsage, len(m.Usage))
+	}
+	for i := range m.Usage {
+		if err = decodeExternalUsage(&v.Usage[i], m.Usage[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func decodeExternalUsage(v *core.ExternalUsage, m *ExternalUsage) (err error) {
+	if m == nil {
+		m = new(ExternalUsage)
+	}
+	v.Partition = m.Partition
+	v.Account = m.Account
+	v.QOS = m.Qos
+	v.User = m.User
+	v.Nodes = m.Nodes
+	v.CPUs = m.Cpus
+	v.MemoryMiB = m.MemoryMib
+	v.Gres = core.Gres(m.Gres)
+	v.Licenses = core.Gres(m.Licenses)
+	if v.StartedAt, err = ToTime(m.StartedAt); err != nil {
+		return err
+	}
+	if v.EndsAt, err = ToTime(m.EndsAt); err != nil {
+		return err
+	}
 	return nil
 }
 
@@ -3581,6 +3611,27 @@ func encodeExternalJob(m *ExternalJob, v *core.ExternalJob) {
 	m.StartedAt = FromTime(v.StartedAt)
 	m.Moved = fromIndexSet(v.Moved)
 	m.SubmittedAt = FromTime(v.SubmittedAt)
+	if len(v.Usage) > 0 {
+		m.Usage = make([]*ExternalUsage, len(v.Usage))
+	}
+	for i := range v.Usage {
+		m.Usage[i] = new(ExternalUsage)
+		encodeExternalUsage(m.Usage[i], &v.Usage[i])
+	}
+}
+
+func encodeExternalUsage(m *ExternalUsage, v *core.ExternalUsage) {
+	m.Partition = v.Partition
+	m.Account = v.Account
+	m.Qos = v.QOS
+	m.User = v.User
+	m.Nodes = v.Nodes
+	m.Cpus = v.CPUs
+	m.MemoryMib = v.MemoryMiB
+	m.Gres = string(v.Gres)
+	m.Licenses = string(v.Licenses)
+	m.StartedAt = FromTime(v.StartedAt)
+	m.EndsAt = FromTime(v.EndsAt)
 }
 
 func encodeFeed(m *Feed, v *core.Feed) {

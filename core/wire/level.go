@@ -47,8 +47,9 @@ var released = sync.OnceValue(func() []*schema {
 // dispensable fields only add to what a command does. A cluster with controllers that do not know
 // them does without.
 var dispensable = map[protoreflect.FullName]bool{
-	"rowel.v1.Command.event":   true, // the audit trail begins when all are upgraded
-	"rowel.v1.JobReport.usage": true,
+	"rowel.v1.Command.event":     true, // the audit trail begins when all are upgraded
+	"rowel.v1.JobReport.usage":   true,
+	"rowel.v1.ExternalJob.usage": true, // each system counts only its own jobs
 
 	"rowel.v1.JobSpec.command":      true,
 	"rowel.v1.JobSpec.submit_host":  true,

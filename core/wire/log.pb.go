@@ -1649,6 +1649,7 @@ type ExternalJob struct {
 	StartedAt     *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`        // of the last element to start
 	Moved         []*IndexRange          `protobuf:"bytes,10,rep,name=moved,proto3" json:"moved,omitempty"`                                // the elements that this cluster has adopted
 	SubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=submitted_at,json=submittedAt,proto3" json:"submitted_at,omitempty"` // set with moved
+	Usage         []*ExternalUsage       `protobuf:"bytes,12,rep,name=usage,proto3" json:"usage,omitempty"`                                // one for each running element
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1760,6 +1761,138 @@ func (x *ExternalJob) GetSubmittedAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *ExternalJob) GetUsage() []*ExternalUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
+// What a running job of another batch system holds of licenses and limits.
+type ExternalUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partition     string                 `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Account       string                 `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
+	Qos           string                 `protobuf:"bytes,3,opt,name=qos,proto3" json:"qos,omitempty"`
+	User          string                 `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
+	Nodes         string                 `protobuf:"bytes,5,opt,name=nodes,proto3" json:"nodes,omitempty"` // a host list
+	Cpus          uint32                 `protobuf:"varint,6,opt,name=cpus,proto3" json:"cpus,omitempty"`  // like the next three, on all nodes together
+	MemoryMib     uint64                 `protobuf:"varint,7,opt,name=memory_mib,json=memoryMib,proto3" json:"memory_mib,omitempty"`
+	Gres          string                 `protobuf:"bytes,8,opt,name=gres,proto3" json:"gres,omitempty"`
+	Licenses      string                 `protobuf:"bytes,9,opt,name=licenses,proto3" json:"licenses,omitempty"`
+	StartedAt     *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
+	EndsAt        *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // not set: no time limit
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExternalUsage) Reset() {
+	*x = ExternalUsage{}
+	mi := &file_core_wire_log_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExternalUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExternalUsage) ProtoMessage() {}
+
+func (x *ExternalUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExternalUsage.ProtoReflect.Descriptor instead.
+func (*ExternalUsage) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ExternalUsage) GetPartition() string {
+	if x != nil {
+		return x.Partition
+	}
+	return ""
+}
+
+func (x *ExternalUsage) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *ExternalUsage) GetQos() string {
+	if x != nil {
+		return x.Qos
+	}
+	return ""
+}
+
+func (x *ExternalUsage) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ExternalUsage) GetNodes() string {
+	if x != nil {
+		return x.Nodes
+	}
+	return ""
+}
+
+func (x *ExternalUsage) GetCpus() uint32 {
+	if x != nil {
+		return x.Cpus
+	}
+	return 0
+}
+
+func (x *ExternalUsage) GetMemoryMib() uint64 {
+	if x != nil {
+		return x.MemoryMib
+	}
+	return 0
+}
+
+func (x *ExternalUsage) GetGres() string {
+	if x != nil {
+		return x.Gres
+	}
+	return ""
+}
+
+func (x *ExternalUsage) GetLicenses() string {
+	if x != nil {
+		return x.Licenses
+	}
+	return ""
+}
+
+func (x *ExternalUsage) GetStartedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartedAt
+	}
+	return nil
+}
+
+func (x *ExternalUsage) GetEndsAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndsAt
+	}
+	return nil
+}
+
 type Adoption struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           *ExternalJob           `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`                        // as it is afterwards
@@ -1773,7 +1906,7 @@ type Adoption struct {
 
 func (x *Adoption) Reset() {
 	*x = Adoption{}
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1785,7 +1918,7 @@ func (x *Adoption) String() string {
 func (*Adoption) ProtoMessage() {}
 
 func (x *Adoption) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1798,7 +1931,7 @@ func (x *Adoption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adoption.ProtoReflect.Descriptor instead.
 func (*Adoption) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Adoption) GetJob() *ExternalJob {
@@ -1846,7 +1979,7 @@ type ElementHold struct {
 
 func (x *ElementHold) Reset() {
 	*x = ElementHold{}
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1858,7 +1991,7 @@ func (x *ElementHold) String() string {
 func (*ElementHold) ProtoMessage() {}
 
 func (x *ElementHold) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +2004,7 @@ func (x *ElementHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElementHold.ProtoReflect.Descriptor instead.
 func (*ElementHold) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ElementHold) GetIndex() uint32 {
@@ -1899,7 +2032,7 @@ type MoveJobs struct {
 
 func (x *MoveJobs) Reset() {
 	*x = MoveJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +2044,7 @@ func (x *MoveJobs) String() string {
 func (*MoveJobs) ProtoMessage() {}
 
 func (x *MoveJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +2057,7 @@ func (x *MoveJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveJobs.ProtoReflect.Descriptor instead.
 func (*MoveJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MoveJobs) GetReport() []*ExternalJob {
@@ -1960,7 +2093,7 @@ type RepeatedVariables struct {
 
 func (x *RepeatedVariables) Reset() {
 	*x = RepeatedVariables{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1972,7 +2105,7 @@ func (x *RepeatedVariables) String() string {
 func (*RepeatedVariables) ProtoMessage() {}
 
 func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1985,7 +2118,7 @@ func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatedVariables.ProtoReflect.Descriptor instead.
 func (*RepeatedVariables) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RepeatedVariables) GetJob() uint32 {
@@ -2021,7 +2154,7 @@ type CancelJobs struct {
 
 func (x *CancelJobs) Reset() {
 	*x = CancelJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2166,7 @@ func (x *CancelJobs) String() string {
 func (*CancelJobs) ProtoMessage() {}
 
 func (x *CancelJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2179,7 @@ func (x *CancelJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobs.ProtoReflect.Descriptor instead.
 func (*CancelJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CancelJobs) GetRefs() []*JobRef {
@@ -2088,7 +2221,7 @@ type HoldJobs struct {
 
 func (x *HoldJobs) Reset() {
 	*x = HoldJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2100,7 +2233,7 @@ func (x *HoldJobs) String() string {
 func (*HoldJobs) ProtoMessage() {}
 
 func (x *HoldJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2113,7 +2246,7 @@ func (x *HoldJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobs.ProtoReflect.Descriptor instead.
 func (*HoldJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HoldJobs) GetJobs() *JobSelection {
@@ -2147,7 +2280,7 @@ type ReleaseJobs struct {
 
 func (x *ReleaseJobs) Reset() {
 	*x = ReleaseJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2159,7 +2292,7 @@ func (x *ReleaseJobs) String() string {
 func (*ReleaseJobs) ProtoMessage() {}
 
 func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2172,7 +2305,7 @@ func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobs.ProtoReflect.Descriptor instead.
 func (*ReleaseJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReleaseJobs) GetJobs() *JobSelection {
@@ -2201,7 +2334,7 @@ type RequeueJobs struct {
 
 func (x *RequeueJobs) Reset() {
 	*x = RequeueJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2346,7 @@ func (x *RequeueJobs) String() string {
 func (*RequeueJobs) ProtoMessage() {}
 
 func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2359,7 @@ func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobs.ProtoReflect.Descriptor instead.
 func (*RequeueJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RequeueJobs) GetJobs() *JobSelection {
@@ -2267,7 +2400,7 @@ type SuspendJobs struct {
 
 func (x *SuspendJobs) Reset() {
 	*x = SuspendJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2279,7 +2412,7 @@ func (x *SuspendJobs) String() string {
 func (*SuspendJobs) ProtoMessage() {}
 
 func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2292,7 +2425,7 @@ func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobs.ProtoReflect.Descriptor instead.
 func (*SuspendJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SuspendJobs) GetJobs() *JobSelection {
@@ -2319,7 +2452,7 @@ type ResumeJobs struct {
 
 func (x *ResumeJobs) Reset() {
 	*x = ResumeJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2464,7 @@ func (x *ResumeJobs) String() string {
 func (*ResumeJobs) ProtoMessage() {}
 
 func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2477,7 @@ func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobs.ProtoReflect.Descriptor instead.
 func (*ResumeJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ResumeJobs) GetJobs() *JobSelection {
@@ -2375,7 +2508,7 @@ type UpdateJobs struct {
 
 func (x *UpdateJobs) Reset() {
 	*x = UpdateJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2387,7 +2520,7 @@ func (x *UpdateJobs) String() string {
 func (*UpdateJobs) ProtoMessage() {}
 
 func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2400,7 +2533,7 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UpdateJobs) GetState() []*StateChange {
@@ -2469,7 +2602,7 @@ type JobSize struct {
 
 func (x *JobSize) Reset() {
 	*x = JobSize{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2614,7 @@ func (x *JobSize) String() string {
 func (*JobSize) ProtoMessage() {}
 
 func (x *JobSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2627,7 @@ func (x *JobSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
 func (*JobSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobSize) GetNodes() uint32 {
@@ -2619,7 +2752,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2764,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2777,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -2721,7 +2854,7 @@ type Accrual struct {
 
 func (x *Accrual) Reset() {
 	*x = Accrual{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2866,7 @@ func (x *Accrual) String() string {
 func (*Accrual) ProtoMessage() {}
 
 func (x *Accrual) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2879,7 @@ func (x *Accrual) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accrual.ProtoReflect.Descriptor instead.
 func (*Accrual) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Accrual) GetJob() uint64 {
@@ -2777,7 +2910,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2789,7 +2922,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2802,7 +2935,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -2851,7 +2984,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2863,7 +2996,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2876,7 +3009,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -2907,7 +3040,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2919,7 +3052,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2932,7 +3065,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -2988,7 +3121,7 @@ type SharedGPU struct {
 
 func (x *SharedGPU) Reset() {
 	*x = SharedGPU{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3133,7 @@ func (x *SharedGPU) String() string {
 func (*SharedGPU) ProtoMessage() {}
 
 func (x *SharedGPU) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3146,7 @@ func (x *SharedGPU) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedGPU.ProtoReflect.Descriptor instead.
 func (*SharedGPU) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SharedGPU) GetType() string {
@@ -3041,7 +3174,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3053,7 +3186,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3066,7 +3199,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -3095,7 +3228,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3107,7 +3240,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3120,7 +3253,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -3160,7 +3293,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3172,7 +3305,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3185,7 +3318,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -3219,7 +3352,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3231,7 +3364,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3244,7 +3377,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -3369,7 +3502,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3381,7 +3514,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3394,7 +3527,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -3421,7 +3554,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3433,7 +3566,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3446,7 +3579,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -3477,7 +3610,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3622,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3635,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -3557,7 +3690,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3569,7 +3702,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3582,7 +3715,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -3658,7 +3791,7 @@ type JobAttempt struct {
 
 func (x *JobAttempt) Reset() {
 	*x = JobAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3670,7 +3803,7 @@ func (x *JobAttempt) String() string {
 func (*JobAttempt) ProtoMessage() {}
 
 func (x *JobAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3683,7 +3816,7 @@ func (x *JobAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
 func (*JobAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *JobAttempt) GetJob() uint64 {
@@ -3714,7 +3847,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3726,7 +3859,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3739,7 +3872,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DrainNode) GetName() string {
@@ -3793,7 +3926,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3805,7 +3938,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3818,7 +3951,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -3840,7 +3973,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3852,7 +3985,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3865,7 +3998,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *NodeMark) GetName() string {
@@ -3905,7 +4038,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3917,7 +4050,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3930,7 +4063,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -3953,7 +4086,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3965,7 +4098,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3978,7 +4111,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Judgement) GetNode() string {
@@ -4026,7 +4159,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4038,7 +4171,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4051,7 +4184,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -4078,7 +4211,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4090,7 +4223,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4103,7 +4236,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -4129,7 +4262,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4141,7 +4274,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4154,7 +4287,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -4177,7 +4310,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4189,7 +4322,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4202,7 +4335,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -4252,7 +4385,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4264,7 +4397,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4277,7 +4410,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -4324,7 +4457,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4336,7 +4469,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4349,7 +4482,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -4449,7 +4582,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4461,7 +4594,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4474,7 +4607,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -5030,7 +5163,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5042,7 +5175,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5055,7 +5188,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -5137,7 +5270,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5149,7 +5282,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5162,7 +5295,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -5228,7 +5361,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5240,7 +5373,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5253,7 +5386,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -5302,7 +5435,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5447,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5460,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -5356,7 +5489,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5501,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +5514,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -5420,7 +5553,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5432,7 +5565,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5445,7 +5578,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -5504,7 +5637,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5516,7 +5649,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5529,7 +5662,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -5579,7 +5712,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5591,7 +5724,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5604,7 +5737,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -5639,7 +5772,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5651,7 +5784,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5664,7 +5797,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -5699,7 +5832,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5711,7 +5844,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5724,7 +5857,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -5745,7 +5878,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5757,7 +5890,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5770,7 +5903,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -5807,7 +5940,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5819,7 +5952,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5832,7 +5965,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -5876,7 +6009,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5888,7 +6021,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5901,7 +6034,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -6064,7 +6197,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"3\n" +
 	"\aIDRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\x04R\x04last\"\xc1\x03\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\"\xf0\x03\n" +
 	"\vExternalJob\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x10\n" +
 	"\x03uid\x18\x02 \x01(\rR\x03uid\x12\x12\n" +
@@ -6078,7 +6211,23 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"started_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\tstartedAt\x12*\n" +
 	"\x05moved\x18\n" +
 	" \x03(\v2\x14.rowel.v1.IndexRangeR\x05moved\x12=\n" +
-	"\fsubmitted_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\"\xd7\x01\n" +
+	"\fsubmitted_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\x12-\n" +
+	"\x05usage\x18\f \x03(\v2\x17.rowel.v1.ExternalUsageR\x05usage\"\xd6\x02\n" +
+	"\rExternalUsage\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\tR\tpartition\x12\x18\n" +
+	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x10\n" +
+	"\x03qos\x18\x03 \x01(\tR\x03qos\x12\x12\n" +
+	"\x04user\x18\x04 \x01(\tR\x04user\x12\x14\n" +
+	"\x05nodes\x18\x05 \x01(\tR\x05nodes\x12\x12\n" +
+	"\x04cpus\x18\x06 \x01(\rR\x04cpus\x12\x1d\n" +
+	"\n" +
+	"memory_mib\x18\a \x01(\x04R\tmemoryMib\x12\x12\n" +
+	"\x04gres\x18\b \x01(\tR\x04gres\x12\x1a\n" +
+	"\blicenses\x18\t \x01(\tR\blicenses\x129\n" +
+	"\n" +
+	"started_at\x18\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampR\tstartedAt\x123\n" +
+	"\aends_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\"\xd7\x01\n" +
 	"\bAdoption\x12'\n" +
 	"\x03job\x18\x01 \x01(\v2\x15.rowel.v1.ExternalJobR\x03job\x12*\n" +
 	"\x05parts\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x05parts\x12\x12\n" +
@@ -6429,7 +6578,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -6446,291 +6595,295 @@ var (
 		(*SubmitJobs)(nil),            // 12: rowel.v1.SubmitJobs
 		(*IDRange)(nil),               // 13: rowel.v1.IDRange
 		(*ExternalJob)(nil),           // 14: rowel.v1.ExternalJob
-		(*Adoption)(nil),              // 15: rowel.v1.Adoption
-		(*ElementHold)(nil),           // 16: rowel.v1.ElementHold
-		(*MoveJobs)(nil),              // 17: rowel.v1.MoveJobs
-		(*RepeatedVariables)(nil),     // 18: rowel.v1.RepeatedVariables
-		(*CancelJobs)(nil),            // 19: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 20: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 21: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 22: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 23: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 24: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 25: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 26: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 27: rowel.v1.ApplyPlan
-		(*Accrual)(nil),               // 28: rowel.v1.Accrual
-		(*Promise)(nil),               // 29: rowel.v1.Promise
-		(*Preempt)(nil),               // 30: rowel.v1.Preempt
-		(*Start)(nil),                 // 31: rowel.v1.Start
-		(*SharedGPU)(nil),             // 32: rowel.v1.SharedGPU
-		(*NodeShare)(nil),             // 33: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 34: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 35: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 36: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 37: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 38: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 39: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 40: rowel.v1.RegisterNode
-		(*JobAttempt)(nil),            // 41: rowel.v1.JobAttempt
-		(*DrainNode)(nil),             // 42: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 43: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 44: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 45: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 46: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 47: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 48: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 49: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 50: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 51: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 52: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 53: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 54: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 55: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 56: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 57: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 58: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 59: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 60: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 61: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 62: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 63: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 64: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 65: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 66: rowel.v1.ResetUsage
-		nil,                           // 67: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 68: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 69: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 70: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 71: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 72: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 73: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 74: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 75: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 76: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 77: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 78: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 79: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 80: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 81: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 82: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 83: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 84: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 85: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 86: rowel.v1.ImportUsage
-		(*AuditEvent)(nil),            // 87: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 88: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 89: rowel.v1.Token
-		(*Certificate)(nil),           // 90: rowel.v1.Certificate
-		(*Revocation)(nil),            // 91: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 92: rowel.v1.JobSpec
-		(*Payload)(nil),               // 93: rowel.v1.Payload
-		(*StateChange)(nil),           // 94: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 95: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 96: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 97: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 98: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 99: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 100: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 101: rowel.v1.CodedMessage
-		JobState(0),                   // 102: rowel.v1.JobState
-		(*Usage)(nil),                 // 103: rowel.v1.Usage
-		(*Counters)(nil),              // 104: rowel.v1.Counters
-		(*StepRecord)(nil),            // 105: rowel.v1.StepRecord
-		(*Resources)(nil),             // 106: rowel.v1.Resources
-		(*Member)(nil),                // 107: rowel.v1.Member
-		(*Node)(nil),                  // 108: rowel.v1.Node
-		(*Job)(nil),                   // 109: rowel.v1.Job
-		(*Plugin)(nil),                // 110: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 111: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 112: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 113: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 114: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 115: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 116: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 117: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 118: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 119: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 120: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 121: rowel.v1.Allowance
-		(*Outage)(nil),                // 122: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 123: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 124: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 125: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 126: rowel.v1.EditedBlock
+		(*ExternalUsage)(nil),         // 15: rowel.v1.ExternalUsage
+		(*Adoption)(nil),              // 16: rowel.v1.Adoption
+		(*ElementHold)(nil),           // 17: rowel.v1.ElementHold
+		(*MoveJobs)(nil),              // 18: rowel.v1.MoveJobs
+		(*RepeatedVariables)(nil),     // 19: rowel.v1.RepeatedVariables
+		(*CancelJobs)(nil),            // 20: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 21: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 22: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 23: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 24: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 25: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 26: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 27: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 28: rowel.v1.ApplyPlan
+		(*Accrual)(nil),               // 29: rowel.v1.Accrual
+		(*Promise)(nil),               // 30: rowel.v1.Promise
+		(*Preempt)(nil),               // 31: rowel.v1.Preempt
+		(*Start)(nil),                 // 32: rowel.v1.Start
+		(*SharedGPU)(nil),             // 33: rowel.v1.SharedGPU
+		(*NodeShare)(nil),             // 34: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 35: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 36: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 37: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 38: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 39: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 40: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 41: rowel.v1.RegisterNode
+		(*JobAttempt)(nil),            // 42: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 43: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 44: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 45: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 46: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 47: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 48: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 49: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 50: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 51: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 52: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 53: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 54: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 55: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 56: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 57: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 58: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 59: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 60: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 61: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 62: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 63: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 64: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 65: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 66: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 67: rowel.v1.ResetUsage
+		nil,                           // 68: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 69: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 70: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 71: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 72: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 73: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 74: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 75: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 76: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 77: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 78: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 79: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 80: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 81: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 82: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 83: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 84: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 85: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 86: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 87: rowel.v1.ImportUsage
+		(*AuditEvent)(nil),            // 88: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 89: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 90: rowel.v1.Token
+		(*Certificate)(nil),           // 91: rowel.v1.Certificate
+		(*Revocation)(nil),            // 92: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 93: rowel.v1.JobSpec
+		(*Payload)(nil),               // 94: rowel.v1.Payload
+		(*StateChange)(nil),           // 95: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 96: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 97: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 98: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 99: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 100: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 101: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 102: rowel.v1.CodedMessage
+		JobState(0),                   // 103: rowel.v1.JobState
+		(*Usage)(nil),                 // 104: rowel.v1.Usage
+		(*Counters)(nil),              // 105: rowel.v1.Counters
+		(*StepRecord)(nil),            // 106: rowel.v1.StepRecord
+		(*Resources)(nil),             // 107: rowel.v1.Resources
+		(*Member)(nil),                // 108: rowel.v1.Member
+		(*Node)(nil),                  // 109: rowel.v1.Node
+		(*Job)(nil),                   // 110: rowel.v1.Job
+		(*Plugin)(nil),                // 111: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 112: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 113: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 114: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 115: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 116: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 117: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 118: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 119: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 120: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 121: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 122: rowel.v1.Allowance
+		(*Outage)(nil),                // 123: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 124: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 125: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 126: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 127: rowel.v1.EditedBlock
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
 	12,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	19,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	27,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	35,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	40,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	42,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	43,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	48,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	49,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	20,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	21,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	22,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	25,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	68,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	69,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	70,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	71,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	72,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	73,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	74,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	75,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	76,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	77,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	78,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	79,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	50,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	51,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	23,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	24,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	45,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	47,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	20,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	28,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	36,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	41,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	43,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	44,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	49,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	50,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	21,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	22,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	23,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	26,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	69,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	70,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	71,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	72,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	73,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	74,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	75,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	76,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	77,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	78,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	79,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	80,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	51,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	52,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	24,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	25,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	46,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	48,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	10,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	38,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	37,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	39,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	38,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	6,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	80,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	81,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	82,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	83,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	64,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	66,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	84,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	85,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
-	17,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	86,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
-	87,  // 51: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	88,  // 52: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	81,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	82,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	83,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	84,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	65,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	67,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	85,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	86,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	18,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
+	87,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	88,  // 51: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	89,  // 52: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
 	2,   // 53: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	25,  // 54: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	26,  // 54: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
 	11,  // 55: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	89,  // 56: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	90,  // 57: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	90,  // 58: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	90,  // 59: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	91,  // 60: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	87,  // 61: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	92,  // 62: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	93,  // 63: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	90,  // 56: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	91,  // 57: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	91,  // 58: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	91,  // 59: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	92,  // 60: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	88,  // 61: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	93,  // 62: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	94,  // 63: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	11,  // 64: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	18,  // 65: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	94,  // 66: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	95,  // 67: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	95,  // 68: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	95,  // 69: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	95,  // 70: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	96,  // 71: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	95,  // 72: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	96,  // 73: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	14,  // 74: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 75: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	16,  // 76: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	96,  // 77: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	14,  // 78: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	15,  // 79: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	14,  // 80: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	97,  // 81: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	98,  // 82: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	99,  // 83: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	99,  // 84: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	99,  // 85: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	99,  // 86: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	99,  // 87: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	94,  // 88: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	99,  // 89: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	100, // 90: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	26,  // 91: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	31,  // 92: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	34,  // 93: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	30,  // 94: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	29,  // 95: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	94,  // 96: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	28,  // 97: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	96,  // 98: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	33,  // 99: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	31,  // 100: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	33,  // 101: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	32,  // 102: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	101, // 103: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	36,  // 104: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	102, // 105: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	96,  // 106: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	103, // 107: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	104, // 108: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	105, // 109: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	39,  // 110: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	39,  // 111: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	103, // 112: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	104, // 113: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	67,  // 114: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	106, // 115: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	41,  // 116: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	44,  // 117: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	96,  // 118: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	46,  // 119: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	96,  // 120: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	107, // 121: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	54,  // 122: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	107, // 123: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	55,  // 124: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	59,  // 125: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	108, // 126: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	109, // 127: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	109, // 128: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	60,  // 129: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	62,  // 130: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	110, // 131: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	111, // 132: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	112, // 133: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	113, // 134: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	114, // 135: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	89,  // 136: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	87,  // 137: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	29,  // 138: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	115, // 139: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	116, // 140: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	117, // 141: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	58,  // 142: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	56,  // 143: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	91,  // 144: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	57,  // 145: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	118, // 146: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	119, // 147: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	120, // 148: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	121, // 149: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	65,  // 150: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	122, // 151: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	123, // 152: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	120, // 153: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	14,  // 154: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	122, // 155: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	63,  // 156: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	13,  // 157: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	90,  // 158: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	124, // 159: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	93,  // 160: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	61,  // 161: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	125, // 162: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	126, // 163: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	164, // [164:164] is the sub-list for method output_type
-	164, // [164:164] is the sub-list for method input_type
-	164, // [164:164] is the sub-list for extension type_name
-	164, // [164:164] is the sub-list for extension extendee
-	0,   // [0:164] is the sub-list for field type_name
+	19,  // 65: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	95,  // 66: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	96,  // 67: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	96,  // 68: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	96,  // 69: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	96,  // 70: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	97,  // 71: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	96,  // 72: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	97,  // 73: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	15,  // 74: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	97,  // 75: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	97,  // 76: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	14,  // 77: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 78: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	17,  // 79: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	97,  // 80: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	14,  // 81: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	16,  // 82: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	14,  // 83: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	98,  // 84: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	99,  // 85: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	100, // 86: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	100, // 87: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	100, // 88: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	100, // 89: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	100, // 90: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	95,  // 91: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	100, // 92: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	101, // 93: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	27,  // 94: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	32,  // 95: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	35,  // 96: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	31,  // 97: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	30,  // 98: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	95,  // 99: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	29,  // 100: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	97,  // 101: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	34,  // 102: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	32,  // 103: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	34,  // 104: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	33,  // 105: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	102, // 106: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	37,  // 107: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	103, // 108: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	97,  // 109: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	104, // 110: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	105, // 111: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	106, // 112: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	40,  // 113: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	40,  // 114: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	104, // 115: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	105, // 116: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	68,  // 117: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	107, // 118: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	42,  // 119: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	45,  // 120: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	97,  // 121: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	47,  // 122: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	97,  // 123: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	108, // 124: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	55,  // 125: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	108, // 126: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	56,  // 127: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	60,  // 128: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	109, // 129: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	110, // 130: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	110, // 131: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	61,  // 132: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	63,  // 133: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	111, // 134: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	112, // 135: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	113, // 136: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	114, // 137: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	115, // 138: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	90,  // 139: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	88,  // 140: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	30,  // 141: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	116, // 142: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	117, // 143: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	118, // 144: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	59,  // 145: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	57,  // 146: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	92,  // 147: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	58,  // 148: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	119, // 149: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	120, // 150: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	121, // 151: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	122, // 152: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	66,  // 153: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	123, // 154: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	124, // 155: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	121, // 156: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	14,  // 157: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	123, // 158: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	64,  // 159: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	13,  // 160: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	91,  // 161: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	125, // 162: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	94,  // 163: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	62,  // 164: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	126, // 165: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	127, // 166: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	167, // [167:167] is the sub-list for method output_type
+	167, // [167:167] is the sub-list for method input_type
+	167, // [167:167] is the sub-list for extension type_name
+	167, // [167:167] is the sub-list for extension extendee
+	0,   // [0:167] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -6801,8 +6954,8 @@ func file_core_wire_log_proto_init() {
 		(*Command_MoveJobs)(nil),
 		(*Command_ImportUsage)(nil),
 	}
-	file_core_wire_log_proto_msgTypes[19].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[53].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[20].OneofWrappers = []any{}
+	file_core_wire_log_proto_msgTypes[54].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -6845,7 +6998,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   68,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

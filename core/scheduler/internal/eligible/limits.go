@@ -112,14 +112,14 @@ func (l *Limits) used(count *cluster.Count) uint64 {
 		return l.source.Used(count)
 	}
 	if l.running == nil {
-		l.running = cluster.FindRunSeconds(l.Rules, l.source.Allocated(), l.now.Truncate(runMinutesInterval))
+		l.running = cluster.FindRunSeconds(l.Rules, l.source.Holders(), l.now.Truncate(runMinutesInterval))
 	}
 	return l.running[*count]
 }
 
 func (l *Limits) nodesInUse() cluster.NodesInUse {
 	if l.inUse == nil {
-		l.inUse = cluster.FindNodesInUse(l.Rules, l.source.Allocated())
+		l.inUse = cluster.FindNodesInUse(l.Rules, l.source.Holders())
 	}
 	return l.inUse
 }

@@ -18,7 +18,7 @@ import (
 // Holdings returns what running jobs have of partly reserved nodes and of licenses. Do not change it.
 func (a *Assessor) Holdings() cluster.Holdings {
 	if a.holdings == nil {
-		a.holdings = a.Limits.Rules.HoldingsOf(a.Source.Allocated())
+		a.holdings = a.Limits.Rules.HoldingsOf(a.Source.Holders())
 	}
 	return a.holdings
 }

@@ -17,6 +17,7 @@ import (
 type Source interface {
 	inventory.Source
 	Pending() iter.Seq[*core.Job] // by ID
+	Holders() iter.Seq[*core.Job] // the jobs that count against limits, also in another batch system
 	Used(*cluster.Count) uint64   // the usage of a limit
 	Job(core.JobID) *core.Job
 	Priorities(now time.Time) *cluster.Priorities

@@ -57,6 +57,9 @@ func (c *Cluster) Pending() iter.Seq[*core.Job] { return slices.Values(c.Queue) 
 // Allocated returns Running.
 func (c *Cluster) Allocated() iter.Seq[*core.Job] { return slices.Values(c.Running) }
 
+// Holders yields the running jobs.
+func (c *Cluster) Holders() iter.Seq[*core.Job] { return c.Allocated() }
+
 // Job returns the job with an ID, or nil.
 func (c *Cluster) Job(id core.JobID) *core.Job {
 	for _, job := range slices.Concat(c.Running, c.Queue) {

@@ -1,7 +1,10 @@
 package db
 
 import (
+	"iter"
 	"slices"
+
+	"github.com/hashicorp/go-memdb"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -78,15 +81,15 @@ func (a Counter) Release(takes []cluster.Take) (broken *cluster.Count) {
 }
 
 // CountUsage counts what jobs take by the rules.
-func CountUsage(jobs jobTable, rules *cluster.Rules) Tree[string, Usage] {
+func CountUsage(txn *memdb.Txn, jobs jobTable, rules *cluster.Rules) Tree[string, Usage] {
 	a := Counter{newTree[string, Usage](func(a, b string) bool { return a < b })}
 	if !rules.Limited() {
 		return a.Tree
 	}
 	classes, places := cluster.Classes{Unbounded: true}, map[*cluster.Limit]int{}
 	var takes, sums []cluster.Take
-	for _, phase := range []Phase{PhasePending, PhaseAllocated} {
-		for job := range jobs.In(phase) {
+	for _, unfinished := range []iter.Seq[*core.Job]{jobs.In(PhasePending), Holders(txn, jobs)} {
+		for job := range unfinished {
 			class := classes.Of(rules, job.Spec)
 			takes = class.Queued(takes[:0], Elements(job))
 			if job.State.Allocated() {

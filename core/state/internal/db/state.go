@@ -27,7 +27,7 @@ func EmptyState() State {
 	tables, rules := NewTables(), NewRules()
 	return State{
 		Level: wire.FeatureLevel, DB: NewDB(), Tables: tables,
-		Head: Head{NextJob: 1, Rules: rules, InUse: CountUsage(tables.Jobs, rules), FastHash: true},
+		Head: Head{NextJob: 1, Rules: rules, InUse: CountUsage(nil, tables.Jobs, rules), FastHash: true},
 	}
 }
 

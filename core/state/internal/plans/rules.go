@@ -55,7 +55,7 @@ func (ap *Applier) checkRules(job *core.Job, start core.Start) error {
 func (ap *Applier) used(count *cluster.Count) uint64 {
 	if count.Measure == cluster.Minutes && ap.runSeconds == nil {
 		ap.Flush()
-		ap.runSeconds = cluster.FindRunSeconds(ap.Rules, ap.Tables.Jobs.In(db.PhaseAllocated), ap.At)
+		ap.runSeconds = cluster.FindRunSeconds(ap.Rules, db.Holders(ap.Txn, ap.Tables.Jobs), ap.At)
 	}
 	return ap.Counter.Used(count) + ap.runSeconds[*count]
 }
@@ -71,7 +71,7 @@ func (ap *Applier) sharesLimitedNodes(limit *cluster.Limit, nodes []string) bool
 func (ap *Applier) usedNodes() cluster.NodesInUse {
 	if ap.nodesInUse == nil {
 		ap.Flush()
-		ap.nodesInUse = cluster.FindNodesInUse(ap.Rules, ap.Tables.Jobs.In(db.PhaseAllocated))
+		ap.nodesInUse = cluster.FindNodesInUse(ap.Rules, db.Holders(ap.Txn, ap.Tables.Jobs))
 	}
 	return ap.nodesInUse
 }
@@ -117,7 +117,7 @@ func (ap *Applier) refusesParts(spec *core.JobSpec, start core.Start) cluster.Ve
 	}
 	if ap.holdings == nil {
 		ap.Flush()
-		ap.holdings = ap.Rules.HoldingsOf(ap.Tables.Jobs.In(db.PhaseAllocated))
+		ap.holdings = ap.Rules.HoldingsOf(db.Holders(ap.Txn, ap.Tables.Jobs))
 	}
 	nodes := make([]*core.Node, len(start.Nodes))
 	for i, name := range start.Nodes {

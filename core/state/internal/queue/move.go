@@ -37,11 +37,22 @@ func (q *Queue) Move(c core.MoveJobs) (done core.Controlled) {
 func (q *Queue) reportExternal(x core.ExternalJob) {
 	old := q.Dependencies.External(x.ID)
 	x.Moved, x.SubmittedAt = old.Moved, old.SubmittedAt
-	q.Dependencies.PutExternal(x)
+	q.putExternal(x)
 	if master := q.Job(x.ID); master != nil && master.ArrayMaster() && !master.State.Terminal() {
 		q.EditJob(x.ID).ArrayRunning += x.Running.Len() - old.Running.Len()
 		q.Flush()
 	}
+}
+
+// putExternal stores a record, and replaces its usage of limits.
+func (q *Queue) putExternal(x core.ExternalJob) {
+	for _, job := range db.ExternalHolders(q.Dependencies.External(x.ID)) {
+		q.Usage.Release(append(q.Usage.TakesOf(job), q.Usage.QueuedOf(job)...))
+	}
+	for _, job := range db.ExternalHolders(&x) {
+		q.Counter.Take(append(q.Usage.TakesOf(job), q.Usage.QueuedOf(job)...))
+	}
+	q.Dependencies.PutExternal(x)
 }
 
 // adopt queues a job as Submit does, under the ID that it has in the other system.
@@ -57,7 +68,7 @@ func (q *Queue) adopt(a *core.Adoption) error {
 	q.NextJob = x.ID
 	for i := range a.Parts {
 		x.ID = q.NextJob
-		q.Dependencies.PutExternal(x)
+		q.putExternal(x)
 		a.Parts[i].Spec.Hold = false
 		job := q.Job(q.enqueue(&a.Parts[i]))
 		job.SubmittedAt = x.SubmittedAt
@@ -140,7 +151,7 @@ func (q *Queue) returnJob(x core.ExternalJob) error {
 		q.ForgetJob(q.Job(job.ID))
 	}
 	for range components {
-		q.Dependencies.PutExternal(x)
+		q.putExternal(x)
 		x.ID++
 	}
 	return nil

@@ -46,7 +46,7 @@ func (b *loader) read(r *reader) (*db.State, error) {
 	if err := b.applyEdits(); err != nil {
 		return nil, err
 	}
-	b.InUse = db.CountUsage(b.tables.Jobs, b.Rules)
+	b.InUse = db.CountUsage(b.txn, b.tables.Jobs, b.Rules)
 	if err := b.countRates(); err != nil {
 		return nil, err
 	}

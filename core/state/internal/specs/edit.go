@@ -67,7 +67,7 @@ func (e *Editor) editUsers(given, all []core.User) error {
 	}
 	if e.Rules = e.Rules.WithUsers(all); e.haveJobs(given) {
 		e.assignPending()
-		e.Counter = db.Counter{Tree: db.CountUsage(e.Tables.Jobs, e.Rules)}
+		e.Counter = db.Counter{Tree: db.CountUsage(e.Txn, e.Tables.Jobs, e.Rules)}
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func (e *Editor) haveJobs(users []core.User) bool {
 		}
 		names[u.Name] = true
 	}
-	for job := range e.Tables.Jobs.In(db.PhaseAllocated) {
+	for job := range db.Holders(e.Txn, e.Tables.Jobs) {
 		if names[job.Spec.User] {
 			return true
 		}

@@ -132,7 +132,7 @@ func (e *Editor) useRules(rules *cluster.Rules, billing bool) {
 	e.Rules, e.Billing = rules, billing
 	e.skipToFirstJobID()
 	e.assignPending()
-	e.Counter = db.Counter{Tree: db.CountUsage(e.Tables.Jobs, rules)}
+	e.Counter = db.Counter{Tree: db.CountUsage(e.Txn, e.Tables.Jobs, rules)}
 	e.Usage.OpenBills()
 	e.Reservations.EndWithReservations()
 }
